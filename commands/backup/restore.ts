@@ -104,6 +104,7 @@ const WORDS: Readonly<Record<string, readonly [thing: string, where: string]>> =
   consul: ['key', 'in Consul'],
   nomad: ['job', 'in Nomad besides CrateDB'],
   crate: ['table', 'in CrateDB'],
+  variables: ['variable', 'in Nomad'],
 }
 
 /** `consul 3` → `3 keys in Consul`; what there is none of is left out. */

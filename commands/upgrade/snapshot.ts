@@ -53,7 +53,7 @@ export const surplus = (names: readonly string[], cluster: string): readonly str
   return own.filter((name) => !kept.has(name))
 }
 
-/** Of the first server that gives a whole one. */
+/** Returns the first complete snapshot of any server. */
 const takeSnapshot = async (play: Play, secrets: SecretsOf, { inventory, fleet }: Input): Promise<Buffer> => {
   const { cluster, role } = play
   const errors: CaravanError[] = []
@@ -65,7 +65,7 @@ const takeSnapshot = async (play: Play, secrets: SecretsOf, { inventory, fleet }
       if (code !== 0) throw new CaravanError(stderr.trim().slice(-500) || `exit ${code}`)
       // its end has the sum of all
       await promisify(gunzip)(stdout).catch(() => {
-        throw new CaravanError('what came is not a whole snapshot')
+        throw new CaravanError('the snapshot is incomplete')
       })
       return stdout
     } catch (error) {

@@ -1,10 +1,10 @@
 import type { HealthCheck } from '../../core/index.ts'
 import type { BackupVars } from './vars.ts'
 
-type Input = Readonly<{ name: string; ask: string; hours: number; none: string }>
+type Input = Readonly<{ name: string; ask: string; hours: number; none: string; remedy: string }>
 
 /** `lab-20261217-061700 7260` → `121 min old: lab-20261217-061700`. A place without backups says `none` and its own age. */
-const ageCheck = ({ name, ask, hours, none }: Input): HealthCheck => ({
+const ageCheck = ({ name, ask, hours, none, remedy }: Input): HealthCheck => ({
   name,
   ask,
   within: 30,
@@ -16,6 +16,7 @@ const ageCheck = ({ name, ask, hours, none }: Input): HealthCheck => ({
   },
   expect: `at most ${hours} h old`,
   problem: (answer) => `${name}: ${answer.split('\n')[0]}`,
+  remedy: ['backup', remedy],
   // below zero it is of a clock that was ahead, and hides that there are no newer ones
   judge: (answer, status) => {
     const minutes = Number.parseInt(answer, 10)
@@ -30,6 +31,7 @@ export const newest = (program: string, { every }: BackupVars): HealthCheck =>
     ask: `${program} age`,
     hours: 2 * Number.parseInt(every, 10),
     none: 'the timer takes the first one',
+    remedy: 'now',
   })
 
 /**
@@ -42,6 +44,7 @@ export const files = (program: string): HealthCheck =>
     ask: `${program} files-age`,
     hours: 90 * 24,
     none: 'backup.mjs now puts them there',
+    remedy: 'now',
   })
 
 const HOURS: Readonly<Record<BackupVars['drill'], number>> = { daily: 24, weekly: 7 * 24, monthly: 31 * 24 }
@@ -53,4 +56,5 @@ export const proved = (program: string, { drill }: BackupVars): HealthCheck =>
     ask: `${program} proof`,
     hours: 2 * HOURS[drill],
     none: 'the timer restores the first one, or backup.mjs verify',
+    remedy: 'verify',
   })

@@ -1,5 +1,5 @@
 import { readdirSync, writeFileSync } from 'node:fs'
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { answering, running } from './backup-program.ts'
 
 const HOUR = 3_600_000
@@ -37,17 +37,17 @@ cat "$work/names"`)
   t.true(older.length >= 1 && older.length <= 3, older.join(' '))
 })
 
-test('the last backup that has tables, jobs or keys never goes', async (t) => {
+test('keeps the last backup that has tables, jobs, variables or keys', async (t) => {
   const { call } = running(t, { directory: '/mnt/x', keep: 2, keepDaily: 0, keepWeekly: 0 })
   const names = Array.from({ length: 9 }, (_, day) => nameAt(START + day * 24 * HOUR))
-  const holds = ['3 2 5', '3 2 5', '3 2 0', '3 2 0', '3 0 0', '3 0 0', '3 0 0', '3 0 0', '3 0 0']
+  const holds = ['3 2 5 1', '3 2 5 1', '3 2 0 1', '3 2 0 1', '3 0 0 1', '3 0 0 1', '3 0 0 0', '3 0 0 0', '3 0 0 0']
   const { out } = await call(`printf '%s\\n' ${names.map((name) => `${name}.age`).join(' ')} >"$work/names"
 printf '%s\\n' ${names.map((name, at) => `'${name} id ${holds[at]}'`).join(' ')} >"$work/holds"
 surplus "$work/names" "$work/holds"`)
-  // 1 has tables, 3 has jobs, 7 and 8 are the newest
+  // 1 has tables, 3 has jobs, 5 has variables, 7 and 8 are the newest
   t.deepEqual(
     out,
-    [6, 5, 4, 2, 0].map((at) => `${names[at]}.age`),
+    [6, 4, 2, 0].map((at) => `${names[at]}.age`),
   )
 })
 
@@ -149,4 +149,42 @@ test('a variable whose key is missing is found by decrypting it', async (t) => {
     (await call(`${script} || :; echo 'old 4c32' >"$work/state/unreadable"; can_decrypt`)).err.replace(/^mkdir.*/, ''),
     '',
   )
+})
+
+/** The program beside a cluster without keys and jobs, and a place with one backup that has these amounts. */
+const beside = async (t: ExecutionContext, variables: readonly object[], amounts: string) => {
+  const port = await answering(t, (path) => {
+    if (path.startsWith('/v1/vars')) return [200, JSON.stringify(variables)]
+    return path.startsWith('/v1/jobs') ? [200, '[]'] : [404, '']
+  })
+  const { root, call } = running(t, { directory: '/mnt/x' })
+  for (const name of ['consul', 'nomad']) writeFileSync(`${root}/own/${name}.curl`, 'silent\n')
+  writeFileSync(`${root}/place/${nameAt(START)}.age`, '')
+  writeFileSync(`${root}/place/caravan-holds`, `${nameAt(START)} - ${amounts}\n`)
+  return (script: string) => call(`nomad=http://127.0.0.1:${port} consul=http://127.0.0.1:${port}\n${script}`)
+}
+
+test('counts variables as data that a restore would replace', async (t) => {
+  const call = await beside(t, [{ Namespace: 'default', Path: 'shop' }], '1 1 1 1')
+  const { out } = await call('state | tee "$work/held"; amounts "$work/held"')
+  t.deepEqual(out, ['consul 0', 'nomad 0', 'variables 1', '0 0 0 1'])
+})
+
+for (const [amounts, isRefused] of [
+  ['0 0 0 0', false],
+  ['0 0 0 1', true],
+  ['0 0 0', true],
+] as const)
+  test(`${isRefused ? 'refuses' : 'allows'} a backup of an empty cluster after one with ${amounts}`, async (t) => {
+    const { err } = await (await beside(t, [], amounts))('refuse_lesser')
+    t.regex(err, isRefused ? /^this cluster is empty/ : /^$/)
+  })
+
+test('waits when all nodes of CrateDB miss a health check', async (t) => {
+  const port = await answering(t, () => [200, '{"rows":[[1]]}'])
+  const dig = `[ -e "$0.asked" ] || { : >"$0.asked"; exit; }
+case $* in *SRV) echo '1 1 ${port} node.' ;; *) echo 127.0.0.1 ;; esac`
+  const { root, call } = running(t, { directory: '/mnt/x' }, { dig })
+  writeFileSync(`${root}/own/crate.curl`, 'silent\n')
+  t.like(await call('crate=; sql "SELECT 1"; says 1'), { code: 0, err: '' })
 })
