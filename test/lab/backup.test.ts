@@ -3,22 +3,32 @@ import test, { type ExecutionContext } from 'ava'
 import { openArchive } from '../../commands/backup/archive.ts'
 import { labReset, labUp } from '../../lab/index.ts'
 import { OLD, oldIdentity } from '../commands/backup/backups.ts'
-import { content, cutOff, fill, KEY, month, PLACE, startStore } from './backups.ts'
+import {
+  content,
+  cutOff,
+  fill,
+  holdTimers,
+  month,
+  PLACE,
+  PROGRAM,
+  provideKey,
+  sql,
+  startStore,
+  trigger,
+} from './backups.ts'
 import { askConsul, patiently, playbook, secret } from './cluster.ts'
 import { HOUR, saySkipped, slow } from './full.ts'
 import { converged, NODES, on } from './machines.ts'
 
 saySkipped('a month of backups, restores that are cut off, and all three machines wiped')
 
-const PROGRAM = '/usr/local/lib/caravan/backup'
 let store: Awaited<ReturnType<typeof startStore>>
 
 test.before('a cluster that has a place for its backups', async (t) => {
   await labUp({ nodes: NODES.length, log: t.log })
   store = await startStore()
-  await playbook('secrets', 'show').catch(() => converged(t))
-  process.env.VISUAL = `sed -i -e '/backup-secret-key/d' -e 's/^secrets:$/&\\n  backup-secret-key: ${KEY}/'`
-  await playbook('secrets', 'edit')
+  await provideKey(t)
+  await holdTimers()
   await converged(t, '--vars', PLACE)
 })
 
@@ -35,10 +45,6 @@ test.after.always('without it', async (t) => {
 
 const names = async (): Promise<readonly string[]> => (await playbook('backup', 'list')).split('\n').filter(Boolean)
 
-/** As their timers do. */
-const timers = (): Promise<unknown> =>
-  Promise.all(NODES.map((name) => on(name, 'systemctl start caravan-backup.service || :')))
-
 /** What a playbook prints that fails. */
 const refusalOf = async (t: ExecutionContext, name: string, ...args: readonly string[]): Promise<string> =>
   (await t.throwsAsync<Error & { stderr: string }>(playbook(name, ...args)))?.stderr ?? ''
@@ -47,7 +53,7 @@ test('one server takes a backup, which can be restored; where one byte is change
   const token = await secret('consul-management-token')
   t.regex(await askConsul('node-1', token, '/v1/kv/backup-test', '-X PUT -d 1'), /200$/)
   t.regex(await playbook('status', '--verbose', '--roles', 'backup', '--vars', PLACE), /\d min without one/)
-  await timers()
+  await trigger('caravan-backup')
   const [name = '', ...others] = await names()
   t.deepEqual(others, [])
   t.regex(await playbook('backup', 'verify'), new RegExp(`^${name} can be restored\n  keys in Consul: [1-9]`))
@@ -71,6 +77,23 @@ test('backups of older versions are read by the agents of today', async (t) => {
     const told = await on('node-1', `base64 -d <<'END' | ${PROGRAM} verify\n${opened}\nEND`)
     t.is(told, 'keys in Consul: 1\njobs in Nomad: 1\nvariables in Nomad: 1', name)
   }
+})
+
+slow('keeps hourly, daily and weekly backups of a month, and the oldest one can be restored', async (t) => {
+  t.timeout(2 * HOUR)
+  await fill('of old', 'one', 'two', 'three')
+  const before = await names()
+  const taken = await month('node-1')
+  const kept = (await names()).filter((name) => !before.includes(name))
+  t.log(`${taken.length} taken, ${kept.length} kept: ${kept.join(' ')}`)
+  t.is(taken.length, 31 * 24)
+  // the newest 28, then the last one of 11 or 12 more days and of 2 or 3 more weeks
+  t.deepEqual(kept.slice(-26), taken.slice(-26), 'the newest ones')
+  t.true(kept.length >= 40 && kept.length <= 44, `${kept.length}`)
+  const [oldest = ''] = kept
+  t.true(taken.indexOf(oldest) <= 7 * 24, oldest)
+  t.regex(await playbook('backup', 'verify', oldest), /tables in CrateDB: \d/)
+  await sql('DROP TABLE kept')
 })
 
 test('nothing is replaced where the store fails, or the tables of a backup lack a shard', async (t) => {
@@ -97,19 +120,16 @@ test('nothing is replaced where the store fails, or the tables of a backup lack 
   writeFileSync(shard, rows)
 })
 
-slow('a month of backups leaves one of each week, and the oldest one can be restored', async (t) => {
-  t.timeout(HOUR)
-  await fill('of old', 'one', 'two', 'three')
-  const before = await names()
-  const taken = await month('node-1', 6)
-  const kept = (await names()).filter((name) => !before.includes(name))
-  t.log(`${taken.length} taken, ${kept.length} kept: ${kept.join(' ')}`)
-  // 28 of the last week, and the last one of 7 days and of 2 or 3 weeks before
-  t.deepEqual(kept.slice(-20), taken.slice(-20), 'the newest ones')
-  t.true(kept.length >= 35 && kept.length <= 42, `${kept.length}`)
-  const [oldest = ''] = kept
-  t.true(taken.indexOf(oldest) <= 28, oldest)
-  t.regex(await playbook('backup', 'verify', oldest), /tables in CrateDB: \d/)
+test('status reports why a drill failed, until one succeeds', async (t) => {
+  await fill('drilled', 'five')
+  const status = () => playbook('status', '--verbose', '--roles', 'backup', '--vars', PLACE)
+  store.become('no shards')
+  await trigger('caravan-backup-drill')
+  store.become('well')
+  const { stdout } = await t.throwsAsync<Error & { stdout: string }>(status())
+  t.regex(stdout.replaceAll(/\s+/g, ' '), /the last drill failed: .*shards.* npx caravan backup --lab.* verify/)
+  await trigger('caravan-backup-drill')
+  t.regex(await status(), new RegExp(`proved by a restore +\\d+ min old: ${(await names()).at(-1)?.slice(0, 12)}`))
 })
 
 slow('restores that are cut off at five moments bring back what there was', async (t) => {
@@ -130,7 +150,7 @@ slow('restores that are cut off at five moments bring back what there was', asyn
     const told = await cutOff([first, '--over', 'lab'], after, seconds)
     t.notRegex(told, /restored in/, 'it ended before it was cut off')
     // a timer in the middle of it
-    await timers()
+    await trigger('caravan-backup')
     const [, kept] = /(lab-\S+) has what was there/.exec(told) ?? []
     // the program on the host may still be at work, for which a restore has to wait
     const again = await patiently(() => playbook('restore', '--over', 'lab', ...(kept ? [] : [first])), 600)
@@ -147,6 +167,7 @@ slow('all machines wiped: `site`, then `restore`, and keys, jobs, variables and 
   const there = await content()
   await playbook('backup', 'now')
   await labReset({ nodes: NODES.length, log: t.log })
+  await holdTimers()
   await converged(t, '--vars', PLACE)
   // an empty cluster takes no backup in the place of the good one
   await t.throwsAsync(on('node-1', `${PROGRAM} now`), { message: /this cluster is empty/ })

@@ -4,12 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { ExecutionContext } from 'ava'
 import { projectRoot } from '../../core/local/project.ts'
 import { PUBLIC, STORE_PORT } from '../../lab/config.ts'
-import { askConsul, askNomad, bodyOf, secret } from './cluster.ts'
-import { on } from './machines.ts'
+import { askConsul, askNomad, bodyOf, playbook, secret } from './cluster.ts'
+import { converged, NODES, on } from './machines.ts'
 
-export const KEY = 'TheOtherHalfOfTheKey'
+export const PROGRAM = '/usr/local/lib/caravan/backup'
+const KEY = 'TheOtherHalfOfTheKey'
 /** For `--vars`. */
 export const PLACE = `backup.s3={url: "http://${PUBLIC.controller}:${STORE_PORT}/backups/lab", accessKey: CARAVAN}`
 
@@ -22,7 +24,7 @@ export const startStore = async () => {
   return {
     room,
     /** What it answers from now on. */
-    become: (fault: 'well' | 'down' | 'full') =>
+    become: (fault: 'well' | 'down' | 'full' | 'no shards') =>
       fault === 'well' ? rmSync(join(room, 'fault')) : writeFileSync(join(room, 'fault'), fault),
     end: () => {
       process_.kill()
@@ -103,31 +105,55 @@ export const cutOff = async (args: readonly string[], after: RegExp, seconds: nu
   return told
 }
 
-/**
- * Takes backups on a machine as if it were each so many hours of the last 31 days, and gives their names. Agents read only the last
- * one: the others hold the same.
- */
-export const month = async (name: string, step: number): Promise<readonly string[]> => {
-  const printed = await on(
-    name,
-    `mkdir -p /run/month; cd /run/month
+const FAKED = `mkdir -p /run/month; cd /run/month
 cat >date <<'END'
 #!/bin/sh
 case "$*" in
   *' 20'*) exec /usr/bin/date "$@" ;;
-  *-d*) exec /usr/bin/date -u -d "$3 $(cat /run/month/shift) seconds" "$4" ;;
-  *) exec /usr/bin/date -d "$(cat /run/month/shift) seconds" "$@" ;;
+  *-d*) exec /usr/bin/date -u -d "$3 $SHIFT" "$4" ;;
+  *) exec /usr/bin/date -d "$SHIFT" "$@" ;;
 esac
 END
-printf '#!/bin/sh\n' >unshare
-chmod +x date unshare
-hour=$((31 * 24))
-while [ $hour -gt 0 ]; do
-  echo "-$((hour * 3600))" >shift
-  PATH=/run/month:$PATH /usr/local/lib/caravan/backup now || exit
-  hour=$((hour - ${step}))
+printf '#!/bin/sh\\n' >unshare
+chmod +x date unshare`
+
+/**
+ * Takes a backup for each hour of the last 31 days, with faked dates, and returns their names. Scratch agents do not read them,
+ * because that would take hours.
+ */
+export const month = async (name: string): Promise<readonly string[]> => {
+  await on(name, FAKED)
+  const taken: string[] = []
+  // few at a time, because a script has five minutes
+  for (let hours = 31 * 24; hours > 0; hours -= 8) {
+    const script = `for hour in $(seq ${hours} -1 ${hours - 7}); do SHIFT="$hour hours ago" PATH=/run/month:$PATH ${PROGRAM} now; done`
+    taken.push(...(await on(name, script)).split('\n'))
+  }
+  await on(name, 'rm -r /run/month')
+  return taken
+}
+
+const dropIn = (unit: string): string => `/run/systemd/system/${unit}.service.d`
+
+/** Keeps the real timers from taking a backup in the middle of a test, until the next boot. `trigger` still starts the units. */
+export const holdTimers = (): Promise<unknown> => {
+  const script = `for directory in ${dropIn('caravan-backup')} ${dropIn('caravan-backup-drill')}; do
+  mkdir -p $directory
+  printf '[Unit]\\nConditionPathExists=/run/triggered\\n' >$directory/test.conf
 done
-rm -r /run/month`,
-  )
-  return printed.split('\n').filter((line) => line.startsWith('lab-'))
+systemctl daemon-reload`
+  return Promise.all(NODES.map((name) => on(name, script)))
+}
+
+/** Starts a unit on all servers at once, as its timer does. */
+export const trigger = (unit: 'caravan-backup' | 'caravan-backup-drill'): Promise<unknown> => {
+  const script = `touch /run/triggered; systemctl start ${unit} || systemctl reset-failed ${unit}; rm /run/triggered`
+  return Promise.all(NODES.map((name) => on(name, script)))
+}
+
+/** Puts the key of the store into the lab's secrets. */
+export const provideKey = async (t: ExecutionContext): Promise<void> => {
+  await playbook('secrets', 'show').catch(() => converged(t))
+  process.env.VISUAL = `sed -i -e '/backup-secret-key/d' -e 's/^secrets:$/&\\n  backup-secret-key: ${KEY}/'`
+  await playbook('secrets', 'edit')
 }
