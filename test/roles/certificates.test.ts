@@ -175,7 +175,6 @@ test('for real: a certificate is renewed in the last third of its life, and a do
   await consul.ask(MANAGEMENT, '/v1/kv/caravan/certificates/problem/shop.example.com', 'PUT', 'late')
   t.regex((await other.call('state', 'shop.example.com')).out, /^until \d{4}-\d\d-\d\d$/)
 
-  // as after a restore of an old backup: what is served stays, since it lasts longer
   const file = join(one.root, 'served/shop.example.com.pem')
   const first = readFileSync(file, 'utf8')
   writeFileSync(join(one.root, 'refusal'), '2026/12/24 07:01:30 Could not create client: no answer')
@@ -183,15 +182,19 @@ test('for real: a certificate is renewed in the last third of its life, and a do
   t.is(refused.code, 1)
   t.regex(refused.out, /shop\.example\.com: the authority refuses: Could not create client: no answer$/)
   writeFileSync(join(one.root, 'refusal'), '')
+  // authorities shorten the life of their certificates
+  writeFileSync(join(one.root, 'days'), '45')
   t.is((await one.call('renew', 'shop.example.com')).code, 0)
   t.not(readFileSync(file, 'utf8'), first)
+  await other.call('run')
+  t.is(readFileSync(join(other.root, 'served/shop.example.com.pem'), 'utf8'), readFileSync(file, 'utf8'))
 
   const words = ['', '']
   t.is((await one.call('former', 'shop.example.com', 'shop.example.com')).out, '')
   t.deepEqual((await one.call('former', ...words)).out.split('\n'), [file, 'caravan/certificates/pem/shop.example.com'])
   t.is((await one.call('forget', ...words)).code, 0)
   t.deepEqual(one.served(), [])
-  const { status } = await consul.ask(MANAGEMENT, '/v1/kv/caravan/certificates/pem?recurse')
+  const { status } = await consul.ask(MANAGEMENT, '/v1/kv/caravan/certificates?recurse')
   t.is(status, 404)
 })
 
