@@ -1,3 +1,4 @@
+import { isIP } from 'node:net'
 import { InventoryError } from '../errors.ts'
 
 type Group = Readonly<Record<string, unknown>>
@@ -5,11 +6,18 @@ type Entry = readonly [pattern: string, address: string | undefined]
 
 const isGroup = (value: unknown): value is Group => typeof value === 'object' && value !== null && !Array.isArray(value)
 
+const addressIn = (vars: unknown): string | undefined => {
+  if (!isGroup(vars)) return undefined
+  return vars.ansible_connection === 'local' ? 'localhost' : (vars.ansible_host ?? vars.ansible_ssh_host)?.toString()
+}
+
 const entriesInYaml = (group: unknown): readonly Entry[] => {
   if (!isGroup(group)) return []
-  const own = isGroup(group.hosts) ? Object.entries(group.hosts) : []
+  // `ansible-inventory --list` prints names in lists, and their vars in `_meta.hostvars`
+  const hosts = group.hosts ?? group.hostvars
+  const listed = Array.isArray(hosts) ? hosts.map((name): Entry => [String(name), undefined]) : []
   return [
-    ...own.map(([name, vars]): Entry => [name, isGroup(vars) ? (vars.ansible_host as string | undefined) : undefined]),
+    ...(isGroup(hosts) ? Object.entries(hosts).map(([name, vars]): Entry => [name, addressIn(vars)]) : listed),
     ...(isGroup(group.children) ? Object.values(group.children).flatMap(entriesInYaml) : []),
   ]
 }
@@ -25,8 +33,7 @@ const entriesInIni = (text: string): readonly Entry[] => {
       .trim()
       .split(/\s+/)
     if (section !== undefined || !hasMachines || !pattern) return []
-    const address = vars.find((word) => word.startsWith('ansible_host='))
-    return [[pattern, address?.slice('ansible_host='.length).replaceAll(/["']/g, '')]]
+    return [[pattern, addressIn(Object.fromEntries(vars.map((word) => word.replaceAll(/["']/g, '').split('='))))]]
   })
 }
 
@@ -54,12 +61,15 @@ const addressesOf = (entries: readonly Entry[]): readonly string[] => {
   const known = new Map<string, string | undefined>()
   for (const [pattern, address] of entries)
     for (const host of expanded(pattern)) {
-      const name = host.replace(/^([^:]+):\d+$/, '$1')
+      const name = host.replace(/^(?:([^:]+)|\[(.+)\]):\d+$/, '$1$2')
       known.set(name, known.get(name) ?? address)
     }
-  const all = [...known].map(([name, address]) => String(address ?? name))
-  return [...new Set(all)].filter((address) => /^[\w.-]+$/.test(address))
+  const all = [...known].map(([name, address]) => address ?? name)
+  return [...new Set(all)].filter(isRemote)
 }
+
+const isRemote = (address: string): boolean =>
+  (/^\w[\w.-]*$/.test(address) || isIP(address) === 6) && !/^(localhost|127\.[\d.]+|::1)$/.test(address)
 
 /**
  * Rejects an inventory of Ansible and says how to convert it. @throws InventoryError
@@ -67,8 +77,8 @@ const addressesOf = (entries: readonly Entry[]): readonly string[] => {
  */
 export const refuseAnsible = (file: string, text: string, value: unknown): void => {
   const groups = isGroup(value) && !('hosts' in value) ? Object.values(value) : []
-  const isYaml = groups.some((group) => isGroup(group) && (isGroup(group.hosts) || isGroup(group.children)))
-  const isIni = !isGroup(value) && /^\[[\w.-]+(:\w+)?\]\s*$/m.test(text)
+  const isYaml = groups.some((group) => isGroup(group) && [group.hosts, group.children, group.hostvars].some(isGroup))
+  const isIni = !isGroup(value) && /^\uFEFF?\[[\w.-]+(:\w+)?\][ \t]*([#;].*)?$|[ \t]ansible_\w+=/m.test(text)
   if (!isYaml && !isIni) return
   const machines = addressesOf(isYaml ? groups.flatMap(entriesInYaml) : entriesInIni(text))
   const named = machines.length > MOST ? 'ADDRESSES' : machines.join(',') || 'ADDRESSES'

@@ -390,6 +390,15 @@ e ansible_host="203.0.113.5"
     'all:\n  hosts: { "n[1:2]": , "m:2222": , k: }\n  children:\n    x: { hosts: { k: { ansible_host: 203.0.113.7 } } }\n',
     'n1,n2,m,203.0.113.7',
   ],
+  ['in INI, with a byte order mark and a comment', '\uFEFF[web] ; shop\r\nweb-1\r\n', 'web-1'],
+  ['in INI, without sections', 'a ansible_ssh_host=198.51.100.1\nb\n', '198.51.100.1,b'],
+  ['with IPv6', '[web]\na ansible_host=2001:db8::1\n[2001:db8::2]:2222\n', '2001:db8::1,2001:db8::2'],
+  ['with this computer in it', '[web]\nlocalhost\nme ansible_connection=local\nweb-1\n', 'web-1'],
+  [
+    'as ansible-inventory --list prints it',
+    '{"_meta":{"hostvars":{"a":{"ansible_host":"198.51.100.1"}}},"all":{"children":["web"]},"web":{"hosts":["a","b"]}}',
+    '198.51.100.1,b',
+  ],
   ['with more machines than a command line shows', '[web]\nweb-[1:99999999]\n', 'ADDRESSES'],
 ]
 
