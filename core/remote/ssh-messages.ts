@@ -88,6 +88,8 @@ export const opening: readonly Rule[] = [
       // without the address, so that the same error of several hosts is one
       message: `${where === address ? 'the host' : where} rejects the login of "${user}" with ${identityFile ?? 'the keys of your agent and ssh configuration'} (it accepts: ${methods})`,
       hint: `check the user and the key, and ~${user}/.ssh/authorized_keys there`,
+      // ssh's own line adds only the address
+      detail: '',
       askable: true,
     }),
   ],

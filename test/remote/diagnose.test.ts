@@ -2,6 +2,9 @@ import test from 'ava'
 import type { ConnectError } from '../../core/errors.ts'
 import { UnfinishedError } from '../../core/errors.ts'
 import { lost, notConnected, notRoot } from '../../core/remote/diagnose.ts'
+import { errorLines } from '../../core/terminal/error-view.ts'
+import { errorEvents } from '../../core/terminal/errors.ts'
+import { createStyle } from '../../core/terminal/style.ts'
 
 const peer = { name: 'node-1', address: 'box.example.com', pinned: false, identityFile: undefined }
 const keyed = { ...peer, identityFile: '/k/id' }
@@ -220,4 +223,14 @@ test('no control character of a host gets through', (t) => {
   const error = notConnected('x\x1b[2J@box: Permission denied (pub\x07key).', peer)
   // biome-ignore lint/suspicious/noControlCharactersInRegex: that is the point
   t.notRegex(wordsOf(error).replaceAll('\n', ''), /[\x00-\x1f]/)
+})
+
+test('reports a wrong user once for three hosts', (t) => {
+  const errors = ['a', 'b', 'c'].flatMap((name) =>
+    errorEvents(notConnected(`nobody@${name}: Permission denied (publickey).`, { ...keyed, name, address: name })),
+  )
+  t.deepEqual(errorLines(errors, createStyle(false)), [
+    'a, b, c: the host rejects the login of "nobody" with /k/id (it accepts: publickey)',
+    '  try: check the user and the key, and ~nobody/.ssh/authorized_keys there',
+  ])
 })
