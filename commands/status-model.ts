@@ -159,6 +159,8 @@ const silence = (seen: Seen, host: string): Found => {
 const refusals = (seen: Seen, host: string): readonly Found[] => {
   if (seen.silent.includes(host)) return []
   const own = seen.found.filter((one) => one.host === host)
+  const isolated = own.find(({ well, check }) => !well && check.isolates)
+  if (isolated !== undefined) return [{ ...complaint(seen, [isolated]), reach: 'all' }]
   return errorsOf(seen, host).flatMap(({ role, resource, message, hint }) => {
     if (resource !== undefined && !resource.startsWith('precondition ')) return []
     const check = own.find((one) => one.role === role && !one.well && one.check.remedy !== undefined)

@@ -117,11 +117,11 @@ const remedyLines = ({ command, hint }: Cause, columns: number, style: Style): r
       : hanging('  ', `try: ${safeLine(hint)}`, columns)
     : [`  ${style.bold(safeLine(command))}`]
 
-const sentence = ({ hosts, role, problem, followers }: Cause): string => {
+const sentence = ({ hosts, problem, followers }: Cause): string => {
   const names = hostNames(hosts)
   const text = safeLine(problem)
   const so = followers.length === 0 ? '' : `; ${listed(followers)} ${followers.length === 1 ? 'fails' : 'fail'} with it`
-  return `${names}${role === undefined ? ' ' : ': '}${text}${so}`
+  return `${names}${hosts.length === 1 && text.startsWith('does not answer') ? ' ' : ': '}${text}${so}`
 }
 
 const listed = (names: readonly string[]): string =>
@@ -154,9 +154,10 @@ const endLines = (
     const below = details === '' || isBeside ? [] : [style.dim(details)]
     return ['', isBeside ? `${style.red(text)} · ${style.dim(details)}` : style.red(text), ...below]
   }
-  const end = checks === 0 ? 'nothing to check' : 'all is well'
+  const passed = checks === 0 ? 'nothing to check' : style.green('all is well')
+  const end = causes.length === 0 ? passed : style.yellow(`${count(causes.length, 'problem')}, and no check fails yet`)
   const gap = causes.length + drift.length === 0 ? [] : ['']
-  return [...gap, `${counted.join(' · ')} · ${checks === 0 ? end : style.green(end)}`]
+  return [...gap, `${counted.join(' · ')} · ${end}`]
 }
 
 /** Columns of an answer beside its check, and where it is shown whole. */

@@ -28,6 +28,8 @@ export type HealthCheck = Readonly<{
   remedy?: readonly [playbook: string, ...words: readonly string[]]
   /** True: it also fails where another host is off or broken. Default false. */
   ofOthers?: boolean
+  /** True: a failure cuts the host off from the cluster, which explains failures on every host. Default false. */
+  isolates?: boolean
   /** `answer` is without white space at its ends; `status` is the exit status of `ask`. */
   judge: (answer: string, status: number) => boolean
   /** The answers of all hosts must be one and the same. Default false. */

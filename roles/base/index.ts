@@ -3,7 +3,7 @@ import { BackupVars } from '../backup/vars.ts'
 import { ConsulVars } from '../consul/vars.ts'
 import { DockerVars } from '../docker/vars.ts'
 import { NomadVars } from '../nomad/vars.ts'
-import { interfaceIsKnown } from './interface.ts'
+import { interfaceIsKnown, interfaceIsUp } from './interface.ts'
 import { hasSettings, kernelSettings } from './kernel.ts'
 import { knowsNodes, namesOfNodes } from './names.ts'
 import { letsNodesIn } from './own-firewall.ts'
@@ -52,9 +52,10 @@ export default defineRole(
     preflight: machineChecks,
     reads: [BackupVars, ConsulVars, DockerVars, NomadVars],
     health: (input) => [
-      // these two are the cause of much that other checks find
+      // these three are the cause of much that other checks find
       spaceLeft(input.host),
       interfaceIsKnown(input.host),
+      interfaceIsUp(input.host),
       ...baseHealth,
       hasSettings(input.vars.maxMapCount),
       knowsNodes(input.hosts),

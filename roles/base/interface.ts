@@ -16,3 +16,19 @@ echo "$now"`,
   problem: (answer) => `the private interface is not as it was set up: ${answer}`,
   judge: (answer, status) => status === 0 && answer !== '',
 })
+
+/** Passes when the interface has another address: then the inventory is wrong, and a reboot would not help. */
+export const interfaceIsUp = ({ privateIp }: Pick<Host, 'privateIp'>): HealthCheck => ({
+  name: 'private network',
+  ask: `
+known=$(sed -n 's/^Description=.* //p' ${CLAMP} 2>/dev/null)
+if [ -z "$known" ] || ip -o -4 address show up | grep -qF -e ' ${privateIp}/' -e ": $known "; then echo attached
+elif [ -e "/sys/class/net/$known" ]; then echo down
+else echo missing; fi`,
+  expect: 'attached; else attach the machine to its private network, and reboot it',
+  problem: (answer) => `the private interface is ${answer} (is the machine attached to its network?)`,
+  // reboot.mjs rejects a host without its private address
+  remedy: ['exec', '--limit', 'HOSTS', 'systemd-run --on-active=2 reboot'],
+  isolates: true,
+  judge: (answer) => answer === 'attached',
+})

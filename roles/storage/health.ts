@@ -7,22 +7,46 @@ export type Stored = Readonly<{ path: string; device?: Readonly<{ name: string; 
 /** CrateDB puts no more shards on a disk that is 85 % full. Source: cluster.routing.allocation.disk.watermark.low */
 const FULL = 80
 
-/** Whether the directories are there, with space left. On a device they are there only while it is mounted. */
-export const storageHealth = (volumes: readonly Stored[]): readonly HealthCheck[] =>
-  volumes.map(({ path, device }) => ({
-    name: `volume ${path}`,
-    ask: `
+export const storageHealth = (volumes: readonly Stored[]): readonly HealthCheck[] => [
+  ...volumes.map(hasSpace),
+  ...volumes.map(isNotDeleted),
+]
+
+/** On a device the directory exists only while the device is mounted. */
+const hasSpace = ({ path, device }: Stored): HealthCheck => ({
+  name: `volume ${path}`,
+  ask: `
 [ -d '${path}' ] || { echo 'it is missing'; exit 1; }
 set -- $(df -h --output=avail,pcent,ipcent -- '${path}' | tail -n 1)
 echo "$1 left, $2 used"
 [ "\${2%\\%}" -lt ${FULL} ] || exit 1
 case $3 in 9?% | 100%) echo "$3 of its inodes are used"; exit 1 ;; esac
 ${device === undefined ? '' : larger(device)}`,
-    expect: `less than ${FULL} % used; else delete data or enlarge the volume: docs/roles/storage.md`,
-    problem: (answer) =>
-      `the volume ${path} ${/^\d/.test(answer) ? 'is nearly full' : 'has a problem'}: ${answer.split('\n').join('; ')}`,
-    judge: (answer, status) => status === 0 && /^\d/.test(answer),
-  }))
+  expect: `less than ${FULL} % used; else delete data or enlarge the volume: docs/roles/storage.md`,
+  problem: (answer) =>
+    `the volume ${path} ${/^\d/.test(answer) ? 'is nearly full' : 'has a problem'}: ${answer.split('\n').join('; ')}`,
+  judge: (answer, status) => status === 0 && /^\d/.test(answer),
+})
+
+/** A container keeps the directory that it started with, even after a run has made a new one. Source: proc_pid_mountinfo(5) */
+const isNotDeleted = ({ path }: Stored): HealthCheck => ({
+  name: `containers on ${path}`,
+  // a request to its socket would start Docker
+  ask: `systemctl -q is-active docker.service || { echo 0; exit; }
+set -- $(docker ps -q --filter volume=${path})
+for id; do
+  ! grep -qF '/${path.split('/').at(-1)}//deleted ' "/proc/$(docker inspect -f '{{.State.Pid}}' "$id")/mountinfo" || { echo deleted; exit 1; }
+done
+echo $#`,
+  expect: 'none that uses a deleted directory',
+  problem: (answer) =>
+    answer === 'deleted'
+      ? `a container still uses the deleted directory ${path}`
+      : 'Docker does not list its containers',
+  // Nomad starts them again
+  remedy: ['exec', '--limit', 'HOSTS', `docker stop $(docker ps -q -f volume=${path})`],
+  judge: (answer, status) => status === 0 && /^\d+$/.test(answer),
+})
 
 const larger = ({ name, fsType, place }: NonNullable<Stored['device']>): string => `
 ( ${fillsDevice(name, fsType, place).unless}

@@ -192,3 +192,20 @@ test('roles without checks are not said to be well', (t) => {
   const lines = statusLines(overviewOf({ ...seen([]), roles: role ? [role] : [], found: [] }), plain)
   t.is(lines.at(-1), '3 hosts · 0 checks · nothing to check')
 })
+
+test('names a missing interface as the only cause of failures on all hosts', (t) => {
+  const more = { isolates: true, remedy: ['exec', '--limit', 'HOSTS', 'reboot'] } as const
+  const failures = [
+    { host: 'node-1', role: 'consul' },
+    { host: 'node-3', role: 'base', problem: 'the private interface is missing', more },
+  ]
+  const errors = [{ host: 'node-3', message: 'no interface has the private address' }]
+  t.deepEqual(told(overviewOf(seen(failures, { errors }))), [
+    ['node-3', 'the private interface is missing', 'consul', 'npx caravan exec --limit node-3 reboot'],
+  ])
+})
+
+test('does not print "all is well" below a cause', (t) => {
+  const lines = statusLines(overviewOf(seen([], { planned: { 'node-1': [stops('backup')] } })), plain)
+  t.is(lines.at(-1), '3 hosts · 39 checks · 1 problem, and no check fails yet')
+})

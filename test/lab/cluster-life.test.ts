@@ -1,15 +1,12 @@
-import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { generateIdentity } from 'age-encryption'
 import test, { type ExecutionContext } from 'ava'
-import { issue } from '../../core/resources/certificate/issue.ts'
-import type { CertificateAuthority } from '../../core/secrets/authority.ts'
-import { asAuthority } from '../../core/secrets/authority.ts'
 import { labDir, labReset, labStart, labStop, labUp, nodeNamed } from '../../lab/index.ts'
 import { askConsul, askNomad, bodyOf, eventually, secret } from './cluster.ts'
+import { authorityOf, letExpire } from './expiry.ts'
 import { FULL, saySkipped, slow } from './full.ts'
 import { changedNothing, invocationOf, NODES, on, type Ran, site } from './machines.ts'
 import { type OwnInventory as Inventory, siteWith } from './own-inventory.ts'
@@ -131,21 +128,6 @@ slow('with two of three servers stopped a run fixes the cluster', async (t) => {
 })
 
 /** The CA of the lab's Consul or Nomad, as `secrets.mjs show` tells it. */
-const authorityOf = async (name: string): Promise<CertificateAuthority> => {
-  const [certificate = '', key = ''] = (await secret(name)).match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? []
-  return asAuthority({ certificate: `${certificate}\n`, key: `${key}\n` })
-}
-
-/** Gives an agent a certificate as it had, which ends in some seconds. */
-const letExpire = async (name: string, unit: 'consul' | 'nomad', ca: CertificateAuthority): Promise<void> => {
-  const file = `/etc/${unit}.d/tls/agent.pem`
-  const old = new X509Certificate(await on(name, `openssl x509 -in ${file}`))
-  const names = (old.subjectAltName ?? '').split(', ').map((one) => one.replace(/^(DNS|IP Address):/, ''))
-  const subject = old.subject.replace(/^CN=/, '')
-  const pem = await issue({ subject, names, days: 10 / 86_400, ca })
-  await on(name, `umask 077; cat >${file} <<'END'\n${pem}END`)
-}
-
 slow('with all certificates expired a run fixes the cluster', async (t) => {
   for (const unit of ['consul', 'nomad'] as const) {
     const ca = await authorityOf(`${unit}-ca`)
