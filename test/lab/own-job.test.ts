@@ -3,7 +3,8 @@ import { dirname, join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { projectRoot } from '../../core/local/project.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
-import { askNomad, eventually, secret } from './cluster.ts'
+import { eventually } from './cluster.ts'
+import { purge } from './jobs.ts'
 import { converged, planOf, site } from './machines.ts'
 
 const IMAGE = `hello.image=${REGISTRY}/busybox:lab`
@@ -42,7 +43,7 @@ test('the job of docs/nomad-job.md runs, is left alone when nothing differs, and
     t.is(other.exit, 2)
     t.deepEqual(planOf(other, 'node-1'), ['firm nomadJob hello: web.server.Template.EmbeddedTmpl'])
   } finally {
-    await askNomad('node-1', await secret('nomad-management-token'), '/v1/job/hello?purge=true', '-X DELETE')
+    await purge('hello')
     await eventually('node-1', '! docker ps | grep server-', 30)
   }
 })

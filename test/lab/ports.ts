@@ -1,4 +1,8 @@
 import { connect } from 'node:net'
+import { ROUTER } from '../../lab/config.ts'
+import { nodeNamed } from '../../lab/index.ts'
+import { run } from '../../lab/shell.ts'
+import { on } from './machines.ts'
 
 const ALL = 65_535
 // Connections at once; a machine of the lab refuses a closed port at once.
@@ -34,3 +38,17 @@ const takes = (host: string, port: number): Promise<boolean> =>
         else reject(error)
       })
   })
+
+/** As `openPorts`, for the public interface of a machine. The lab has only link-local IPv6, so the router scans. */
+export const openPortsOverIpv6 = async (name: string): Promise<readonly number[]> => {
+  const link = `pub-${name}`
+  const inRouter = (...argv: readonly string[]) => run(['ip', 'netns', 'exec', ROUTER, ...argv])
+  const mac = await inRouter('cat', `/sys/class/net/${link}/address`)
+  // the router drops neighbour discovery
+  await inRouter('ip', 'address', 'replace', 'fe80::1/64', 'dev', link, 'nodad')
+  await inRouter('ip', 'neighbour', 'replace', 'fe80::2', 'lladdr', nodeNamed(name).publicMac, 'dev', link)
+  await on(name, `ip address replace fe80::2/64 dev eth0 nodad; ip neighbour replace fe80::1 dev eth0 lladdr ${mac}`)
+  return JSON.parse(await inRouter(process.execPath, import.meta.filename, `fe80::2%${link}`))
+}
+
+if (import.meta.main) console.log(JSON.stringify(await openPorts(process.argv[2] ?? '')))

@@ -10,8 +10,10 @@ import { labReset, labUp } from '../../lab/index.ts'
 import { ensureMirror } from '../../lab/mirror/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { between, randomOf, seed } from '../faults/random.ts'
+import { content, fill, holdTimers, PLACE, provideKey, startStore } from './backups.ts'
 import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './cluster.ts'
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
+import { purge, submit } from './jobs.ts'
 import { converged, inventoryText, invocationOf, labInventory, NODES, on, planOf, site } from './machines.ts'
 import { type Tallies, tallied, underTraffic } from './traffic.ts'
 
@@ -67,12 +69,6 @@ const READER = `job "reader" {
   }
 }`
 
-const submitReader = async (token: string): Promise<void> => {
-  const parse = `-X POST -d ${quote(JSON.stringify({ JobHCL: READER, Canonicalize: true }))}`
-  const Job = bodyOf(await askNomad('node-1', token, '/v1/jobs/parse', parse))
-  bodyOf(await askNomad('node-1', token, '/v1/jobs', `-X POST -d ${quote(JSON.stringify({ Job }))}`))
-}
-
 /** Prints what the template of the job has read, by way of its service. */
 const readBy = `port=$(dig +short @127.0.0.1 -p 8600 reader.service.consul SRV | awk '{ print $3 }')
 curl -sf -m 5 "http://${labNodes(1)[0]?.privateIp}:$port/"`
@@ -101,9 +97,11 @@ slow(
     writeFileSync(labInventory(), inventoryText().replace(/^ {2}nomad: .*$/m, `  nomad: ${first}`))
     await converged(t)
     const token = await secret('nomad-management-token')
-    await submitReader(token)
+    await submit(READER)
     const read = await eventually('node-1', readBy, 120)
     t.is(read, 'node-1 node-2 node-3')
+    // for the restore below: the key of this variable is a file
+    await fill('of 1.6', 'one', 'two')
     const nodes = await allocationsOf(token, 'crate')
     t.is(nodes.length, 3)
     for (const version of others) {
@@ -119,15 +117,30 @@ slow(
     const again = await site(['--check'])
     t.is(again.exit, 0, JSON.stringify(NODES.map((name) => planOf(again, name))))
     // with an identity it is another allocation, and reads the same
-    await submitReader(token)
+    await submit(READER)
     await eventually(
       'node-1',
       `[ "$(${readBy} | xargs)" = ${quote(read)} ] && [ "$(docker ps -q --filter name=^reads- | wc -l)" = 1 ]`,
       120,
     )
-    await askNomad('node-1', token, '/v1/job/reader?purge=true', '-X DELETE')
   },
 )
+
+slow('restores a backup of the upgraded cluster onto new machines', async (t) => {
+  t.timeout(HOUR)
+  const store = await startStore()
+  t.teardown(store.end)
+  await provideKey(t)
+  await holdTimers()
+  await converged(t, '--vars', PLACE)
+  await playbook('backup', 'now')
+  await labReset({ nodes: NODES.length, log: t.log })
+  await converged(t, '--vars', PLACE)
+  t.log(await playbook('restore'))
+  t.is(await content(), 'of 1.6, of 1.6, kept, 2 rows')
+  t.is(await eventually('node-1', readBy, 180), 'node-1 node-2 node-3')
+  await purge('reader')
+})
 
 test('a host is rebooted, is whole again, and nobody notices', async (t) => {
   await converged(t)

@@ -1,0 +1,155 @@
+import { readFileSync } from 'node:fs'
+import { request } from 'node:https'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { TLSSocket } from 'node:tls'
+import test, { type ExecutionContext } from 'ava'
+import { ISSUER } from '../../lab/authority.ts'
+import { labReset, labStart, labStop, nodeNamed } from '../../lab/index.ts'
+import { REGISTRY } from '../../lab/mirror/registry.ts'
+import { PROGRAM } from '../../roles/haproxy/publish/certificates.ts'
+import { CERTIFICATES, SERVED } from '../../roles/haproxy/publish/config.ts'
+import { holdTimers, PLACE, provideKey, startStore } from './backups.ts'
+import { askConsul, eventually, patiently, playbook, secret } from './cluster.ts'
+import { FULL, HOUR, saySkipped, slow } from './full.ts'
+import { purge, submit } from './jobs.ts'
+import { changedNothing, converged, NODES, on, site } from './machines.ts'
+import { openPorts, openPortsOverIpv6 } from './ports.ts'
+
+saySkipped('a domain on new machines, a renewal while a node is off, a scan of all ports, and a restored certificate')
+
+const DOMAIN = 'shop.lab'
+const PUBLISH = ['--vars', `haproxy.publish={${DOMAIN}: {service: shop}}`]
+const SHOP = readFileSync(join(import.meta.dirname, 'shop.nomad.hcl'), 'utf8').replace('REGISTRY', REGISTRY)
+
+/** Reads the page as a client that trusts only the lab's authority. Returns the serial number of the certificate. */
+const visit = (name: string): Promise<string> =>
+  new Promise((resolve, reject) => {
+    const options = { host: nodeNamed(name).address, servername: DOMAIN, headers: { host: DOMAIN }, agent: false }
+    request({ ...options, ca: readFileSync(ISSUER), signal: AbortSignal.timeout(20_000) }, (answer) => {
+      const { serialNumber } = (answer.socket as TLSSocket).getPeerCertificate()
+      answer.toArray().then((body) => {
+        if (body.join('') === 'hello') resolve(serialNumber)
+        else reject(new Error(`${name} answers ${answer.statusCode}`))
+      }, reject)
+    })
+      .once('error', reject)
+      .end()
+  })
+
+/** Waits until the nodes serve the page with one certificate that is not `former`. Returns its serial number. */
+const served = (names: readonly string[] = NODES, former?: string): Promise<string> =>
+  patiently(async () => {
+    const [serial = '', ...others] = new Set(await Promise.all(names.map(visit)))
+    if (others.length > 0 || serial === former) throw new Error(`the nodes serve ${[serial, ...others]}`)
+    return serial
+  }, 240)
+
+/** The nodes that requested a certificate on their own since they booted. */
+const requesters = async (): Promise<readonly string[]> => {
+  const logs = await Promise.all(NODES.map((name) => on(name, 'journalctl -b -o cat -u caravan-certificates')))
+  return NODES.filter((_, index) => logs[index]?.includes(`${DOMAIN}: asking`))
+}
+
+const newMachines = (t: ExecutionContext) => labReset({ nodes: NODES.length, log: t.log })
+
+test.after.always('without the job', async () => {
+  await purge('shop')
+  for (const name of NODES) await eventually(name, '! docker ps | grep web-', 60)
+})
+
+test('serves a job over HTTPS on every node after one run, and the next run changes nothing', async (t) => {
+  if (FULL) await newMachines(t)
+  const start = Date.now()
+  await converged(t, ...PUBLISH)
+  const ran = Date.now()
+  await submit(SHOP)
+  await served()
+  t.log(`the run took ${(ran - start) / 1000} s, and all nodes answered ${(Date.now() - ran) / 1000} s later`)
+  t.is((await requesters()).length, 1)
+  const redirect = `curl -s -o /dev/null -w '%{http_code} %{redirect_url}' http://${DOMAIN}/cart`
+  t.is(await on('node-1', redirect), `308 https://${DOMAIN}/cart`)
+  changedNothing(t, await site(['--yes', ...PUBLISH]))
+  t.regex(await patiently(() => playbook('status', '--roles', 'haproxy', ...PUBLISH), 60), /all is well$/)
+})
+
+slow('loses none of 50 requests a second during a renewal', async (t) => {
+  const former = await served()
+  const visits: Promise<readonly string[]>[] = []
+  const start = Date.now()
+  const timer = setInterval(() => {
+    while (visits.length < (Date.now() - start) / 20)
+      visits.push(
+        visit(NODES[visits.length % NODES.length] as string).then(
+          () => [],
+          (error: Error) => [error.message],
+        ),
+      )
+  }, 20)
+  try {
+    await on('node-2', `${PROGRAM} renew ${DOMAIN}`)
+    await served(NODES, former)
+    await sleep(5000)
+  } finally {
+    clearInterval(timer)
+  }
+  t.log(`${visits.length} requests in ${(Date.now() - start) / 1000} s`)
+  t.deepEqual((await Promise.all(visits)).flat(), [])
+})
+
+slow('answers only on ports 22, 80 and 443 of the public interface, over IPv4 and IPv6', async (t) => {
+  for (const name of NODES) {
+    t.deepEqual(await openPorts(nodeNamed(name).address), [22, 80, 443], name)
+    t.deepEqual(await openPortsOverIpv6(name), [22, 80, 443], name)
+  }
+})
+
+slow('renews on another node when the node that requested the certificate is off', async (t) => {
+  const former = await served()
+  const [off = ''] = await requesters()
+  const others = NODES.filter((name) => name !== off)
+  await labStop(off)
+  // The program's clock reads the last day of the certificate, as long as the node has this one.
+  const late = `mkdir -p /run/late /run/systemd/system/caravan-certificates.service.d
+cp ${SERVED}/${DOMAIN}.pem /run/late/former
+cat >/run/late/date <<'END'
+#!/bin/sh
+[ "$*" = +%s ] && cmp -s /run/late/former ${SERVED}/${DOMAIN}.pem || exec /usr/bin/date "$@"
+exec /usr/bin/date -d "$(openssl x509 -noout -enddate -in /run/late/former | cut -d = -f 2) 1 day ago" +%s
+END
+chmod +x /run/late/date
+printf '[Service]\\nEnvironment=PATH=/run/late:%s\\n' "$PATH" >/run/systemd/system/caravan-certificates.service.d/late.conf
+systemctl daemon-reload`
+  await Promise.all(others.map((name) => on(name, late)))
+  const renewed = await served(others, former).finally(() => labStart(off))
+  t.is(await served(), renewed, 'the node that comes back has it too')
+})
+
+slow('serves the same certificate on new machines after a restore, without a request to the authority', async (t) => {
+  t.timeout(HOUR)
+  const store = await startStore()
+  t.teardown(store.end)
+  await provideKey(t)
+  await holdTimers()
+  await converged(t, ...PUBLISH, '--vars', PLACE)
+  // the program for certificates consults the program for backups
+  await on('node-1', `${PROGRAM} renew ${DOMAIN}`)
+  await sleep(3000)
+  const before = await served()
+  await playbook('backup', 'now')
+  await newMachines(t)
+  await converged(t, ...PUBLISH, '--vars', PLACE)
+  t.log(await playbook('restore'))
+  t.is(await served(), before)
+  t.deepEqual(await requesters(), [])
+})
+
+test('removes ports, certificates and keys when the domain is taken out', async (t) => {
+  await converged(t)
+  for (const name of NODES) {
+    await eventually(name, `! ss -Hltn '( sport = :80 or sport = :443 )' | grep .`, 30)
+    t.is(await on(name, `ls -d ${CERTIFICATES} /etc/caravan-certificates 2>/dev/null || :`), '', name)
+  }
+  const keys = await askConsul('node-1', await secret('consul-management-token'), '/v1/kv/caravan/certificates/?keys')
+  t.regex(keys, /404$/)
+})
