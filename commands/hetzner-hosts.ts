@@ -42,7 +42,7 @@ export const hostsAtHetzner = async (file: string, dir: string): Promise<HostsAt
   }
 }
 
-// What is wrong with the file is told by whoever reads the whole of it.
+// The reader of the whole file reports its errors.
 const wantedIn = (file: string): Readonly<{ groups: Groups; network: string }> => {
   try {
     const text = readFileSync(file, 'utf8')

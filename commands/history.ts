@@ -9,7 +9,7 @@ import { type FindLab, inventoryPaths, runCommand } from './runner.ts'
 
 const usage = {
   playbook: 'history',
-  summary: 'Shows the runs that are on record, and why a thing is as it is.',
+  summary: 'Lists recorded runs, and shows which run changed a resource.',
   examples: [
     '                              the runs, the newest first',
     '--run 20261122T204853-4711    what that run changed',

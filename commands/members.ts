@@ -16,7 +16,8 @@ export const hostNamed = (playbook: string, words: readonly string[], { hosts }:
   const [name = ''] = words
   const names = hosts.map((host) => host.name)
   // no host by its name: somebody who copies the hint would lose it
-  if (words.length !== 1) throw new UsageError('it takes the name of one host', { hint: `${commandOf(playbook)} HOST` })
+  if (words.length !== 1)
+    throw new UsageError('this command requires the name of one host', { hint: `${commandOf(playbook)} HOST` })
   const host = hosts.find((one) => one.name === name)
   if (host === undefined)
     throw new UsageError(`unknown host "${name}"${didYouMean(name, names)}`, {

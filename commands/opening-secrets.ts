@@ -76,7 +76,9 @@ const clusteredHosts = (plays: readonly Play[], { inventory }: Input): readonly 
 const marksOf = async (host: Host, input: Input): Promise<Marks & Readonly<{ host: Host }>> => {
   const marks = parseMarks(await succeed(host, listMarks, input))
   if (marks === undefined)
-    throw new ProbeError('it did not say whether it is a server of an established cluster', { host: host.name })
+    throw new ProbeError('the host did not report whether it is a server of an established cluster', {
+      host: host.name,
+    })
   return { ...marks, host }
 }
 

@@ -29,7 +29,7 @@ export const orphans = async (plays: readonly Play[], secrets: Providers['secret
   const found = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
     const known = facts.get(host)
     if (known === undefined)
-      throw new CaravanError('no run has seen it yet, so that it is not known what belongs there', {
+      throw new CaravanError('no run has reached this host yet, so its resources are unknown', {
         hint: `${commandOf('site', options)} --check`,
       })
     const { stdout } = await fleet.transport(host).run(listMarked, { timeout: 60 })
@@ -52,5 +52,5 @@ const orphanLines = (found: readonly Orphan[]): string => {
     ...own.map(({ role = '-', path }) => `  ${pad(role, wide)}  ${safeLine(path)}`),
     '',
   ])
-  return `${blocks.flat().join('\n')}\n${count(found.length, 'thing')} that no role declares: docs/day-2/orphans.md says how to remove them\n`
+  return `${blocks.flat().join('\n')}\n${count(found.length, 'thing')} that no role declares: docs/day-2/orphans.md shows how to remove them\n`
 }

@@ -25,7 +25,7 @@ export const rekey = async (
     })
   const own = await recipientsOf(identities)
   for (const one of add)
-    if (!isRecipient(one)) throw new UsageError(`${one} is not a recipient`, { hint: 'it begins with age1' })
+    if (!isRecipient(one)) throw new UsageError(`${one} is not a recipient`, { hint: 'a recipient begins with age1' })
   for (const one of remove) refuseRemoval(one, store.recipients, own)
   const isAgreed =
     remove.length === 0 ||
@@ -59,7 +59,7 @@ export const warnOfOnlyRecipient = (recipients: readonly string[], emit: Ui['emi
 const refuseRemoval = (one: string, recipients: readonly string[], own: readonly string[]): void => {
   if (own.includes(one))
     throw new UsageError(`${one} is your own identity, and without it you could not open the file`, {
-      hint: 'let somebody else who can open the file remove it',
+      hint: 'ask another recipient to remove it',
     })
   if (!recipients.includes(one))
     throw new UsageError(`the file is not encrypted to ${one}${didYouMean(one, recipients)}`, {

@@ -6,7 +6,7 @@ import { withoutSecrets } from './teardown/without.ts'
 
 const usage = {
   playbook: 'remove',
-  summary: 'Takes a host out of the cluster and out of the inventory, and lets the others know.',
+  summary: 'Takes a host out of the cluster and out of the inventory, and updates the other hosts.',
   positionals: 'HOST',
   examples: ['node-4                      the machine itself is yours to delete afterwards'],
   common: leavingFlags,

@@ -35,7 +35,7 @@ export const rename = (site: Pick<Leaving, 'plays' | 'leave' | 'lab'>): Promise<
 export const namesIn = (words: readonly string[], inventory: Inventory): Readonly<{ host: Host; next: string }> => {
   const [name = '', next = ''] = words
   if (words.length !== 2)
-    throw new UsageError('it takes the name of a host, and its new one', {
+    throw new UsageError('this command requires the name of a host, and its new one', {
       hint: `${commandOf(usage.playbook)} node-1 alpha`,
     })
   const problem = dnsLabel.safeParse(next).error?.issues[0]?.message

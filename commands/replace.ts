@@ -10,7 +10,7 @@ import { runSite } from './site.ts'
 
 const usage = {
   playbook: 'replace',
-  summary: 'Gives a new, empty machine the place of one that is gone: its name, its vote, its data from the others.',
+  summary: 'Replaces a lost host with an empty machine, which gets its name, vote and data.',
   positionals: 'HOST',
   examples: ['node-2                      once the new machine has its addresses'],
   common: [

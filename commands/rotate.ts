@@ -34,7 +34,7 @@ export const rotate = async (asked: Asked, plays: readonly Play[], given: Playbo
   const begun = Object.keys(store.rotating ?? {})
   // waits for what is only late, and changes nothing
   if (begun.length === 0 && (await run(names, async () => false)) !== 0)
-    throw new CaravanError('nothing was rotated: some hosts cannot be reached, or are not as the inventory says', {
+    throw new CaravanError('nothing was rotated: some hosts cannot be reached, or differ from the inventory', {
       hint: `${commandOf('site', input.options)}, then again`,
     })
   const fresh = names.filter((name) => !begun.includes(name))

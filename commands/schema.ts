@@ -11,7 +11,7 @@ import { runCommand } from './runner.ts'
 const usage = {
   playbook: 'schema',
   summary: 'Writes inventory.schema.json, by which editors check and complete the inventory.',
-  examples: ['--check     only says whether it fits the roles; exit 1 if not'],
+  examples: ['--check     only checks that it matches the roles; exit 1 if not'],
   common: ['check'],
 } as const
 

@@ -46,8 +46,8 @@ export const tunnel = (about: Tunnel, pages: readonly Page[]): Promise<void> =>
     for (const { name } of pages.filter((page) => served.every((one) => one.page !== page)))
       input.ui.say(`${name.padEnd(8)}  on no host`)
     if (open.length === 0)
-      throw new CaravanError('no host serves any of the pages', {
-        hint: `${commandOf('status', input.options)} says what runs`,
+      throw new CaravanError('no host serves a web UI', {
+        hint: `${commandOf('status', input.options)} shows which services run`,
       })
     const closed = once(process, 'SIGINT')
     input.ui.say('Ctrl-C closes them.')

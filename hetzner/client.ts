@@ -42,7 +42,7 @@ export const openHetzner = (given: Pick<Connection, 'token'> & Partial<Connectio
     if (parsed.success) return parsed.data
     const { path: where = [], message } = parsed.error.issues[0] ?? {}
     throw new HetznerError(`Hetzner's answer to ${method} ${path} is not understood: ${where.join('.')}: ${message}`, {
-      hint: 'has the API changed? a newer Caravan may know it',
+      hint: 'has the API changed? a newer Caravan may support it',
     })
   }
   const finish = (actions: readonly Action[]) => waitFor(actions, to, (ids) => ask(actionsSchema, 'GET', ids))
@@ -117,7 +117,7 @@ const waitFor = async (
     const running = actions.filter(({ status }) => status === 'running')
     if (running.length === 0) return
     if (Date.now() > deadline)
-      throw new HetznerError(`Hetzner is still at work after ${patience} s: ${running[0]?.command}`, {
+      throw new HetznerError(`Hetzner has not finished after ${patience} s: ${running[0]?.command}`, {
         hint: 'run it again to resume',
       })
     await sleep(pause)

@@ -18,10 +18,10 @@ export class HetznerError extends CaravanError {
 
 const CONSOLE = 'console.hetzner.com'
 
-// The words of the API are for its programmers: here is what each means for whoever runs Caravan.
+// The API's messages address programmers. These address users of Caravan.
 const KNOWN: Readonly<Record<string, readonly [what: string, hint: string]>> = {
   unauthorized: [
-    'Hetzner does not know this token',
+    'Hetzner rejects this token',
     `was it deleted, or is it cut off? ${CONSOLE}: your project › Security › API tokens makes another`,
   ],
   token_readonly: ['this token may only read', `make one that may read and write: ${CONSOLE} › Security › API tokens`],
@@ -58,7 +58,7 @@ export const errorOf = (status: number, body: unknown, request: string, token: s
   const { data } = answerSchema.safeParse(body)
   if (data === undefined)
     return new HetznerError(`Hetzner's API answered ${status} to ${request}`, {
-      hint: 'is a portal or proxy in between? status.hetzner.com tells of outages',
+      hint: 'is a portal or proxy in between? status.hetzner.com lists outages',
     })
   const { code, message, details } = data.error
   const [what, hint] = KNOWN[code] ?? [`Hetzner refuses ${request}`, undefined]

@@ -123,11 +123,13 @@ const type = apiType<Want, Have>({
       if (cut.length === 0) return
       const message = `with it ${cut.join(', ')} cannot be reached over a new connection`
       await undo().catch((error: Error) => {
-        throw new ApplyError(`${message}, and what was before could not be put back: ${error.message}`, {
+        throw new ApplyError(`${message}, and the previous rules could not be restored: ${error.message}`, {
           hint: 'console.hetzner.com: take the firewall off the servers',
         })
       })
-      throw new ApplyError(`${message}, so what was before is back`, { hint: 'look at its rules: --check --diff' })
+      throw new ApplyError(`${message}, so the previous rules were restored`, {
+        hint: 'look at its rules: --check --diff',
+      })
     },
   },
 })

@@ -46,7 +46,7 @@ export const bringUp = async (
     await startMirror(log)
     await startAuthority(log)
     if (livedIn && made.length > 0) {
-      log(`letting others use ${made.map(({ name }) => name).join(', ')} (about a minute)`)
+      log(`installing foreign software on ${made.map(({ name }) => name).join(', ')} (about a minute)`)
       await Promise.all(made.map(liveIn))
     }
     await writeInventory(wanted)

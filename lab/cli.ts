@@ -147,7 +147,7 @@ const showStatus = async (): Promise<number> => {
 }
 
 const serveHetzner = async (): Promise<number> => {
-  // whoever has it gets machines of this computer, and with them root
+  // the token gives access to machines of this computer, and so to root
   const token = randomBytes(32).toString('hex')
   const { url, server } = await serveProject(await labProject({ tokens: { [token]: 'write' }, seconds: 1 }))
   console.log(`export HCLOUD_ENDPOINT=${url} HCLOUD_TOKEN=${token}`)

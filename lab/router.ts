@@ -36,7 +36,7 @@ export const routerUp = async (): Promise<void> => {
   await startDaemon('dnsmasq', [...IN_ROUTER, 'dnsmasq', `--conf-file=${labPath('dnsmasq.conf')}`])
 }
 
-/** Removes the network and ends what runs on it, whoever started it: both can be told by the lab's own addresses. */
+/** Removes the network and ends all processes on it. The lab's own addresses identify both. */
 export const routerDown = async (): Promise<void> => {
   const inside = routerExists() ? await run(['ip', 'netns', 'pids', ROUTER]) : ''
   const ports = SERVED_PORTS.map((port) => `src ${PUBLIC.controller}:${port}`).join(' or ')

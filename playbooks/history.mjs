@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Shows the runs that are on record, and why a thing is as it is.
+// Lists recorded runs, and shows which run changed a resource.
 import 'caravan/start'
 
 const { history } = await import('caravan/commands/history')

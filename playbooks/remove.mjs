@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Takes a host out of the cluster and out of the inventory, and lets the others know.
+// Takes a host out of the cluster and out of the inventory, and updates the other hosts.
 import 'caravan/start'
 
 const { remove } = await import('caravan/commands/remove')

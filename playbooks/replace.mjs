@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Gives a new, empty machine the place of one that is gone: its name, its vote, its data from the others.
+// Replaces a lost host with an empty machine, which gets its name, vote and data.
 import 'caravan/start'
 
 const { replace } = await import('caravan/commands/replace')

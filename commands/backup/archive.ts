@@ -59,7 +59,7 @@ export const openArchive = async (
     const isForOthers = /no identity matched/.test(error.message)
     throw new CaravanError(
       isForOthers
-        ? `the backup ${name} is encrypted to others than ${identity}`
+        ? `the backup ${name} is not encrypted to ${identity}`
         : `the backup ${name} is damaged: it is not what was written (${error.message})`,
       { hint: isForOthers ? 'CARAVAN_AGE_IDENTITY names another one' : 'take another one, and look after the store' },
     )

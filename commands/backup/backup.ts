@@ -13,13 +13,13 @@ const usage = {
   positionals: 'now | list | verify [NAME]',
   examples: [
     'now      besides those that the servers take by themselves',
-    'verify   the newest one is opened and read by agents that nobody else reaches',
+    'verify   restores the newest backup into isolated agents',
   ],
   common,
   flags: {
     accept: {
       type: 'boolean',
-      summary: 'with now: what the cluster has counts, although it was made anew or a restore has not ended',
+      summary: 'with now: back up the cluster even if it is new or a restore has not ended',
     },
   },
 } as const

@@ -26,7 +26,7 @@ const PATIENCE = 24 * 3600
 /** Bytes of an archive: more does not fit into this computer's memory. */
 const LARGEST = 2 ** 30
 
-/** The first server that lets us in. @throws CaravanError, or an AggregateError, where none does or it keeps no backups. */
+/** The first server that lets us in. @throws CaravanError, or an AggregateError, where none does or backups are not set up. */
 export const findKeeper = async (input: Input): Promise<Keeper> => {
   const errors: CaravanError[] = []
   const failed = ({ name }: Host, error: unknown) => errors.push(asCaravanError(error).with({ host: name }))
@@ -42,7 +42,7 @@ export const findKeeper = async (input: Input): Promise<Keeper> => {
 const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
   const transport = fleet.transport(host)
   if ((await transport.run(`[ -x ${PROGRAM} ]`)).code !== 0)
-    throw new CaravanError('it keeps no backups', {
+    throw new CaravanError('backups are not set up', {
       host: host.name,
       hint: 'name a place for them in the inventory, and run the site: docs/day-2/backups.md',
     })

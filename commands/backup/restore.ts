@@ -21,7 +21,7 @@ const usage = {
     over: {
       type: 'string',
       value: 'CLUSTER',
-      summary: 'replace what this cluster has; without it you are asked to type its name',
+      summary: 'replace the data of this cluster; without it you are asked to type its name',
     },
     withoutBackup: {
       type: 'boolean',
@@ -80,11 +80,11 @@ const keepPresent = async ({ options, ui }: Input, call: Keeper['call'], spared:
   const name = await call(`now ${spared}`).catch((thrown) => {
     const error = asCaravanError(thrown)
     if (!options.withoutBackup)
-      throw new CaravanError(`what the cluster has now cannot be backed up: ${error.message}`, {
+      throw new CaravanError(`the current data cannot be backed up: ${error.message}`, {
         ...error.details,
-        hint: 'solve that first, or add --without-backup if all that the cluster has now may be lost',
+        hint: 'solve that first, or add --without-backup if the current data may be lost',
       })
-    ui.say(`what the cluster has now is lost: ${error.message}`)
+    ui.say(`the current data is lost: ${error.message}`)
   })
   if (name !== undefined) ui.say(`${name.toString().trim()} has what was there until now`)
 }
@@ -113,7 +113,7 @@ const dataIn = (state: string): readonly string[] =>
     const [what = '', many] = line.split(' ')
     const [thing, where] = WORDS[what] ?? []
     if (thing === undefined || many === '0') return []
-    return [many === '?' ? `${thing}s ${where} that nobody can count` : `${count(Number(many), thing)} ${where}`]
+    return [many === '?' ? `${thing}s ${where} that cannot be counted` : `${count(Number(many), thing)} ${where}`]
   })
 
 /** @throws UsageError unless somebody typed the name of the cluster. */

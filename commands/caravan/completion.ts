@@ -24,7 +24,7 @@ compdef _caravan caravan
 const usage = {
   playbook: 'completion',
   command: 'npx caravan completion',
-  summary: 'Prints what makes your shell complete the words after `caravan`.',
+  summary: 'Prints a shell completion script for `caravan`.',
   positionals: Object.keys(SCRIPTS).join(' | '),
   examples: ['bash >>~/.bashrc     for bash; caravan has to be in your PATH'],
   common: [],

@@ -26,7 +26,7 @@ const pageCalled = (name: string): string => {
 const usage = {
   playbook: 'docs',
   command: 'npx caravan docs',
-  summary: 'Prints a page of the docs of this version, or what pages there are.',
+  summary: 'Prints a page of the docs of this version, or lists the pages.',
   positionals: '[PAGE]',
   examples: ['roles/consul | less     a page'],
   common: [],

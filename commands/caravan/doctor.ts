@@ -14,7 +14,7 @@ import { nodePackages } from './init.ts'
 const usage = {
   playbook: 'doctor',
   command: 'npx caravan doctor',
-  summary: 'Looks at this computer and at the project, changes nothing, and says what to do.',
+  summary: 'Checks this computer and the project, and prints a fix for each problem.',
   common: ['inventory'],
 } as const
 

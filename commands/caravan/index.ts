@@ -53,7 +53,7 @@ const say = (text: string): void => void process.stdout.write(text)
 const unknown = (name: string, known: readonly string[]): UsageError =>
   existsSync(join(projectRoot, 'playbooks'))
     ? new UsageError(`there is no playbooks/${name}.mjs in ${projectRoot}${didYouMean(name, known)}`, {
-        hint: 'npx caravan --help lists what there is; npx caravan init adds the playbooks that are missing',
+        hint: 'npx caravan --help lists the commands; npx caravan init adds the playbooks that are missing',
       })
     : new UsageError(`${projectRoot} has no playbooks`, { hint: 'npx caravan init begins a project here' })
 
@@ -80,7 +80,7 @@ const helpText = (): string => {
     'and without one:',
     ...lines(Object.entries(OWN).map(([name, { summary }]) => ({ name, summary }))),
     '',
-    'npx caravan COMMAND --help says more of each.',
+    'npx caravan COMMAND --help describes a command.',
     '',
   ].join('\n')
 }

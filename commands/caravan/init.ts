@@ -9,7 +9,7 @@ import { runCommand, version } from '../runner.ts'
 const usage = {
   playbook: 'init',
   command: 'npx caravan init',
-  summary: 'Begins a repository for your cluster, or adds what one lacks; what is there stays.',
+  summary: 'Creates a repository for your cluster, or adds its missing files. Existing files stay.',
   positionals: '[DIRECTORY]',
   examples: ['             in this directory', 'infra        in a new one'],
   common: [],
@@ -54,7 +54,7 @@ const recipeFor = (ci: string | undefined): ReadonlyMap<string, string> => {
   if (ci === undefined) return new Map()
   if (ci !== 'github' && ci !== 'gitlab')
     throw new UsageError(`--ci takes github or gitlab, not ${ci}`, {
-      hint: 'docs/ci.md says what another one has to do',
+      hint: 'docs/ci.md lists the steps for other CI systems',
     })
   return new Map([[RECIPES[ci], join(caravanRoot, `docs/ci/${ci}.yaml`)]])
 }

@@ -17,7 +17,7 @@ const usage = {
   examples: [
     '                           what templates there are',
     'consul/consul.hcl.ejs      copies it to templates/; where it is there, shows the difference',
-    'consul/consul.hcl.ejs --keep   yours has what it needs of a newer one: it is no longer told',
+    'consul/consul.hcl.ejs --keep   keep your copy, and stop the warning about a newer one',
   ],
   common: [],
   flags: { keep: { type: 'boolean', summary: "yours was compared with Caravan's, and stays as it is" } },

@@ -9,7 +9,7 @@ import { userData } from './user-data.ts'
 
 const usage = {
   playbook: 'cloud-init',
-  summary: 'Prints the user-data of a host that somebody else makes, and writes its host key into the inventory.',
+  summary: 'Prints the user-data of a host that another tool creates, and writes its host key into the inventory.',
   positionals: 'NAME',
   examples: ['node-1 | hcloud server create --name node-1 --user-data-from-file - …'],
   common: ['inventory'],
@@ -19,7 +19,8 @@ const usage = {
 export const cloudInit = (): Promise<void> =>
   runCommand(usage, async ({ positionals, inventory }) => {
     const [name = '', ...others] = positionals
-    if (name === '' || others.length > 0) throw new UsageError('it takes the name of one host, as in node-1')
+    if (name === '' || others.length > 0)
+      throw new UsageError('this command requires the name of one host, as in node-1')
     const { inventory: file } = inventoryPaths(inventory)
     const { machines, hetzner } = readMachines(file)
     const names = machines.map((machine) => machine.name)

@@ -69,7 +69,7 @@ const warningsOf = (
   ...file.machines.flatMap(({ name, settings: { address, privateIp = '-' } }): [string, string][] => {
     if (address === undefined) return []
     const found = addressesAtHetzner({ name, address, privateIp }, wanted.servers)
-    const hint = 'correct the inventory; without its address the machine is made anew, or adopted'
+    const hint = 'correct the inventory; without its address the machine is created again, or adopted'
     return found === `${address} ${privateIp}`
       ? []
       : [[`${name} has ${address} ${privateIp} in the inventory, and at Hetzner ${found}`, hint]]

@@ -59,5 +59,5 @@ export const replaceHostKey = async (
     if (`${shown?.type} ${shown?.key}` === next) return next
     await sleep(500)
   }
-  throw new ApplyError('it has another host key now, and does not show it', { hint: 'run again' })
+  throw new ApplyError('the host does not present its new host key', { hint: 'run again' })
 }

@@ -18,7 +18,7 @@ const usage = {
   examples: [
     'plan                    what would be made; exit 2 if anything would',
     'apply                   show it, ask, make it, and write the addresses into the inventory',
-    'apply --resize node-1   also turn node-1 off to get the type that the inventory says',
+    'apply --resize node-1   also turn node-1 off to get the type from the inventory',
   ],
   common: ['inventory', 'diff', 'yes', 'json'],
   flags: {

@@ -99,7 +99,7 @@ const waitUntilSpared = async (
     if (spared === undefined)
       throw new WaitError(`the cluster cannot lose this host now: ${reason} (waited ${within} s)`, {
         role: one.role,
-        hint: 'it was left alone; bring back what is missing, then run again',
+        hint: 'the host was not rebooted; bring back what is missing, then run again',
       })
   }
 }
@@ -111,7 +111,7 @@ const soon = (command: 'reboot' | 'poweroff'): string => `systemd-run -q --on-ac
 const rebootHost = async ({ transport }: HostRun, within: number): Promise<true> => {
   const before = await bootOf(transport)
   const { code, stderr } = await transport.run(soon('reboot'))
-  if (before === undefined || code !== 0) throw new ApplyError(`it cannot be rebooted: ${stderr.trim()}`)
+  if (before === undefined || code !== 0) throw new ApplyError(`the host cannot be rebooted: ${stderr.trim()}`)
   return comesBack(transport, before, within)
 }
 
@@ -134,7 +134,7 @@ const comesBack = async (transport: Transport, before: string | undefined, withi
     return now === before ? undefined : now
   })
   if (back === undefined)
-    throw new WaitError(`it was rebooted, and is not back after ${within} s`, {
+    throw new WaitError(`the host was rebooted, and is not back after ${within} s`, {
       hint: "look at its console at its provider's; the hosts after it were left alone",
     })
   return true
@@ -143,14 +143,14 @@ const comesBack = async (transport: Transport, before: string | undefined, withi
 /** Shuts a host down, and waits until it lets nobody in. @throws ApplyError; WaitError */
 const turnOff = async ({ transport }: HostRun, within: number): Promise<false> => {
   const { code, stderr } = await transport.run(soon('poweroff'))
-  if (code !== 0) throw new ApplyError(`it cannot be shut down: ${stderr.trim()}`)
+  if (code !== 0) throw new ApplyError(`the host cannot be shut down: ${stderr.trim()}`)
   const isOff = await poll(Date.now() + within * 1000, () =>
     transport.run(':', { fresh: true, timeout: 10 }).then(
       () => undefined,
       () => true,
     ),
   )
-  if (isOff === undefined) throw new WaitError(`it did not shut down within ${within} s`)
+  if (isOff === undefined) throw new WaitError(`the host did not shut down within ${within} s`)
   return false
 }
 
@@ -169,7 +169,7 @@ const waitUntilWhole = async (
   })
   if (whole === undefined)
     throw new WaitError(
-      `it is back, but not as it was: ${sick.map(({ role, check }) => `${role}: ${check.name}`).join(', ')} (waited ${within} s)`,
-      { hint: 'npx zx playbooks/status.mjs shows what came instead; the hosts after it were left alone' },
+      `the host is back, but these checks fail: ${sick.map(({ role, check }) => `${role}: ${check.name}`).join(', ')} (waited ${within} s)`,
+      { hint: 'npx zx playbooks/status.mjs shows the details; the remaining hosts were not rebooted' },
     )
 }

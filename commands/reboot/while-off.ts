@@ -18,7 +18,7 @@ export const whileOff = async (
 
 /** The same in a run that is given. */
 export const turnedOff = async (given: RunInput, work: () => Promise<void>, patience = PATIENCE): Promise<void> => {
-  // what goes wrong is thrown, and told by whoever asked for this
+  // the caller reports errors
   const run = { ...given, emit: (event: RunEvent) => (event.event === 'error' ? undefined : given.emit(event)) }
   const hostRuns: readonly HostRun[] = run.hosts.map((host) => newHostRun(host, run.fleet, () => hostRuns))
   for (const { host } of hostRuns) await run.fleet.connect(host)

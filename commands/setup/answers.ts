@@ -21,7 +21,7 @@ export const setupFlags = {
     readonly [Each in Name]: Questions[Each]['flag']
   }),
   defaults: { type: 'boolean', summary: 'accept all proposals without asking' },
-  fresh: { type: 'boolean', summary: 'begin anew, without the answers that were given before it was left' },
+  fresh: { type: 'boolean', summary: 'discard the answers of an interrupted set-up' },
   write: { type: 'boolean', summary: 'write the inventory without asking' },
   overwrite: { type: 'boolean', summary: 'the same, also where one is already; that is kept beside it as *.bak-TIME' },
 } as const satisfies Flags

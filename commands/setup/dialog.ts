@@ -64,7 +64,9 @@ export const createDialog = ({ ui, by, ...input }: DialogInput): Dialog => {
       if (problem !== undefined) throw new UsageError(`${open.flag}: ${problem}`)
       const answer = by === 'proposals' ? proposal(answers, key, open) : undefined
       if (answer !== undefined || open.optional) return answer
-      throw new UsageError(`nobody can be asked here: ${open.ask}`, { hint: `give ${open.flag}` })
+      throw new UsageError(`an answer is required, but there is no terminal: ${open.ask}`, {
+        hint: `give ${open.flag}`,
+      })
     },
     reopen: (...keys) => {
       answers.withdraw(...keys)

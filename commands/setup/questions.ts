@@ -66,7 +66,7 @@ export const questions = {
     optional: ({ hasUsers }) => hasUsers,
   },
   port: {
-    flag: { type: 'string', value: 'N', summary: 'the SSH port (default: what your ssh configuration says)' },
+    flag: { type: 'string', value: 'N', summary: 'the SSH port (default: from your ssh configuration)' },
     problem: portProblem,
     read: Number,
     optional: always,
@@ -75,7 +75,7 @@ export const questions = {
     flag: {
       type: 'string',
       value: 'PATH',
-      summary: 'the private key for SSH (default: what your ssh uses by itself)',
+      summary: 'the private key for SSH (default: from your ssh configuration or agent)',
     },
     ask: 'Private key for SSH',
     note: () => ['The path of a file, unless the agent, ~/.ssh/id_* or your ssh configuration has the key.'],
@@ -154,7 +154,7 @@ export const questions = {
     flag: {
       type: 'string',
       value: 'NAME',
-      summary: 'who reaches pages and APIs: private (the cluster itself, and you through SSH) or management',
+      summary: 'access to web UIs and APIs: private (the cluster itself, and you through SSH) or management',
     },
     ask: 'Pages and APIs',
     note: () => [

@@ -68,7 +68,7 @@ const seeKey = async (login: Login, { known }: Reaching): Promise<SeenKey> => {
   const { key } = found
   const isKnown = expected === undefined ? found.known : expected.includes(asLine(key))
   if (expected === undefined || isKnown) return { login, key, known: isKnown, host: asHost(login, key) }
-  throw new ConnectError('its host key is not the one that is known', { hint: 'is it another machine?' })
+  throw new ConnectError('its host key has changed', { hint: 'is it another machine?' })
 }
 
 const asLine = ({ type, key }: HostKey): string => `${type} ${key}`
@@ -90,7 +90,7 @@ const acceptKeys = async (seen: readonly SeenKey[], reaching: Reaching): Promise
 const unknownKey = ({ address }: Login): CaravanError =>
   new CaravanError('its host key is unknown, and there is no terminal to confirm it', {
     host: address,
-    hint: 'compare it with what the machine says on its own console, then pass --accept-new-host-keys',
+    hint: 'compare it with the key on the console of the machine, then pass --accept-new-host-keys',
   })
 
 const showKeys = (seen: readonly SeenKey[], ui: Ui): void => {
@@ -103,7 +103,7 @@ const showKeys = (seen: readonly SeenKey[], ui: Ui): void => {
 }
 
 const askAboutKeys = async (ui: Ui): Promise<void> => {
-  const note = ["A machine's own console tells its key: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"]
+  const note = ["A machine's own console prints its key: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"]
   const asked = { note, hint: 'add --accept-new-host-keys', back: true }
   if (await ui.agree('Are the new ones the keys of your machines?', asked)) return
   throw new CaravanError('the host keys were not accepted: nothing was written')

@@ -152,7 +152,7 @@ const privateAddress = async (
   const { address } = machine.login
   const picked = await dialog.ask(`private address of ${address}`, {
     ask: `Private address of ${address}`,
-    note: ['It has several in this network; the others of the cluster reach it at this one.'],
+    note: ['The machine has several addresses in this network. The other hosts will use this one.'],
     choices: found.map((one) => `${one.address} (${one.name})`),
     flag: '--private-ips',
   })

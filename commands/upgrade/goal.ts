@@ -24,7 +24,7 @@ export const goalOf = (words: readonly string[], versions: Inventory['versions']
   if (set !== undefined && words.length === 1)
     return { versions: { set, ...(versions.accept && { accept: versions.accept }) }, products: ORDER }
   const product = PROGRAMS.find((one) => one === name)
-  const hint = `${commandOf('versions')} outdated says what is newer; ${commandOf('upgrade')} --help`
+  const hint = `${commandOf('versions')} outdated lists newer releases; ${commandOf('upgrade')} --help`
   if (set === undefined && product === undefined)
     throw new UsageError(`there is no product or set "${name}"${didYouMean(name, [...PROGRAMS, ...SETS])}`, { hint })
   if (product === undefined || version === undefined || words.length > 2)

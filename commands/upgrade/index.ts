@@ -18,7 +18,7 @@ const usage = {
   examples: [
     'nomad 2.1.1     by all releases that must come between',
     'current         all products of a set of versions.yaml',
-    '                what the inventory says already; also to go on where it was cut off',
+    '                to the versions in the inventory; also resumes an interrupted upgrade',
     '--check         the way, and what its first step changes',
   ],
   flags: {

@@ -14,7 +14,7 @@ export const installedOn = async ({
   ui,
 }: PlaybookInput<Pick<CommonOptions, 'forks'>>): Promise<ReadonlyMap<Program, Installed>> => {
   const failed = ({ name: host }: { name: string }, error: unknown) =>
-    ui.emit({ event: 'warning', host, message: `what it has is not known: ${asCaravanError(error).message}` })
+    ui.emit({ event: 'warning', host, message: `its installed versions are unknown: ${asCaravanError(error).message}` })
   const told = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
     const { code, stdout } = await fleet.transport(host).run(`${releasesThere(PRODUCTS)}\n${imagesThere}`)
     if (code !== 0) throw new ProbeError(`its stamps cannot be read (exit ${code})`)

@@ -74,6 +74,6 @@ const takeSnapshot = async (play: Play, secrets: SecretsOf, { inventory, fleet }
   }
   throw new CaravanError(`${cluster?.name} gives no snapshot, and without one nothing is upgraded`, {
     detail: errors.map(({ message, details }) => `${details.host}: ${message}`).join('\n'),
-    hint: 'npx zx playbooks/status.mjs says what it lacks; npx zx playbooks/site.mjs fixes its servers',
+    hint: 'npx zx playbooks/status.mjs reports the cause; npx zx playbooks/site.mjs fixes its servers',
   })
 }

@@ -87,7 +87,7 @@ const applySegment = async (
     })
   if (result.code === 76) throw leaseLost()
   if (result.code === 75)
-    throw new ApplyError('an apply of another run is still at work', { hint: 'wait for it to end, then run again' })
+    throw new ApplyError('another run is still applying changes', { hint: 'wait for it to end, then run again' })
   const frames = reader.frames()
   const changed = fragments.find((_, index) => frames.get(index)?.code === CHANGED_SINCE)
   if (changed !== undefined)

@@ -45,7 +45,7 @@ export const probeApis = async (resources: readonly Resource[], api: Api): Promi
     batches.map(async ([type, batch]) => {
       const observed = await apiOf(batch[0] as Resource).observe(batch, api.fetch, api)
       if (observed.length !== batch.length)
-        throw new ProbeError(`the API told of ${observed.length} of ${batch.length} things of ${type.name}`)
+        throw new ProbeError(`the API returned ${observed.length} of ${batch.length} things of ${type.name}`)
       return batch.map((resource, index): [string, unknown] => [identityOf(resource), observed[index]])
     }),
   )

@@ -44,7 +44,7 @@ export const takeLeases = async (hostRuns: readonly HostRun[], input: RunInput):
           })
         if (hostRun !== undefined && applied !== hostRun.applied) hostRun.stale = true
       } catch (error) {
-        // whoever holds a host stops this run; a host that is gone only leaves it
+        // a foreign lease stops this run; a host that is gone only leaves it
         if (error instanceof LeaseError) throw error
         if (hostRun !== undefined) leaveRun(hostRun, error, input.emit)
       }

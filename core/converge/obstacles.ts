@@ -133,7 +133,7 @@ export const LOCKED = {
     'findmnt -o TARGET,OPTIONS on the host shows what is mounted read-only, dmesg why',
   ],
   immutable: ['is immutable', 'lsattr on the host shows a file that is made immutable; chattr -i undoes it'],
-  busy: ['is a mount point, and can neither be replaced nor removed', 'umount it on the host, if nobody needs it'],
+  busy: ['is a mount point, and can neither be replaced nor removed', 'umount it on the host, if it is unused'],
   file: ['is not a directory', AWAY],
 } as const satisfies Readonly<Record<string, Obstacle>>
 

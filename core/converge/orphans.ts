@@ -39,7 +39,7 @@ export const orphansIn = (
 ): readonly Orphan[] => {
   const lines = output.split('\n')
   if (lines.at(-2) !== END)
-    throw new ProbeError('it did not report what Caravan installed', { host: host.name, hint: 'ask again' })
+    throw new ProbeError('the host did not report what Caravan installed', { host: host.name, hint: 'ask again' })
   const isOwn = (play: Play) => hostsOfPlay(play, inventory).some(({ name }) => name === host.name)
   const pathsBy = (play: Play, used: boolean): readonly string[] => [
     ...(play.cluster === undefined ? [] : [markPath(play.cluster.name)]),

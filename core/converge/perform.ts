@@ -91,7 +91,7 @@ const covers = (approved: Planned | undefined, { kind, changes, resource }: Plan
       ),
     ))
 
-// What the person did not approve is never applied, whoever changed it in the meantime.
+// A change that was not approved is never applied.
 const holdToPlan = async (hostRun: HostRun, unapproved: readonly Planned[], input: RunInput): Promise<void> => {
   if (unapproved.length === 0) return
   const names = unapproved.map(({ resource }) => describe(resource)).join(', ')

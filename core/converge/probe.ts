@@ -30,7 +30,7 @@ const batchesOf = (resources: readonly Resource[]): readonly Batch[] => {
 const waitForApply = `
 if [ -e /run/caravan/lock ]; then
   exec 9</run/caravan/lock
-  flock -s -w "\${patience:-300}" 9 || { echo 'an apply of another run is still at work' >&2; exit 75; }
+  flock -s -w "\${patience:-300}" 9 || { echo 'another run is still applying changes' >&2; exit 75; }
   exec 9<&-
 fi`
 
@@ -110,7 +110,7 @@ const hung = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[]): Pr
   const open = [...frames.values()].find(({ code }) => code === undefined)
   if (open === undefined)
     return new ProbeError('the host was silent for too long', {
-      hint: 'is an apply of another run still at work there?',
+      hint: 'is another run still applying changes there?',
     })
   const what = open.index === 0 ? 'facts' : (batches[open.index - 1]?.type.name ?? 'directories')
   return new ProbeError(`the probe of ${what} hangs`, { hint: 'a disk or a network file system that does not answer?' })

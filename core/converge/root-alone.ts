@@ -73,7 +73,7 @@ export const misplaced = (
     const above = directoriesOf(resource).flatMap(upwards)
     const opener = above.map((directory) => opened.get(directory)).find((found) => found !== undefined)
     if (opener === undefined) return []
-    const message = `${describe(resource)} (${resource.at}) is below what ${describe(opener)} (${opener.at}) gives to others than root: ${WHY}`
+    const message = `${describe(resource)} (${resource.at}) is below what ${describe(opener)} (${opener.at}) gives to another user: ${WHY}`
     return new ConflictError(message, { host, resource: describe(resource), hint: HINT })
   })
 }

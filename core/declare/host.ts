@@ -33,7 +33,7 @@ export type Facts = Readonly<{
 /** One machine of the inventory, without facts: what roles may know of other hosts. */
 export type Host = Readonly<{
   name: string
-  /** What we connect to: an address, a name, or an alias of the person's ssh configuration. */
+  /** The SSH destination: an address, a name, or an alias of the person's ssh configuration. */
   address: string
   privateIp: string
   /** The host's place in a stateful job; given once and never renumbered. */
@@ -74,7 +74,7 @@ export type Cluster = Readonly<{
   firewall?: 'external' | 'hetzner' | undefined
   /** Names of warnings that are not shown, such as `cgroups`. */
   acceptWarnings?: readonly string[] | undefined
-  /** Days after which `status` says that a secret should be changed; default 365. */
+  /** Days after which `status` warns that a secret needs rotation; default 365. */
   rotateAfter?: number | undefined
 }>
 

@@ -103,7 +103,7 @@ export type ResourceType<Want, Have> = Readonly<{
   name: string
   /** What two resources must not share on one host. Default: `name:id`. For anything at a path: `path:<path>`. */
   identity?: (id: string) => string
-  /** The identity of the whole that this is one part of: parts share it, but whoever owns the whole is a conflict. */
+  /** The identity of the whole that this is one part of: parts share it, but a resource that owns the whole is a conflict. */
   partOf?: (id: string) => string
   /** One read-only fragment for all of them. It must not write or hang: slow programs run under `timeout`. */
   probe: (all: readonly Resource<Want>[]) => string

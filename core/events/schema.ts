@@ -90,7 +90,7 @@ export const runEvent = z.discriminatedUnion('event', [
     phase,
     seconds: seconds.describe('how long it took'),
   }),
-  event('warning', 'Something is not as it should be; the run goes on.', {
+  event('warning', 'A problem that does not stop the run.', {
     message: z.string().describe('what it is'),
     host: z.string().exactOptional().describe('whose it is; absent: of no single host'),
     hint: z.string().exactOptional().describe('what to do about it'),
@@ -103,12 +103,10 @@ export const runEvent = z.discriminatedUnion('event', [
     foreign: z
       .record(z.string(), z.array(foreign))
       .exactOptional()
-      .describe(
-        'what others changed and what stays as it is: as `hosts`, without `kind`; `from` is as declared, `to` as it is',
-      ),
+      .describe('foreign changes that are kept: as `hosts`, without `kind`; `from` is as declared, `to` as it is'),
     estimate: seconds
       .exactOptional()
-      .describe('how long it takes to apply, by the records of earlier runs; absent: they do not know most of it'),
+      .describe('how long it takes to apply, by the records of earlier runs; absent without enough records'),
     templates: names
       .exactOptional()
       .describe("templates of the project that stand for Caravan's, of the selected roles: `consul/consul.hcl.ejs`"),
@@ -125,7 +123,7 @@ export const runEvent = z.discriminatedUnion('event', [
     ok: z.boolean().describe('false: it failed; an `error` follows, and the host leaves the run'),
     seconds: seconds.describe('how long it took'),
   }),
-  event('stopping', 'A person wants the run to end: what is being applied is finished, and nothing else begins.', {}),
+  event('stopping', 'The user interrupted the run. Changes in progress finish, and no new ones start.', {}),
   event('error', 'Something failed.', { error: error.describe('what is known of it') }),
   event('cluster', 'How a cluster is at the end, by the last probe of its servers. It comes where all were asked.', {
     cluster: z.string().describe('its name, such as `consul`'),

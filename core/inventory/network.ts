@@ -14,5 +14,5 @@ export const privateNetworkProblem = (network: string, guarded: boolean): string
     (range) => isWithin(address, [range]) && Number(bits) >= Number(range.split('/')[1]),
   )
   if (isPrivate || guarded) return undefined
-  return `${network} is not private, and APIs and databases would listen on public addresses: say "firewall: external" once one guards them`
+  return `${network} is not private, and APIs and databases would listen on public addresses: set "firewall: external" once one guards them`
 }

@@ -171,7 +171,7 @@ const duplicates = (data: InventoryFile, yaml: PlacedYaml, key: 'address' | 'pri
   })
 }
 
-/** What listens on public addresses must be guarded, and whoever guards them must know for whom they are. */
+/** Public ports require a firewall, and the firewall requires the allowed addresses. */
 const guardProblems = ({ cluster, hetzner }: InventoryFile, yaml: PlacedYaml): string[] => {
   const { expose, firewall, management = [] } = cluster
   const at = (key: 'expose' | 'firewall') => yaml.placeOf(['cluster', key])
@@ -187,7 +187,7 @@ const guardProblems = ({ cluster, hetzner }: InventoryFile, yaml: PlacedYaml): s
   }
   if (management.length > 0) return []
   return [
-    `${at('expose')}: management opens ports on public addresses: say for whom, by "management: [203.0.113.4]", or "firewall: external" where another firewall guards them`,
+    `${at('expose')}: management opens ports on public addresses: list the allowed addresses in "management: [203.0.113.4]", or "firewall: external" where another firewall guards them`,
   ]
 }
 

@@ -53,7 +53,7 @@ const problemsOf = (schema: z.ZodType, value: unknown, issue: z.core.$ZodIssue):
 const valueAt = (value: unknown, path: YamlPath): unknown =>
   path.reduce<unknown>((at, part) => (at as Readonly<Record<string | number, unknown>> | undefined)?.[part], value)
 
-/** Where a value is of another type than it seems to whoever writes YAML; else nothing. */
+/** Explains a YAML value whose type is not what it looks like. */
 const wrongType = (issue: z.core.$ZodIssue, value: unknown): { words?: string; quoted?: true } => {
   if (issue.code !== 'invalid_type' || !issue.message.startsWith('Invalid input')) return {}
   if (value === undefined) return { words: 'is missing' }

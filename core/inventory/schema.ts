@@ -23,15 +23,20 @@ export const hostSchema = z.strictObject({
     .string()
     .regex(/^[A-Za-z0-9_:][A-Za-z0-9_.:%+-]*$/, 'must be an address, a DNS name or an alias of your ssh configuration')
     .regex(/^([^:]*|.*:.*:.*)$/, 'must be without a port: that is a key of its own, such as port: 2222')
-    .meta({ description: 'What we connect to: an address, a DNS name, or an alias of ~/.ssh/config' }),
+    .meta({ description: 'The SSH destination: an address, a DNS name, or an alias of ~/.ssh/config' }),
   privateIp: ipv4.meta({ description: 'The address in the private network; other hosts are configured with it' }),
   slot: z.int().min(0).optional().meta({ description: 'The place in a stateful job; given once, never renumbered' }),
   user: z
     .string()
     .regex(/^[A-Za-z0-9_][A-Za-z0-9_.@+-]*$/, 'must be a user name')
     .optional()
-    .meta({ description: 'The SSH user; sudo is used when it is not root. Default: what your ssh configuration says' }),
-  port: z.int().min(1).max(65535).optional().meta({ description: 'Of SSH. Default: what your ssh configuration says' }),
+    .meta({ description: 'The SSH user; sudo is used when it is not root. Default: from your ssh configuration' }),
+  port: z
+    .int()
+    .min(1)
+    .max(65535)
+    .optional()
+    .meta({ description: 'The SSH port. Default: from your ssh configuration' }),
   identityFile: sshPath
     .optional()
     .meta({ description: 'Path of the private key, relative to this file; ~/ is your home' }),
@@ -42,7 +47,7 @@ export const hostSchema = z.strictObject({
         .regex(/^[a-z][A-Za-z0-9@.-]+ [A-Za-z0-9+/]+={0,2}$/, 'must be a public host key such as "ssh-ed25519 AAAA…"'),
     )
     .optional()
-    .meta({ description: 'Public host keys that are accepted; no others are then' }),
+    .meta({ description: 'The only host keys that are accepted' }),
   sudoPasswordFile: z
     .string()
     .regex(/^\P{Cc}+$/u, 'must be a path')
@@ -92,7 +97,7 @@ export const clusterSchema = z.strictObject({
     .optional()
     .meta({ description: 'Warnings about hosts that you accept, by the names that they show: `[cgroups]`' }),
   rotateAfter: z.int().min(1).optional().meta({
-    description: 'Days after which `status` says that a secret should be changed; default 365',
+    description: 'Days after which `status` warns that a secret needs rotation; default 365',
   }),
   firewall: z.enum(['external', 'hetzner']).optional().meta({
     description:
@@ -154,9 +159,9 @@ export const hetznerSchema = z
       placementGroup: hetznerName
         .optional()
         .meta({ description: "Keeps the servers on different computers of Hetzner's; default: the cluster's name" }),
-      identityFile: sshPath
-        .optional()
-        .meta({ description: 'The private key that opens new machines; default: what your ssh uses by itself' }),
+      identityFile: sshPath.optional().meta({
+        description: 'The private key that opens new machines; default: from your ssh configuration or agent',
+      }),
       groups: z.record(dnsLabel, z.string().min(1)).default({}).meta({
         description: 'Servers that are hosts without being named here: group → label selector, as in role=web',
       }),

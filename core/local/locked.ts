@@ -36,7 +36,7 @@ const take = async (lock: string): Promise<boolean> => {
 }
 
 // Two may find the same dead holder, and the slower one must not remove the lock that the quicker one took since. So
-// whoever removes it takes a lock for that first, which is named after the dead: a name that no other process ever has.
+// the process that removes it takes a lock for that first, which is named after the dead: a name that no other process ever has.
 const sweep = async (lock: string): Promise<void> => {
   const holder = await holderOf(lock)
   if (!hasEnded(holder)) return

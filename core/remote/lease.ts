@@ -9,7 +9,7 @@ export class LeaseError extends CaravanError {}
 /** This run has no lease any more. */
 export const leaseLost = (): ApplyError =>
   new ApplyError('the lease of this run is gone: it slept too long, the host was rebooted, or another run took over', {
-    hint: 'run again: it observes everything anew',
+    hint: 'run again to get a new plan',
   })
 
 /** Who wants to change a host, as the lease says it to others. */
@@ -22,7 +22,7 @@ export type Claim = Readonly<{
   process?: string | undefined
 }>
 
-/** What whoever takes a lease learns. */
+/** The result of an attempt to take a lease. */
 export type Taken = Readonly<{
   /** What `LAST_APPLIED` says now. */
   applied: string

@@ -50,7 +50,7 @@ export const opening: readonly Rule[] = [
   [
     /connect to (?:host|address) (\S+) port \d+: (No route to host|Network is unreachable|Host is down)/,
     (_, [, where, why]) => ({
-      message: `there is no way to ${where}: ${why?.toLowerCase()}`,
+      message: `cannot reach ${where}: ${why?.toLowerCase()}`,
       hint: 'check the address, your network or VPN',
     }),
   ],
@@ -125,7 +125,7 @@ function changedKey(peer: Peer, found: RegExpExecArray): Verdict {
   const place = /Offending \S+ key in (\S+):(\d+)/.exec(found.input)
   const remedy = place ? `delete line ${place[2]} of ${place[1]}` : `run ssh-keygen -R ${address}`
   return {
-    message: `the host key of ${whose(peer)} is not the one that is known: was the machine made anew, or is somebody in between?`,
+    message: `the host key of ${whose(peer)} has changed: the machine was reinstalled, or an attacker intercepts the connection`,
     hint: `compare it with the machine's own; if it is right, ${pinned ? `correct hostKeys of ${name} in the inventory` : remedy}`,
     ...detail,
   }

@@ -12,7 +12,7 @@ export type SecretsFile = Readonly<{
   save: (kept: ReadonlyMap<string, string>) => Promise<void>
   /** What a server that keeps `kept` is to keep instead; undefined: it may stay, or nothing was saved yet. */
   keptInstead: (kept: string) => string | undefined
-  /** Encrypts something else as the file is: whoever opens the file opens that too. */
+  /** Encrypts other data to the recipients of the file. */
   encrypt: (content: Uint8Array) => Promise<Uint8Array>
 }>
 

@@ -59,7 +59,7 @@ export class Secret {
   toString(): never {
     throw new DeclarationError(`the secret ${this.#name} was about to be written as text`, {
       at: callSite(),
-      hint: 'hand it over as it is: template(), file() and others take a Secret',
+      hint: 'pass it unchanged: template(), file() and other resources accept a Secret',
     })
   }
 

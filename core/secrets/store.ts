@@ -39,7 +39,7 @@ const schema = z.strictObject({
     .regex(/^[a-z0-9-]{1,63}$/)
     .optional(),
   secrets: values,
-  // whoever deletes all of it may leave the word
+  // a user who deletes all entries may leave the key
   undecided: values.nullish().transform((all) => all ?? undefined),
   rotating: z.record(name, z.strictObject({ stage: z.enum(STAGES), other: value })).optional(),
   since: z.record(name, z.iso.date()).optional(),
@@ -76,7 +76,7 @@ export const unlock = async (path: string, content: Uint8Array, key: FileKey): P
   else for (const identity of key.identities) decrypter.addIdentity(identity)
   const text = await decrypter.decrypt(binary(content), 'text').catch(() => {
     throw new CaravanError(
-      `${path} cannot be opened: ${key.kind === 'passphrase' ? 'the passphrase is another one' : 'it was encrypted for others, or is damaged'}`,
+      `${path} cannot be opened: ${key.kind === 'passphrase' ? 'the passphrase is wrong' : 'it is encrypted to other recipients, or is damaged'}`,
       {
         hint: 'CARAVAN_AGE_IDENTITY=/path/of/the/identity that it was made with; your colleagues or your backup have it',
       },
@@ -112,7 +112,7 @@ export const storeText = (store: Store): string => stringify(store, { lineWidth:
 
 export const parseStore = (what: string, text: string): Store => storeIn(what, text)
 
-/** Encrypts something so that whoever can open the store can open it too. */
+/** Encrypts data to the recipients of the store. */
 export const encryptFor = (
   { recipients }: Pick<Store, 'recipients'>,
   key: FileKey,

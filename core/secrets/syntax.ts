@@ -1,7 +1,7 @@
 /** Where a value stands: all that is before it and after it. In what is after, `VALUE` stands for each further value. */
 export type Place = Readonly<{ before: string; after: string }>
 
-/** Writes one value where it stands, so that whoever reads the file gets exactly this value. @throws Refusal */
+/** Writes one value where it stands, so that the parser of the file gets exactly this value. @throws Refusal */
 export type Escaper = (value: unknown, place: Place) => string
 
 /** Stands for a value that is not written yet: the object replacement character, which is not a letter of any syntax. */

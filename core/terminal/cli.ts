@@ -58,7 +58,7 @@ export const parseCommandLine = <const Own extends Flags = NoFlags>(
     name,
     readValue(flagName(name), flag, given.get(flagName(name)), problems),
   ])
-  // Whoever asks for help gets it, whatever else is wrong.
+  // --help wins over any error in the arguments.
   if (problems.length > 0 && !given.has('help'))
     throw new UsageError(problems.join('\n'), { hint: `${usage.command ?? commandOf(usage.playbook)} --help` })
   return Object.freeze({ ...Object.fromEntries(values), positionals }) as Options<Own>

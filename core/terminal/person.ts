@@ -4,7 +4,7 @@ import { ask } from './prompts.ts'
 import { NoAnswer, type Prompt, type PromptStreams, type Question } from './question.ts'
 import type { Style } from './style.ts'
 
-/** The ways to ask whoever sits at the terminal. */
+/** Prompts for the user at the terminal. */
 export type Person = Readonly<{
   /**
    * Asks for a yes; no is the default, and what Ctrl-C and Esc mean.

@@ -174,7 +174,7 @@ const legend = (plan: PlanEvent, { style, columns }: PlanSoFarOptions): readonly
   const { provisional, foreign } = countPlan(plan)
   const texts = [
     provisional === 0 ? [] : '? provisional: depends on an earlier change, and is made only if it is still needed then',
-    foreign === 0 ? [] : '= changed by others, and left as it is',
+    foreign === 0 ? [] : '= changed outside Caravan, and kept',
     (plan.templates ?? []).map((name) => `templates/${safeLine(name)} is yours, in place of Caravan's`),
   ].flat()
   const lines = texts.flatMap((text) => hanging('', text, columns).map(style.dim))

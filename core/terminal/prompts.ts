@@ -12,7 +12,8 @@ export const askSecret = (asked: Question, streams: PromptStreams): Promise<stri
 /** One question. @throws UsageError where nobody can be asked; NoAnswer for Ctrl-C, GoBack for Esc. */
 export const ask = async <T>(prompt: Prompt, asked: Question, streams: PromptStreams): Promise<T> => {
   const { question, hint } = asked
-  if (streams.terminal === undefined) throw new UsageError(`nobody can be asked here: ${question}`, { hint })
+  if (streams.terminal === undefined)
+    throw new UsageError(`an answer is required, but there is no terminal: ${question}`, { hint })
   const askHere = streams.env.TERM === 'dumb' ? askPlainly : askWithKeys
   const outcome = await askHere(prompt, { ...asked, question: safeLine(question) }, streams)
   if (outcome === 'stopped') throw new NoAnswer(`no answer to: ${question}`, { hint })
@@ -71,7 +72,7 @@ const mended: Partial<Record<Prompt['type'], object>> = {
   multiselect: { indicator: { on: '[x]', off: '[ ]' }, emptyError: 'none' },
 }
 
-// A line end that further keys follow at once was pasted with them, and is no Enter: a column of addresses is one answer.
+// A line end that further keys follow at once was pasted with them, and is not an Enter: a column of addresses is one answer.
 const joinPastedLines = (prompt: EventEmitter & { keypress: Keypress; input: string }): void => {
   const { keypress } = prompt
   let enter: NodeJS.Timeout | undefined

@@ -85,7 +85,7 @@ const verdictOf = (progress: Progress, changed: number): string => {
   const failed = [...failedHosts(progress)]
   if (progress.summary?.exit === 2) return 'drift, nothing applied'
   if (progress.summary?.exit === 0) return changed === 0 ? 'nothing to change' : ''
-  if (progress.stopping) return 'stopped: run again, and it goes on'
+  if (progress.stopping) return 'stopped: run again to resume'
   if (failed.length > 0) return `failed on ${hostNames(failed)}`
   return progress.errors.length > 0 ? 'failed' : 'not applied'
 }

@@ -31,7 +31,7 @@ export type UiOptions = Readonly<{
   recordDir?: string
 }>
 
-/** What a run needs of whoever watches it. */
+/** The user interface of a run. */
 export type Ui = Person &
   Readonly<{
     emit: Emit

@@ -3,7 +3,7 @@ import { chmod, lutimes, mkdir, readdir, rename } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { run } from '../shell.ts'
 
-// Zip knows no time before 1980.
+// Zip does not support times before 1980.
 const DATE = new Date('2000-01-01T00:00:00Z')
 
 /** Packs a directory into a zip or compressed tar, by the archive's name. `below`: its directory in there. */

@@ -31,14 +31,14 @@ export const BackupVars = z
     every: z
       .enum(['1h', '2h', '4h', '6h', '12h', '24h'])
       .default('6h')
-      .meta({ description: 'How often; `status` complains of what is older than twice that' }),
+      .meta({ description: 'Interval between backups; `status` fails after two intervals without one' }),
     keep: z.int().min(1).max(900).default(28).meta({ description: 'How many of the newest backups stay' }),
     keepDaily: z
       .int()
       .min(0)
       .max(400)
       .default(14)
-      .meta({ description: 'Of how many days the last backup stays besides; days without one do not count' }),
+      .meta({ description: 'Number of daily backups to keep; days without a backup do not count' }),
     keepWeekly: z.int().min(0).max(400).default(8).meta({ description: 'The same for weeks' }),
     drill: z.enum(['daily', 'weekly', 'monthly']).default('weekly').meta({
       description: 'How often the tables of a backup are restored beside those in use, for proof, and dropped again',

@@ -15,7 +15,7 @@ export const downloadFindings = (
   return [
     {
       level: 'error',
-      message: `it reaches others by IPv6 alone, and ${hostname}, where ${product} comes from, has no IPv6 address`,
+      message: `the host has only IPv6, and ${hostname}, where ${product} comes from, has no IPv6 address`,
       hint: 'let this computer download: downloads: { by: controller } in the inventory; or name a mirror',
     },
   ]

@@ -74,7 +74,7 @@ const clamp = (name: string | undefined) => {
   return [
     unit,
     service('caravan-mss-clamp', { enabled: true, running: true, restartOn: [unit] }),
-    // whoever flushes the tables takes the rule away from a unit that is still active
+    // a flush of the tables removes the rule while the unit stays active
     command('the MSS clamp is in place', {
       unless: `iptables -w -t mangle -C FORWARD ${rule}`,
       run: 'systemctl restart caravan-mss-clamp.service',

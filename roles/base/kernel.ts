@@ -14,7 +14,7 @@ export const kernelSettings = (maxMapCount: number): readonly Resource[] => [
   sysctl(MAP_COUNT, maxMapCount, { atLeast: true }),
 ]
 
-/** Whether the kernel still has them: a boot, or whoever loads settings by hand, may have brought others back. */
+/** Whether the kernel still has them: a boot or `sysctl --system` may have restored other values. */
 export const hasSettings = (maxMapCount: number): HealthCheck => ({
   name: 'kernel settings',
   ask: `sysctl ${Object.keys(SETTINGS).join(' ')} ${MAP_COUNT}`,

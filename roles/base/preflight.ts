@@ -15,12 +15,12 @@ export const machineChecks = (input: {
 const system = ({ facts: { os } }: HostWithFacts): readonly Finding[] =>
   os.id === 'debian' || os.id === 'ubuntu'
     ? []
-    : [{ level: 'error', message: `runs ${os.id} ${os.version}`, hint: 'Caravan knows Debian and Ubuntu' }]
+    : [{ level: 'error', message: `runs ${os.id} ${os.version}`, hint: 'Caravan supports Debian and Ubuntu' }]
 
 const architecture = ({ facts: { arch } }: HostWithFacts): readonly Finding[] =>
   arch === 'amd64' || arch === 'arm64'
     ? []
-    : [{ level: 'error', message: `is a machine of ${arch}`, hint: 'Caravan knows amd64 and arm64' }]
+    : [{ level: 'error', message: `is a machine of ${arch}`, hint: 'Caravan supports amd64 and arm64' }]
 
 const clock = ({ skew, timeSynchronised }: Vitals, maxSkew: number): readonly Finding[] => {
   if (Math.abs(skew) > maxSkew) {

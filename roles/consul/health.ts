@@ -102,7 +102,7 @@ const refusesPlainRpc = ({ privateIp }: Host): HealthCheck => ({
   judge: (answer) => answer === '0',
 })
 
-/** By gossip, for whoever may read names. Whoever has left on purpose is a member for some days still. */
+/** From gossip, with a token that may read names. A member that has left stays listed for some days. */
 const seesMembers = (hosts: readonly Host[], secrets: Secrets): HealthCheck => ({
   name: 'sees all members alive',
   ask: withApi(

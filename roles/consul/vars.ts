@@ -20,7 +20,7 @@ const schema = z.strictObject({
     .enum(['release', 'apt'])
     .default('release')
     .meta({ description: 'The release of `versions`, or the package of the publisher, held' }),
-  version: versionSchema.optional().meta({ description: 'Default: what `versions` says; needed for `from: apt`' }),
+  version: versionSchema.optional().meta({ description: 'Default: from `versions`; needed for `from: apt`' }),
   aptKey: z.string().optional().meta({
     description: 'For `from: apt`: a file with the key of the repository; its fingerprint is checked',
   }),

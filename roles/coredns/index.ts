@@ -26,7 +26,7 @@ const VALIDATE =
   'timeout 2 /usr/local/bin/coredns -conf copy; [ $? = 124 ]'
 
 export const CorednsVars = z.strictObject({
-  version: versionSchema.optional().meta({ description: 'Default: what `versions` says' }),
+  version: versionSchema.optional().meta({ description: 'Default: from `versions`' }),
   upstreams: upstreamsSchema.default(OF_HETZNER).meta({
     description: 'Resolvers that are asked for all other names, in this order; these are those of Hetzner',
   }),
@@ -35,7 +35,7 @@ export const CorednsVars = z.strictObject({
     .string()
     .regex(/^([a-z\d]([a-z\d-]*[a-z\d])?\.)+[a-z]([a-z\d-]*[a-z\d])?$/i, 'must be a name such as example.com')
     .default('example.com')
-    .meta({ description: 'A name with an IPv4 address that the upstreams must know' }),
+    .meta({ description: 'A name with an IPv4 address that the upstreams must resolve' }),
   log: z.boolean().default(false).meta({ description: 'Write every query to the journal, to look for a fault' }),
   keep: keptFiles,
 })

@@ -19,7 +19,7 @@ export const upstreamsSchema = z
           `${input} is the host itself, whose own resolver asks CoreDNS: that would be a loop. Name resolvers of your provider`,
       }),
   )
-  .min(1, 'must name at least one resolver: CoreDNS asks nobody else for public names')
+  .min(1, 'must name at least one resolver: CoreDNS resolves public names only through these')
   .max(15, 'must be 15 at most: CoreDNS takes no more')
 
 /** Source: docs.hetzner.com, "Hetzner recursive name servers" */
@@ -41,7 +41,7 @@ export const upstreamFindings = ({ host, hosts, cluster, vars }: Input): readonl
 
 const noneByIpv6: Finding = {
   level: 'error',
-  message: 'it reaches others by IPv6 alone, and all of its upstreams have IPv4 addresses',
+  message: 'the host has only IPv6, and all of its upstreams have IPv4 addresses',
   hint: `vars: { coredns: { upstreams: ['${OF_HETZNER_BY_IPV6.join("', '")}'] } }, which are Hetzner's`,
 }
 

@@ -19,7 +19,7 @@ export const crateHealth = (task: string, nodes: number, secrets: Secrets): read
     problem: (answer) =>
       /^\d+$/.test(answer)
         ? `${answer} of ${nodes} nodes of CrateDB run`
-        : 'Nomad does not say how many nodes of CrateDB run',
+        : 'Nomad does not report how many nodes of CrateDB run',
     judge: (answer) => answer === `${nodes}`,
   },
   {
@@ -30,7 +30,7 @@ inside true || exit
 address=$(tr '\\0' '\\n' <"/proc/$task_pid/environ" | sed -n 's/^NOMAD_ADDR_http=//p')
 curl -sS -m 8 -o /dev/null -w '%{http_code}' "http://$address/"`,
     expect: '200, or 401 where a password is asked for',
-    problem: 'CrateDB does not answer by the address that others use',
+    problem: 'CrateDB does not answer on its published address',
     judge: (answer) => answer === '200' || answer === '401',
   },
   ...saysOfItself(task, nodes),

@@ -7,13 +7,18 @@ const size = z.string().regex(/^[1-9]\d{0,5}[mg]$/, 'must be a size such as 512m
 
 export const CrateVars = z
   .strictObject({
-    nodes: z.int().min(1).max(99).default(3).meta({ description: 'How many; node N is on the host with slot N' }),
+    nodes: z
+      .int()
+      .min(1)
+      .max(99)
+      .default(3)
+      .meta({ description: 'Number of nodes; node N is on the host with slot N' }),
     image: z
       .string()
       .regex(/^[a-z0-9][\w./:@-]*$/, 'must be the name of an image')
       .default('crate')
-      .meta({ description: 'The image of CrateDB; without a tag it is of the version that the inventory says' }),
-    heap: size.default('1g').meta({ description: 'Of the Java heap; a quarter to a half of the memory is good' }),
+      .meta({ description: 'The image of CrateDB; without a tag it has the version from the inventory' }),
+    heap: size.default('1g').meta({ description: 'Size of the Java heap; a quarter to a half of the memory is good' }),
     memory: z.int().min(64).default(4096).meta({ description: 'MiB that a node may use in all' }),
     cpu: z.int().min(1).default(2000).meta({ description: 'MHz that a node is given at least' }),
     clusterName: z
@@ -70,13 +75,13 @@ export const CrateVars = z
       .min(1)
       .max(600)
       .default(30)
-      .meta({ description: 'Seconds that a node must be well before the next one is taken' }),
+      .meta({ description: 'Seconds that a node must be healthy before the next one is replaced' }),
     healthyDeadline: z
       .int()
       .min(10)
       .max(86_400)
       .default(900)
-      .meta({ description: 'Seconds in which a node must get well, with all copies of data that it keeps' }),
+      .meta({ description: 'Seconds in which a node must become healthy, with all copies of data that it keeps' }),
     attempt: z
       .int()
       .min(0)

@@ -43,7 +43,7 @@ export const unguarded = ({ cluster, vars }: Input): readonly Finding[] =>
     : [
         {
           level: 'error',
-          message: 'expose: management opens pages and APIs on its public address, and nothing would guard them',
-          hint: 'leave firewall.enabled on, or say "firewall: external" in cluster where another firewall guards them',
+          message: 'expose: management opens web UIs and APIs on its public address, and nothing would guard them',
+          hint: 'leave firewall.enabled on, or set "firewall: external" in cluster where another firewall guards them',
         },
       ]

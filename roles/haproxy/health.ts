@@ -42,12 +42,12 @@ const configuration = (input: Input): HealthCheck => ({
 echo active
 said=$(/usr/sbin/haproxy -c -f ${CONFIG} 2>&1) || { echo 'HAProxy would not start again:'; printf '%s\\n' "$said" | grep ALERT | grep -v 'found in' | tail -n 1; exit 1; }
 ${runsConfig(input, configText(input))}`,
-  expect: 'it runs, with what the role says loaded',
+  expect: 'HAProxy runs with the declared configuration',
   problem: (answer) => `HAProxy does not run with its configuration: ${answer.split('\n').at(-1)}`,
   judge: (answer, status) => status === 0 && answer === 'active',
 })
 
-// Whoever has the password of CrateDB's user could change its data: a host that serves it need not know it.
+// The password of CrateDB's user allows writes, so a host that only forwards requests does not get it.
 const http = ({ host: own }: Input, bind: string): HealthCheck => {
   const { host, port } = reachedAt(bind)
   const good = aliveAs(varsOf(own, CrateVars)).at(-1)
@@ -81,7 +81,7 @@ const servers = ({ host }: Input, backend: string): HealthCheck => {
   return {
     name: `servers of ${backend}`,
     ask: `curl -qfsS --noproxy '*' --max-time 8 'http://127.0.0.1:${STATS_PORT}/stats;csv' | awk -F, '$1 == "${backend}" && $2 ~ /^(crate[0-9]+|BACKEND)$/ && $18 !~ /^MAINT/ { printf "%s%s=%s", sep, $2, $18; sep = ", " }'`,
-    expect: `BACKEND and at least ${nodes} servers, all UP; slots that nobody uses and servers of others do not count`,
+    expect: `BACKEND and at least ${nodes} servers, all UP; unused slots and foreign servers do not count`,
     problem: 'HAProxy does not reach all nodes of CrateDB',
     judge: (answer) => {
       const rows = answer.split(', ')

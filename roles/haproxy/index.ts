@@ -25,7 +25,7 @@ import { HaproxyVars } from './vars.ts'
 
 /**
  * HAProxy in front of CrateDB, whose instances it finds through Consul, and the Data Plane API. The configuration is
- * shared with whoever changes it there. Source: HAProxy configuration manual.
+ * shared with the users of that API. Source: HAProxy configuration manual.
  */
 export default defineRole(
   'haproxy',
@@ -42,7 +42,7 @@ export default defineRole(
       ...portsAreFree(vars),
       ...repository(vars.aptSource),
       ...installed,
-      // whoever writes haproxy.cfg again gives it a mode of its own, and there are hashes of passwords in it
+      // haproxy.cfg contains password hashes, and other programs rewrite it with their own mode
       directory('/etc/haproxy', { group: 'haproxy', mode: '0750' }),
       ...beforeConfig(input),
       ...brought,
@@ -92,7 +92,7 @@ export default defineRole(
 const readsOurFile = precondition('haproxy reads haproxy.cfg', {
   check: `found=$(grep -hsE '^[[:space:]]*CONFIG=' /etc/default/haproxy | grep -vE '=["'\\'']?/etc/haproxy/haproxy.cfg["'\\'']?[[:space:]]*$')
 [ -z "$found" ] || { echo "/etc/default/haproxy says $found, so haproxy reads another file"; exit 1; }`,
-  hint: 'remove that line there; what the other file says goes into haproxy.extra, or into haproxy.cfg',
+  hint: 'remove that line, and move the settings of the other file into haproxy.extra, or into haproxy.cfg',
 })
 
 const repository = (source: HaproxyVars['aptSource']): readonly Resource[] => {

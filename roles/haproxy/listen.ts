@@ -39,7 +39,7 @@ export const reachedAt = (bind: string): Readonly<{ host: string; port: string }
   return { host: address === '*' ? '127.0.0.1' : address, port }
 }
 
-/** What others reach. Whoever binds a public address by `httpBind` or `pgBind` wants everybody to. */
+/** A public address in `httpBind` or `pgBind` opens that port to everybody. */
 export const haproxyPorts = (input: Input): readonly Port[] => {
   const { http, pg } = listeningOf(input)
   const { host, cluster, vars } = input
@@ -77,7 +77,7 @@ export const findings = (input: Input & Readonly<{ host: HostWithFacts }>): read
 // Source: HAProxy configuration manual, bind
 const notByIpv6: Finding = {
   level: 'warning',
-  message: 'its pages and PostgreSQL are not on its public address: that is one of IPv6, and * is all of IPv4',
+  message: 'its web UIs and PostgreSQL are not on its public address: that is one of IPv6, and * is all of IPv4',
   hint: "npx zx playbooks/tunnel.mjs opens the pages; haproxy.pgBind: ['[::]:5432'] has PostgreSQL on all addresses",
 }
 
@@ -116,7 +116,7 @@ const clashes = (input: Input): readonly Finding[] => {
 }
 
 /**
- * How CrateDB answers `GET /` while it lives: whoever it asks for a password sees nothing else. Whether it is ready is
+ * How CrateDB answers `GET /` while it lives: a client without a password sees nothing else. Whether it is ready is
  * known to Consul, which names no others. Source: docs/roles/crate.md
  */
 export const aliveAs = ({ authentication }: CrateSettings): readonly string[] =>

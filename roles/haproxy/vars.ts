@@ -62,7 +62,7 @@ export const HaproxyVars = z.strictObject({
       'Further lines of haproxy.cfg under the heads of their sections; those of a section that there is already are added to it',
   }),
   foreign: z.enum(['keep', 'replace']).default('keep').meta({
-    description: 'What becomes of what others changed in haproxy.cfg: it is kept, or ours takes its place',
+    description: 'Whether foreign changes in haproxy.cfg are kept or replaced',
   }),
   keep: keptFiles,
   dataplaneapi: z.boolean().default(true).meta({ description: 'Whether the Data Plane API runs beside HAProxy' }),
@@ -73,7 +73,7 @@ export const HaproxyVars = z.strictObject({
     .string()
     .regex(/^[A-Za-z0-9._-]+$/, 'must be letters, digits, ".", "_" and "-"')
     .default('admin')
-    .meta({ description: 'Who may use the Data Plane API, and the page of statistics from elsewhere' }),
+    .meta({ description: 'User name for the Data Plane API and for remote access to the statistics' }),
 })
 
 export type HaproxyVars = z.infer<typeof HaproxyVars>

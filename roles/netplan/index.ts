@@ -32,7 +32,7 @@ const HINT = 'vars of this host: netplan: { nameservers: [] }'
 
 const notRead: Finding = {
   level: 'error',
-  message: 'nobody would read the nameservers of netplan: systemd-resolved is not installed',
+  message: 'the nameservers of netplan would have no effect: systemd-resolved is not installed',
   hint: `install systemd-resolved, or leave this host out: ${HINT}`,
 }
 

@@ -6,7 +6,7 @@ export const AFTER_BOOT = '/usr/local/lib/caravan/nomad-after-boot'
 /**
  * What Nomad does wrong after a boot, and this keeps from it, once for each boot:
  *
- * - It reattaches to its plugins by the numbers that their processes had, and kills whoever has such a number now: an own
+ * - It reattaches to its plugins by the numbers that their processes had, and kills any process with such a number: an own
  *   container, or itself. So new numbers are moved far away from those that a boot gives out, and the next boot has none
  *   of them. Source: hashicorp/go-plugin, reattach, before 1.7.0, which came with Nomad 1.10
  * - Docker starts the containers that hold the network of an allocation, but only Nomad can give them one, and it does not

@@ -4,7 +4,7 @@ import { CA_FILE } from './files.ts'
 /** Nomad's API on a host. Source: Nomad's "HTTP API" reference. */
 export const API = { url: 'https://127.0.0.1:4646', ca: CA_FILE } as const
 
-/** The same, as whoever may do anything. */
+/** The same, with the management token. */
 export const asManager = (secrets: Secrets) => ({
   ...API,
   tokenHeader: 'X-Nomad-Token',

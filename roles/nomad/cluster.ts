@@ -57,7 +57,7 @@ api /v1/agent/members`,
   removeVoter: (address) =>
     `nomad operator raft remove-peer -peer-id=$(nomad operator raft list-peers | awk '$3 == "${address}:${PORT}" { print $2 }')`,
   forgetMember: (name) => `nomad server force-leave -prune ${name}`,
-  // Which server is asked does not matter, so long as it is alive. Nomad before 1.7 knows no handing over; there an
+  // Which server is asked does not matter, so long as it is alive. Nomad before 1.7 cannot hand over; there an
   // election follows the restart.
   handOver: (host, secrets) =>
     withApi(

@@ -28,7 +28,7 @@ const grants = {
 export const hasIdentities = (version: string): boolean => atLeast(version, '1.10.0')
 
 /**
- * What agents of Nomad may do in Consul. Whoever may write a service may write it on any node, so those that clients have
+ * What agents of Nomad may do in Consul. A token for a service may write it on any node, so those that clients have
  * no business with are left out. Source: Nomad's documentation of 1.6 and 1.10, "Consul ACL"; its changelog, GH-25217
  */
 export const rulesFor = (agents: Agents, version: string, keys: readonly string[] = []): string =>
@@ -44,7 +44,7 @@ export const rulesFor = (agents: Agents, version: string, keys: readonly string[
     '',
   ].join('\n')
 
-/** Lets whoever has them read the keys that begin so. */
+/** Rules that allow reading the keys with these prefixes. */
 export const keyRules = (keys: readonly string[]): readonly string[] =>
   keys.map((key) => `key_prefix "${key}" { policy = "read" }`)
 

@@ -214,7 +214,7 @@ export const namelessNomad: Role = defineRole('nomad', NomadVars, () => [
 ])
 
 /**
- * That no server remembers one that has left: once a minute the leader removes whoever has its address by then. From 1.7 on
+ * That no server remembers one that has left: once a minute the leader removes any server with its address. From 1.7 on
  * they forget it when they are told to, before only by a restart. Source: nomad/leader.go (removeRaftPeer); GH-18463
  */
 export const clearedFromNomad = ({ name }: Host): Role =>

@@ -50,7 +50,7 @@ const sharedNetwork = (network: string, vars: NomadVars): readonly Finding[] => 
     {
       level: 'error',
       message: `Nomad gives containers addresses of ${bridge}, which the private network ${network} has too`,
-      hint: 'give them others: vars: { nomad: { settings: { client: { bridge_network_subnet: 10.200.0.0/20 } } } }',
+      hint: 'choose another subnet: vars: { nomad: { settings: { client: { bridge_network_subnet: 10.200.0.0/20 } } } }',
     },
   ]
 }

@@ -51,6 +51,6 @@ const hanging = ({ Name, NodeName, ModifyTime, TaskStates }: Allocation, now: nu
   const events = Object.values(TaskStates ?? {}).flatMap(({ Events }) => Events ?? [])
   const last = events.toSorted((one, other) => one.Time - other.Time).at(-1)
   return [
-    `${Name} on ${NodeName} for ${Math.floor(seconds / 60)} min: ${last?.DisplayMessage ?? 'its node says nothing'}`,
+    `${Name} on ${NodeName} for ${Math.floor(seconds / 60)} min: ${last?.DisplayMessage ?? 'its node reports no reason'}`,
   ]
 }

@@ -33,7 +33,7 @@ const schema = z.strictObject({
   reserved: z
     .strictObject({ cpu: z.int().min(0), memory: z.int().min(0), disk: z.int().min(0) })
     .default({ cpu: 500, memory: 1024, disk: 10240 })
-    .meta({ description: 'What jobs do not get of the host: MHz, MiB, MiB' }),
+    .meta({ description: 'Resources of the host that jobs cannot use: MHz, MiB, MiB' }),
   infraImage: image
     .default('registry.k8s.io/pause:3.9')
     .meta({ description: 'The image that holds the network of a bridge-mode allocation' }),
@@ -49,7 +49,10 @@ const schema = z.strictObject({
         "Volumes of the host by name; [slot] stands for the host's slot. Each { path, readOnly, owner, group, mode }",
     }),
   raftMultiplier,
-  logLevel: z.enum(['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR']).default('INFO').meta({ description: 'Of the agent' }),
+  logLevel: z
+    .enum(['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR'])
+    .default('INFO')
+    .meta({ description: 'Log level of the agent' }),
   consulKeys: z
     .array(z.string().regex(/^[\w./-]*$/, 'must be the beginning of a key such as apps/web/'))
     .default([])

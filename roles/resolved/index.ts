@@ -46,7 +46,7 @@ export default defineRole(
       notOverruled(
         'systemd/resolved.conf',
         content,
-        'remove it there, or say that something else resolves names: vars: { resolved: { resolver: external } }',
+        'remove it there, or declare another resolver: vars: { resolved: { resolver: external } }',
       ),
       directory('/etc/systemd/resolved.conf.d'),
       conf,
@@ -64,6 +64,6 @@ export default defineRole(
 
 const notManaged: Finding = {
   level: 'warning',
-  message: 'programs of the host do not know names of Consul: systemd-resolved is not installed',
-  hint: 'install systemd-resolved, or say that this is right: vars: { resolved: { resolver: external } }',
+  message: 'programs of the host cannot resolve names of Consul: systemd-resolved is not installed',
+  hint: 'install systemd-resolved, or declare another resolver: vars: { resolved: { resolver: external } }',
 }

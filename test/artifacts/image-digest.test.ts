@@ -12,7 +12,7 @@ import { sha256 } from './server.ts'
 const MANIFEST = '{"schemaVersion":2}'
 const DIGEST = `sha256:${sha256(Buffer.from(MANIFEST))}`
 
-/** A mirror of registries that give a manifest to whoever shows what their other address gave to everybody. */
+/** A mirror of registries that give a manifest to clients with an anonymous token. */
 const registries = async (t: ExecutionContext) => {
   const asked: string[] = []
   const server = createServer(({ url = '', headers }, response) => {

@@ -18,7 +18,7 @@ test('what was kept so far belongs to the first cluster that runs; any other one
   t.is(clusterDir(root, undefined), root)
 })
 
-test('where nothing can be written, whoever has to write says so', (t) => {
+test('reports a place that cannot be written only when a command writes to it', (t) => {
   writeFileSync(join(room, 'file'), '')
   t.notThrows(() => claimDir(join(room, 'file'), 'production'))
   t.is(clusterDir(join(room, 'file'), 'production'), join(room, 'file'))

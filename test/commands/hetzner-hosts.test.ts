@@ -78,7 +78,7 @@ test.serial('a token that is refused is not hidden by what was known', async (t)
   const { read } = await prepare(t)
   await read(GROUPS)
   process.env.HCLOUD_TOKEN = 'x'
-  await t.throwsAsync(read(GROUPS), { message: /does not know this token/ })
+  await t.throwsAsync(read(GROUPS), { message: /rejects this token/ })
 })
 
 test.serial('a label that nothing has, and a server without a private address, are told', async (t) => {

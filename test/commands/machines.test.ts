@@ -248,7 +248,7 @@ const ELSEWHERE = 'hosts: { db: { address: 203.0.113.9, privateIp: 10.33.0.9 } }
 const withKey = (more: string) => THREE_LINES.replace('{', `{ ${more},`)
 const cases: readonly Case[] = [
   ['a token that may only read', THREE_LINES, /network caravan: this token may only read \(HCLOUD_TOKEN\)/, 'reader'],
-  ['a token that is wrong', THREE_LINES, /Hetzner does not know this token \(HCLOUD_TOKEN\)/, 'x'],
+  ['a token that is wrong', THREE_LINES, /Hetzner rejects this token \(HCLOUD_TOKEN\)/, 'x'],
   ['the token of another project', `hetzner: {}\n${ELSEWHERE}`, /none of the hosts .* is in the project of this token/],
   [
     'a type that a location lacks',

@@ -9,8 +9,8 @@ const inventory = { ...inventoryOf([], 2), groups: { web: ['node-2'] } }
 test('a host is named by one word', (t) => {
   t.like(hostNamed('remove', ['node-2'], inventory), { name: 'node-2' })
   const refused: readonly [words: readonly string[], message: string][] = [
-    [[], 'it takes the name of one host'],
-    [['node-1', 'node-2'], 'it takes the name of one host'],
+    [[], 'this command requires the name of one host'],
+    [['node-1', 'node-2'], 'this command requires the name of one host'],
     [['node-3'], 'unknown host "node-3" (did you mean "node-1"?)'],
     [['alpha'], 'unknown host "alpha" (valid: node-1, node-2)'],
   ]
@@ -24,8 +24,8 @@ test('a host is named by one word', (t) => {
 test('a new name is one that a host can have, and nobody has', (t) => {
   t.like(namesIn(['node-1', 'alpha'], inventory), { host: { name: 'node-1' }, next: 'alpha' })
   const refused: readonly [words: readonly string[], message: string | RegExp][] = [
-    [['node-1'], 'it takes the name of a host, and its new one'],
-    [['node-1', 'a', 'b'], 'it takes the name of a host, and its new one'],
+    [['node-1'], 'this command requires the name of a host, and its new one'],
+    [['node-1', 'a', 'b'], 'this command requires the name of a host, and its new one'],
     [['node-1', 'node-2'], 'node-2 is taken in the inventory'],
     [['node-1', 'web'], 'web is taken in the inventory'],
     [['node-1', 'all'], 'all is taken in the inventory'],

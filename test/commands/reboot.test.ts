@@ -98,8 +98,8 @@ test('a host that is needed is not rebooted, nor are those after it', async (t) 
 
 test('one that does not come back whole, or not at all, is the last', async (t) => {
   for (const [script, message] of [
-    ['rm well', 'node-2: it is back, but not as it was: toy: is well (waited 1 s)'],
-    ['echo first >boot', 'node-2: it was rebooted, and is not back after 1 s'],
+    ['rm well', 'node-2: the host is back, but these checks fail: toy: is well (waited 1 s)'],
+    ['echo first >boot', 'node-2: the host was rebooted, and is not back after 1 s'],
     ['rm up', 'node-2: node-2 is not a voter of the cluster (waited 1 s)'],
   ] as const) {
     const { toys, input, errors } = three(t)

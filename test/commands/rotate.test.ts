@@ -62,7 +62,7 @@ test('what is not as the inventory says is fixed first', async (t) => {
   const [before, file] = [token(), readFileSync(join(dir, 'secrets.age'))]
   writeFileSync(join(toy.dir, 'toy-token.taken'), 'something else')
   await t.throwsAsync(site.rotate('toy-token'), {
-    message: 'nothing was rotated: some hosts cannot be reached, or are not as the inventory says',
+    message: 'nothing was rotated: some hosts cannot be reached, or differ from the inventory',
   })
   t.deepEqual([token(), readFileSync(join(dir, 'secrets.age'))], [before, file])
 })

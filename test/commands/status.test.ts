@@ -141,7 +141,7 @@ test('a host that is not as declared is the cause of what the same role misses e
   t.deepEqual([overview.cells['node-1']?.consul, overview.cells['node-3']?.consul], ['follows', 'broken'])
 })
 
-test('what differs where all checks are well is no failure', (t) => {
+test('does not report drift as a failure when all checks pass', (t) => {
   const overview = overviewOf(
     seen([], { planned: { 'node-2': [change('docker', 'json /etc/docker/daemon.json', 'mtu', '1500', '1450')] } }),
   )

@@ -167,7 +167,7 @@ test('snapshots are kept encrypted, for their owner alone; the newest ten and th
 test('without a whole snapshot nothing is upgraded', async (t) => {
   for (const [script, reason] of [
     ["echo 'no leader' >&2; exit 22", 'node-1: no leader'],
-    ['echo what it keeps | gzip | head -c 20', 'node-1: what came is not a whole snapshot'],
+    ['echo what it keeps | gzip | head -c 20', 'node-1: the snapshot is incomplete'],
   ] as const) {
     const { toy, play: own } = server(t, 'node-1', script)
     const { input } = toyInput([toy], {})

@@ -56,5 +56,5 @@ test('a directory that is declared does not speak for what is in it', (t) =>
 
 test('an answer that was cut off is an error, and not a clean host', (t) => {
   for (const lines of [[], ['/etc/web/web.conf']])
-    t.throws(() => found(left, ...lines), { message: 'it did not report what Caravan installed' })
+    t.throws(() => found(left, ...lines), { message: 'the host did not report what Caravan installed' })
 })

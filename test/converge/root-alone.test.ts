@@ -19,7 +19,7 @@ test('who can change a path: each directory on the way counts, and what links le
   make('open', 0o777)
   make('open/own', 0o755)
   make('group', 0o775)
-  // root may give it to a group that nobody is in, such as Debian's staff; whoever else tests is in his own
+  // root may give it to a group that nobody is in, such as Debian's staff; other users are in their own
   const isRoot = process.getuid?.() === 0
   if (isRoot) await sh(`chgrp staff '${at}/group'; mkdir -m 0775 '${at}/shared'; chgrp nogroup '${at}/shared'`)
   make('sticky', 0o1777)
@@ -88,7 +88,7 @@ test('what a run itself gives to a user is not a place for root: refused before 
     const [first] = event?.error.detail?.split('\n') ?? []
     t.is(
       first?.replaceAll(/test\/[^)]+:\d+/g, 'line'),
-      `directory ${home}/.ssh (line) is below what ${opener} (line) gives to others than root: ` +
+      `directory ${home}/.ssh (line) is below what ${opener} (line) gives to another user: ` +
         'root writes only where nobody else can put a link',
     )
     t.false(existsSync(home))

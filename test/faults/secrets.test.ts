@@ -100,7 +100,7 @@ fault('an older secrets file, and a forged one', async (t) => {
   copyFileSync(`${file(dir)}.old`, file(dir))
   const older = await run(toy, dir, 'toy-token', '--yes')
   t.regex(older.said, /is older than what the cluster was given/)
-  // whoever knows a recipient can encrypt to it
+  // anybody can encrypt to a recipient
   const forged = { ...all, 'toy-token': '00000000-0000-4000-8000-000000000000' }
   await writeStore(file(dir), { recipients, secrets: forged }, { kind: 'identities', identities: [] })
   const other = await run(toy, dir, 'toy-token', '--yes')

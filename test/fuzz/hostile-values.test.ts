@@ -175,7 +175,7 @@ test.serial('hostile: a body and a token of HTTP', async (t) => {
   await arrives(t, token, 121)
 })
 
-test('hostile: whoever holds a lease', async (t) => {
+test('hostile: the holder of a lease', async (t) => {
   t.timeout(60 * 60_000)
   const { dir, transport } = toyHost(t)
   for (const [index, text] of texts(130, 20).entries()) {

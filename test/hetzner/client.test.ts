@@ -63,7 +63,7 @@ test('firewall rules come back as Hetzner writes them, and one in use stays', as
 })
 
 for (const [what, token, body, message, hint] of [
-  ['a token that nobody knows', 'x', SERVER, /^Hetzner does not know this token \(HCLOUD_TOKEN\)/, /API tokens/],
+  ['a token that nobody knows', 'x', SERVER, /^Hetzner rejects this token \(HCLOUD_TOKEN\)/, /API tokens/],
   ['a token that may only read', 'reader', SERVER, /^this token may only read \(HCLOUD_TOKEN\)/, /read and write/],
   ['a type that is not offered there', 'writer', { ...SERVER, location: 'ash' }, /unsupported location/, undefined],
   ['a name that is taken', 'writer', { ...SERVER, name: 'taken' }, /one of that name already/, /adopt/],
@@ -113,7 +113,7 @@ test('what another action holds is waited for', async (t) => {
 test('an action that never ends is given up', async (t) => {
   const { hetzner } = await project(t, { seconds: 60 })
   const { actions } = await hetzner.create('servers', SERVER)
-  await t.throwsAsync(hetzner.finish(actions), { message: 'Hetzner is still at work after 2 s: create_server' })
+  await t.throwsAsync(hetzner.finish(actions), { message: 'Hetzner has not finished after 2 s: create_server' })
 })
 
 test('what fails without an answer does not tell the token', async (t) => {

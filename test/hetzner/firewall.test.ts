@@ -107,7 +107,7 @@ test.serial('rules that would cut off this computer are refused before anything 
   t.deepEqual(alone.errors, ['without hosts in the run the address of this computer is unknown'])
 })
 
-test.serial('whoever is shut out already, by a new address, lets that one in', async (t) => {
+test.serial('admits the new address of a controller that is locked out', async (t) => {
   const { converge, firewall } = await cluster(t, { dead: true })
   t.deepEqual((await converge(MANAGEMENT)).errors, ['no answer'])
   t.is((await firewall())?.rules.length, RULES.length)
@@ -119,7 +119,7 @@ test.serial('what was before comes back where a host cannot be reached afterward
   await hetzner.create('firewalls', { ...{ name: 'prod', rules: [rule] } })
   const before = await firewall()
   const { errors } = await converge(MANAGEMENT)
-  t.deepEqual(errors, ['with it node-1 cannot be reached over a new connection, so what was before is back'])
+  t.deepEqual(errors, ['with it node-1 cannot be reached over a new connection, so the previous rules were restored'])
   t.deepEqual(await firewall(), before)
 })
 

@@ -110,7 +110,7 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
   [
     'management without a firewall',
     `cluster: { expose: management }\nhosts:\n  a: { ${host} }`,
-    'inventory.yaml:1:20: management opens ports on public addresses: say for whom, by "management: [203.0.113.4]", or "firewall: external" where another firewall guards them',
+    'inventory.yaml:1:20: management opens ports on public addresses: list the allowed addresses in "management: [203.0.113.4]", or "firewall: external" where another firewall guards them',
   ],
   [
     'management for everybody',
@@ -170,7 +170,7 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
   [
     'a public private network',
     'cluster: { network: 203.0.113.0/24 }\nhosts:\n  a: { address: a, privateIp: 203.0.113.4 }',
-    'inventory.yaml:1:21: network: 203.0.113.0/24 is not private, and APIs and databases would listen on public addresses: say "firewall: external" once one guards them',
+    'inventory.yaml:1:21: network: 203.0.113.0/24 is not private, and APIs and databases would listen on public addresses: set "firewall: external" once one guards them',
   ],
   [
     'an address with a port',

@@ -72,7 +72,7 @@ const unreachable: readonly (readonly [title: string, edit: Partial<HostSettings
   [
     'a changed host key',
     { hostKeys: ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKtgnWixW0vjSAqKfvZa21iLkVQ8tAqXT5BI5PBf661f'] },
-    /^node-1: the host key of 198\.18\.\d+\.11 is not the one that is known: was the machine made anew, or is somebody in between\?\n[\s\S]*try: .*correct hostKeys of node-1/,
+    /^node-1: the host key of 198\.18\.\d+\.11 has changed: the machine was reinstalled, or an attacker intercepts the connection\n[\s\S]*try: .*correct hostKeys of node-1/,
   ],
   [
     'a user without sudo rights',
@@ -150,7 +150,7 @@ const failing: readonly (readonly [
     ':',
     ':',
     ['--limit', NODE, '--vars', 'base.packages=[curl, nope-nope]'],
-    /^node-1 › base › package nope-nope: apply failed: apt knows no package nope-nope: is the name right for this release, and its repository set up\?/,
+    /^node-1 › base › package nope-nope: apply failed: apt does not find the package nope-nope: is the name right for this release, and its repository set up\?/,
   ],
 ]
 

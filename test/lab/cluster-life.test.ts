@@ -83,7 +83,10 @@ slow(
     process.env.CARAVAN_AGE_IDENTITY = identity
     const other = await site(['--inventory', join(labDir(), 'own.yaml'), '--yes'])
     t.is(other.exit, 1)
-    t.regex(`${other.stderr}${other.errors.join('\n')}`, /secrets\.age cannot be opened: it was encrypted for others/)
+    t.regex(
+      `${other.stderr}${other.errors.join('\n')}`,
+      /secrets\.age cannot be opened: it is encrypted to other recipients/,
+    )
     t.is((await site(['--inventory', join(labDir(), 'own.yaml'), '--check', '--roles', 'docker'])).exit, 0)
   },
 )

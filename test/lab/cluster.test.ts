@@ -50,7 +50,7 @@ test('three servers of each vote, and every client is ready with docker and its 
   t.deepEqual(nodes.map(({ Name }) => Name).sort(), [...NODES])
 })
 
-test('whoever has no token and no certificate is refused', async (t) => {
+test('rejects a client without a token and a certificate', async (t) => {
   const statusOf = (answer: string) => answer.slice(answer.lastIndexOf('\n') + 1)
   t.is(statusOf(await askConsul('node-1', '', '/v1/kv/a')), '403')
   for (const [path, body] of [

@@ -18,7 +18,7 @@ const NAME = 'node-4'
 
 test('machines.mjs makes a machine appear, whose first SSH has a known key, and which has another one then', async (t) => {
   await labUp({ log: t.log })
-  // whoever has the token gets machines of this computer
+  // the token gives access to machines of this computer
   const token = randomUUID()
   let userData = ''
   const { url, server } = await serveProject(await labProject({ tokens: { [token]: 'write' }, seconds: 0.1 }), {

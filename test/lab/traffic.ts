@@ -140,7 +140,7 @@ const open = async (
       },
       // what is not `stale` the leader answers. Source: Nomad's HTTP API, "Consistency Modes"
       nomad: { every: 100, ways: read(4646, '/v1/namespaces', 'nomad', { 'X-Nomad-Token': nomadToken }) },
-      // CrateDB asks whoever comes for a password
+      // CrateDB requires a password
       haproxy: {
         every: 20,
         ways: [(signal) => get({ socketPath: fileOf(room, `${privateIp}:4200`), signal, agent: false }, [200, 401])],

@@ -44,7 +44,7 @@ const ssh: readonly [name: string, stderr: string, words: RegExp, askable: boole
     [
       'no route',
       'ssh: connect to host 192.0.2.1 port 22: No route to host',
-      /no way to 192.0.2.1: no route to host/,
+      /cannot reach 192.0.2.1: no route to host/,
       false,
     ],
     ['network down', 'ssh: connect to host 192.0.2.1 port 22: Network is unreachable', /network is unreachable/, false],
@@ -96,7 +96,7 @@ const ssh: readonly [name: string, stderr: string, words: RegExp, askable: boole
     [
       'changed key',
       CHANGED,
-      /is not the one.*ED25519 key SHA256:uScvuhqnHSWM9KnD1qGLi6519y\+lwQbIHblQhaBckog.*delete line 3 of \/p\/known_hosts/s,
+      /has changed.*ED25519 key SHA256:uScvuhqnHSWM9KnD1qGLi6519y\+lwQbIHblQhaBckog.*delete line 3 of \/p\/known_hosts/s,
       false,
     ],
     ['changed pinned key', CHANGED, /correct hostKeys of node-1/, false, { ...peer, pinned: true }],
@@ -109,7 +109,7 @@ const ssh: readonly [name: string, stderr: string, words: RegExp, askable: boole
     [
       'pinned, but another type',
       'No RSA host key is known for node-1 and you have requested strict checking.\nHost key verification failed.',
-      /is not the one.*hostKeys/s,
+      /has changed.*hostKeys/s,
       false,
       { ...peer, pinned: true },
     ],
@@ -123,7 +123,7 @@ const ssh: readonly [name: string, stderr: string, words: RegExp, askable: boole
     [
       'changed key of a jump host',
       `${CHANGED}${JUMP}`,
-      /key of the jump host before box.example.com is not the one.*delete line 3/s,
+      /key of the jump host before box.example.com has changed.*delete line 3/s,
       false,
       { ...peer, pinned: true },
     ],

@@ -55,7 +55,7 @@ it('where a key of another type is known, it is that one which counts', async (t
 it('a key that is not the known one is refused, whatever was asked for', async (t) => {
   const other = newKey(join(room, 'other'))
   const error = await t.throwsAsync<ConnectError>(shown(knowing(other)), { instanceOf: ConnectError })
-  t.regex(error?.message ?? '', /is not the one that is known: was the machine made anew/)
+  t.regex(error?.message ?? '', /has changed: the machine was reinstalled/)
   t.regex(error?.details.hint ?? '', /delete line 1 of/)
   t.false(error?.askable)
 })

@@ -84,7 +84,7 @@ test('what comes back is an output of zx', async (t) => {
   t.true(Buffer.from((await on`printf 'ü☃'`).stdout).equals(Buffer.from('ü☃')))
 })
 
-test('a command that fails rejects with it, and knows its host for whoever shows it', async (t) => {
+test('a command that fails rejects with it, and the error names its host', async (t) => {
   const output: unknown = await on`echo out; echo why >&2; exit 3`.catch((thrown) => thrown)
   t.true(output instanceof ProcessOutput)
   t.like(output, { exitCode: 3, stdout: 'out\n', stderr: 'why\n', ok: false })

@@ -50,7 +50,7 @@ const dirs = new Set<string>()
 
 type Reaching = Readonly<{ ssh?: Partial<SshSettings>; address?: string; dir?: string } & Partial<FleetOptions>>
 
-/** A fleet of one host on the private sshd, with a directory of its own and without the configuration of whoever runs this. */
+/** A fleet of one host on the private sshd, with a directory of its own and without the user's configuration. */
 const reach = ({ ssh, address = '127.0.0.1', dir = mkdtempSync(join(room, 'd')), ...options }: Reaching = {}) => {
   const one = host('node-1', address, { user: sshd.user, port: sshd.port, identityFile: sshd.key, ...ssh })
   const fleet = sshFleet([one], { dir, acceptNewHostKeys: false, ownConfig: [], ...options })
@@ -158,7 +158,7 @@ it('a host that shows another type of key than the known one is not new', async 
   sshds.splice(sshds.indexOf(old), 1)
   const other = await start({ port, hostKeyType: 'ecdsa' })
   const again = reach({ dir, acceptNewHostKeys: true, ssh: { port, identityFile: other.key } })
-  await fails(t, again.connect(), /is not the one that is known/)
+  await fails(t, again.connect(), /has changed/)
   t.notRegex(readFileSync(join(dir, 'known_hosts'), 'utf8'), /ecdsa/)
 })
 
@@ -281,11 +281,7 @@ it('a jump host whose key is not known, or another, is told apart from the host 
   t.true(unknown instanceof AskableError)
   await fails(t, reachOver('LogLevel QUIET', 'StrictHostKeyChecking yes').connect(), /^the host key of the jump host/)
   writeFileSync(known, `[127.0.0.1]:${hop.port} ${sshd.hostKey}\n`)
-  await fails(
-    t,
-    reachOver().connect(),
-    /^the host key of the jump host before box is not the one[\s\S]*delete line 1 of/,
-  )
+  await fails(t, reachOver().connect(), /^the host key of the jump host before box has changed[\s\S]*delete line 1 of/)
   writeFileSync(known, `[127.0.0.1]:${hop.port} ${hop.hostKey}\n`)
   await fails(t, reachOver('User nobody').connect(), /rejects the login of "nobody" with the keys of your agent/)
   t.is(await reachOver('RemoteCommand tmux', 'RequestTTY force').print('echo through'), 'through\n')

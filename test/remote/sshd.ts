@@ -92,7 +92,7 @@ export const startSshd = async (options: SshdOptions = {}): Promise<Sshd> => {
   }
 }
 
-// A bash that is not the first one reads no .bashrc, in which whoever runs the tests may have anything. Source: bash(1),
+// A bash that is not the first one reads no .bashrc, which may contain anything. Source: bash(1),
 // "Invocation", and its run_startup_files
 const NO_BASHRC = 'SetEnv SHLVL=1'
 

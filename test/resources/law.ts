@@ -151,7 +151,7 @@ export const lawOfUnknown = async <Want>(
   t.deepEqual(await world.snapshot(false), once)
 }
 
-/** Names of files that hurt whoever does not quote. */
+/** Names of files that break a script without quotes. */
 export const HOSTILE = [
   'a b',
   "it's",

@@ -210,7 +210,7 @@ test('for real: a domain that cannot have a certificate says why, and costs the 
   }
   t.regex(
     await why(node(t, consul, SHOP, undefined)),
-    /^none yet, so that browsers warn: has no address in DNS: make an A record/,
+    /^no certificate yet, so browsers warn: has no address in DNS: make an A record/,
   )
   t.regex(
     await why(node(t, consul, SHOP, await challenged(t, 'other'))),

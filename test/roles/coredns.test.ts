@@ -171,7 +171,7 @@ const refused: [title: string, vars: Record<string, unknown>, ...messages: strin
   [
     'no upstream',
     { upstreams: [] },
-    'upstreams: must name at least one resolver: CoreDNS asks nobody else for public names',
+    'upstreams: must name at least one resolver: CoreDNS resolves public names only through these',
   ],
   ['the stub of systemd-resolved', { upstreams: ['127.0.0.53'] }, loop('127.0.0.53')],
   ['loopback', { upstreams: ['::1', '185.12.64.1'] }, loop('::1')],

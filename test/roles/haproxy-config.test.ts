@@ -343,7 +343,7 @@ test('a validator that says no leaves all as it was', async (t) => {
   t.deepEqual(await foreign(declared(directory)), ['backend web: - → server x 10.0.0.1:1'])
 })
 
-test('hashes are never shown, whoever wrote them', async (t) => {
+test('never shows hashes, not even foreign ones', async (t) => {
   const directory = sandbox(t)
   const users = (hash: string) => `userlist u\n  user admin password ${hash}\n`
   const secret = (hash: string) => Secret.of('cfg', users(hash), [Secret.of('hash', hash)])

@@ -203,7 +203,7 @@ const configs = fc
 
 const equal = (one: Config | readonly unknown[], other: Config): boolean => one instanceof Map && sameConfig(one, other)
 
-test('whoever alone changed something has it; both the same is not a clash', (t) => {
+test('keeps a change of one side, and accepts the same change on both', (t) => {
   fc.assert(
     fc.property(configs, configs, (one, other) => {
       t.true(equal(mergeConfigs(one, other, one), other))

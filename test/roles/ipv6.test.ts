@@ -26,7 +26,7 @@ for (const [role, vars, product] of roles) {
     const say = (known: Facts, releases: Releases) =>
       found(role, known, vitals, vars, { releases }).map(({ level, message }) => `${level}: ${message}`)
     t.deepEqual(say(ipv6, from(GITHUB)), [
-      `error: it reaches others by IPv6 alone, and github.com, where ${product} comes from, has no IPv6 address`,
+      `error: the host has only IPv6, and github.com, where ${product} comes from, has no IPv6 address`,
     ])
     t.deepEqual(say(ipv6, from(GITHUB, 'controller')), [])
     t.deepEqual(say(ipv6, from('http://[2001:db8::1]:8080/github.com/x.tgz')), [])

@@ -24,7 +24,7 @@ test('netplan says why it would be in vain, unless it only takes away', (t) => {
   t.deepEqual(
     found(netplan, known, vitals, seed).map(({ message }) => message),
     [
-      'nobody would read the nameservers of netplan: systemd-resolved is not installed',
+      'the nameservers of netplan would have no effect: systemd-resolved is not installed',
       'there is no public interface that netplan could give nameservers: no default route was found',
     ],
   )

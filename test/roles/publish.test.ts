@@ -60,7 +60,7 @@ for (const [name, publish, message] of [
   [
     'two kinds of certificate for one domain',
     { 'a.example.com': { service: 'shop' }, 'a.example.com/api': { service: 'api', certificate: 'own' } },
-    /a\.example\.com has one certificate: say the same for/,
+    /a\.example\.com has one certificate: set the same value for/,
   ],
 ] as const)
   test(`publish refuses ${name}`, (t) => {

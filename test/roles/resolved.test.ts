@@ -67,7 +67,7 @@ test('resolved warns where it manages nothing, until that is said to be right', 
   t.like(found(resolved, facts.debian13, vitals), [
     {
       level: 'warning',
-      message: 'programs of the host do not know names of Consul: systemd-resolved is not installed',
+      message: 'programs of the host cannot resolve names of Consul: systemd-resolved is not installed',
     },
   ])
   t.deepEqual(found(resolved, facts.debian13, vitals, external), [])

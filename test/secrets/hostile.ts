@@ -47,7 +47,7 @@ const PIECES = [
   ],
 ]
 
-/** Text that hurts whoever does not escape it. Always valid Unicode. */
+/** Text that breaks a file unless it is escaped. Always valid Unicode. */
 export const hostile: fc.Arbitrary<string> = fc.oneof(
   { weight: 4, arbitrary: fc.array(fc.constantFrom(...PIECES), { maxLength: 8 }).map((pieces) => pieces.join('')) },
   { weight: 1, arbitrary: fc.string({ unit: 'grapheme', maxLength: 20 }) },

@@ -148,7 +148,7 @@ const wrong: readonly [title: string, given: () => Promise<SecretsInput>, messag
       await makeIdentity(at.identity)
       return input(at)
     },
-    /cannot be opened: it was encrypted for others/,
+    /cannot be opened: it is encrypted to other recipients/,
     /CARAVAN_AGE_IDENTITY/,
   ],
   [

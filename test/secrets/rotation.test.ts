@@ -19,7 +19,7 @@ test('a value comes, is used, and the one before ends and is forgotten', (t) => 
   t.is(advance(ended, ended.rotating).rotating, undefined)
 })
 
-test('one that was begun keeps its next value, and whoever comes late skips no stage', (t) => {
+test('one that was begun keeps its next value, and a late host skips no stage', (t) => {
   const begun = beginRotation(store, { a: 'new' })
   t.deepEqual(beginRotation(begun, { a: 'newer', b: 'c' }).rotating, {
     a: { stage: 'add', other: 'new' },

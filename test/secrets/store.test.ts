@@ -68,7 +68,7 @@ test('a passphrase opens what it locked', async (t) => {
   t.is(keyKindOf(readFileSync(path)), 'passphrase')
   t.like(await unlock(path, readFileSync(path), lock), store)
   const wrong: FileKey = { ...lock, passphrase: 'another' }
-  await t.throwsAsync(unlock(path, readFileSync(path), wrong), { message: /the passphrase is another one/ })
+  await t.throwsAsync(unlock(path, readFileSync(path), wrong), { message: /the passphrase is wrong/ })
 })
 
 test('where nothing can be written the old file stays, and the message says so', async (t) => {
@@ -85,8 +85,12 @@ const encrypted = async (text: string, to = recipients): Promise<Uint8Array> => 
 }
 
 const wrong: readonly [title: string, content: () => Promise<Uint8Array>, message: RegExp][] = [
-  ['for others', () => encrypted('secrets: {}', others), /encrypted for others, or is damaged/],
-  ['damaged', async () => (await encrypted('secrets: {}')).fill(0, -20), /encrypted for others, or is damaged/],
+  ['for others', () => encrypted('secrets: {}', others), /encrypted to other recipients, or is damaged/],
+  [
+    'damaged',
+    async () => (await encrypted('secrets: {}')).fill(0, -20),
+    /encrypted to other recipients, or is damaged/,
+  ],
   ['not YAML', () => encrypted('a: [hidden-value'), /not a store of secrets: it is not YAML/],
   ['another shape', () => encrypted('recipients: []\nsecrets: { a: 1 }'), /secrets\.a is not as it should be/],
   ['a list', () => encrypted('[hidden-value]'), /the whole is not as it should be/],

@@ -59,7 +59,7 @@ const valid: readonly [argv: string[], expected: Partial<CommonOptions>][] = [
   ],
   [['--help'], { help: true }],
   [['-h'], { help: true }],
-  // Whoever asks for help gets it, whatever else is wrong.
+  // --help wins over any error in the arguments.
   [['--nonsense', '--forks=x', '-h'], { help: true }],
 ]
 

@@ -41,7 +41,7 @@ it('Ctrl-C while things are applied says at once what finishes; a second one lea
   const applying = 'base › package'
   const { screen } = await watch('apply --speed 1', [applying, CTRL_C])
   t.regex(screen, /finishes base › package \S+.*Ctrl-C again leaves it alone/)
-  t.regex(screen, /\d+ changes? made · .*stopped: run again, and it goes on/)
+  t.regex(screen, /\d+ changes? made · .*stopped: run again to resume/)
   t.true(cursorIsBack(screen))
   const twice = [[applying, CTRL_C] as const, ['finishes', CTRL_C] as const]
   const left = await onTerminal([process.execPath, replay, 'apply', '--speed', '0.2'], twice)

@@ -39,7 +39,7 @@ for (const [name, events, options] of screens) {
   test(`screen ${name}`, async (t) => {
     const screen = withoutClock(await rendered(events, options))
     looksLike(t, name, screen)
-    // Lines of a diff are left whole, and in a log those of single resources, for whoever greps them.
+    // Lines of a diff are left whole, and in a log those of single resources, for grep.
     const [stdout = ''] = screen.split('--- stderr ---')
     const ours = stdout.split('\n').filter((line) => !/^(node-\d+ | {8}[-+ @])/.test(line))
     t.deepEqual(

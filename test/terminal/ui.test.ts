@@ -17,7 +17,7 @@ for (const [name, options] of Object.entries({
   test(`nobody is asked, and nothing waits, where ${name}`, async (t) => {
     const { ui } = capturedUi(options)
     const refused = await t.throwsAsync(ui.confirm('Apply these changes?'), { instanceOf: UsageError })
-    t.is(refused?.message, 'nobody can be asked here: Apply these changes?')
+    t.is(refused?.message, 'an answer is required, but there is no terminal: Apply these changes?')
     t.is(refused?.details.hint, 'add --yes')
     const other = await t.throwsAsync(ui.confirm('Write it?', { flag: '--write' }), { instanceOf: UsageError })
     t.is(other?.details.hint, 'add --write')

@@ -9,7 +9,7 @@ export const membersTold = (servers: Iterable<ServerHealth | undefined>): readon
 
 /**
  * Why a cluster may soon remove servers that still vote, by their names. Who has failed is taken for one that has left some
- * time later, and who has left is removed once a minute, by its id or its address: so is whoever has them by now.
+ * time later, and who has left is removed once a minute, by its id or its address: so is a new member that has them by now.
  * Source: hashicorp/raft-autopilot, "CleanupDeadServers"; hashicorp/nomad, nomad/leader.go (removeRaftPeer)
  */
 export const doubtsAbout = (hosts: readonly Host[], members: readonly Member[]): ReadonlyMap<string, string> =>
@@ -31,5 +31,5 @@ const isCalled = ({ name }: Member, host: Host): boolean => name === host.name |
 
 const doubtOf = (host: Host, other: Member): string =>
   isCalled(other, host)
-    ? `${host.name} has ${other.state}, as the others see it`
+    ? `${host.name} has ${other.state}, as the other servers report`
     : `${host.name} has the address of ${other.name}, a member that has ${other.state}: it will lose its vote with it`

@@ -49,7 +49,7 @@ export const canDisrupt = (host: string, health: ClusterHealth): true | string =
 /** Whether a new machine may take the place of a server: true, or why not. */
 export const canReplace = (host: string, health: ClusterHealth): true | string => {
   if (isVoting(health.servers.get(host))) return `${host} still votes: only a machine that is gone can be replaced`
-  return hasQuorum(health) || `there is no quorum that could forget the old ${host}`
+  return hasQuorum(health) || `a quorum is required to remove the old ${host}`
 }
 
 /** Whether a host may leave for good, or why not. The other voters must still form a quorum. */

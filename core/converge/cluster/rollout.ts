@@ -141,8 +141,7 @@ export const handOver = async (
 }
 
 /** What a person does about a gate that stays closed. */
-const CLOSED =
-  'look at what playbooks/status.mjs tells of it; members that come, go and lose their votes: docs/day-2/members.md'
+const CLOSED = 'run playbooks/status.mjs for the cause; to add or remove members, see docs/day-2/members.md'
 
 /** The gate of a cluster after its play. */
 const awaitGate = async (run: ClusterRun, busy: readonly HostRun[]): Promise<boolean> => {

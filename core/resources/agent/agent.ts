@@ -18,7 +18,7 @@ export type AgentOptions = Readonly<{
   keyring: string
   /** The gossip key of our cluster. */
   key: Secret
-  /** Where its API may be, whoever set it up: URLs of the loopback. */
+  /** Loopback URLs where its API may listen, also that of a foreign agent. */
   apis: readonly string[]
   /** Our servers as that API lists them, such as `10.33.0.2:8300`. */
   servers: readonly string[]

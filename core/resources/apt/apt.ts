@@ -97,7 +97,7 @@ explain() {
   printf '%s\\n' "$plan"
   for name in $installs; do
     apt-cache -o APT::Cmd::Pattern-Only=true show "\${name%%=*}" >/dev/null 2>&1 ||
-      echo "apt knows no package \${name%%=*}: is the name right for this release, and its repository set up?"
+      echo "apt does not find the package \${name%%=*}: is the name right for this release, and its repository set up?"
   done
   exit 1
 }

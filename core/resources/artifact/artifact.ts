@@ -170,7 +170,7 @@ const contentChanges = (want: ArtifactWant, { header, url, files, present }: Sta
 const refuseOlder = ({ kept, version }: ArtifactWant, installed: string | undefined): void => {
   if (!kept || version === undefined || installed === undefined || compareVersions(installed, version) <= 0) return
   throw new ApplyError(`${installed} is installed, and versions.lock has ${version}`, {
-    hint: `take the versions.lock of whoever upgraded it; or, to go back, write ${version} into versions of the inventory`,
+    hint: `use the versions.lock from that upgrade; or, to go back, write ${version} into versions of the inventory`,
   })
 }
 

@@ -43,7 +43,7 @@ const checkUrl = (resource: string, url: string): void => {
   if (parts === undefined || !/^https?:$/.test(parts.protocol) || !/^[\x21-\x7e]+$/.test(url))
     throw declarationError(resource, `${JSON.stringify(url)} is not an http or https URL`)
   if (parts.username !== '' || parts.password !== '')
-    throw declarationError(resource, 'its URL holds a password, which others on the host could see')
+    throw declarationError(resource, 'its URL holds a password, which other users of the host could see')
 }
 
 const checkShape = (resource: string, { url, to, member, strip = 0 }: Omit<Declared, 'sha256'>): void => {

@@ -77,7 +77,7 @@ export const parseStamps = (type: string, output: string, all: readonly StampLoo
     const end = lines.indexOf('end')
     return parseStamp(type, end < 0 ? [] : lines.splice(0, end + 1).slice(0, -1), hash)
   })
-  return lines.join() === '' ? stamps : unexpectedOutput(type, 'it goes on after its end')
+  return lines.join() === '' ? stamps : unexpectedOutput(type, 'more output follows its end')
 }
 
 const parseStamp = (type: string, lines: readonly string[], hash: boolean): Stamp => {

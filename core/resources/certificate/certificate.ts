@@ -147,7 +147,7 @@ const checkAuthority = (resource: string, ca: CertificateAuthority): void => {
   // of a role that was not selected: see core/secrets/handles.ts
   if (ca.certificate === '') return
   try {
-    if (!new X509Certificate(ca.certificate).ca) throw new TypeError('it may not sign others')
+    if (!new X509Certificate(ca.certificate).ca) throw new TypeError('it may not sign certificates')
   } catch (error) {
     throw declarationError(
       resource,

@@ -88,7 +88,7 @@ export const parseLook = (type: string, output: string, count: number, limit: nu
     limit === NO_CONTENT
       ? states
       : states.map((state) => (state.kind === 'file' ? withHash(type, state, take()) : state))
-  if (take() !== '' || lines.length > 0) unexpectedOutput(type, 'it goes on after its end')
+  if (take() !== '' || lines.length > 0) unexpectedOutput(type, 'more output follows its end')
   return full
 }
 

@@ -5,7 +5,7 @@ import type { Secret } from '../../secrets/secret.ts'
 import type { HttpAccess, HttpRequest } from '../http/access.ts'
 import { type HttpHave, http } from '../http/http.ts'
 
-/** Consul's API on a host, as whoever has this token. */
+/** Consul's API on a host, with this token. */
 export const consulApi = (token: Secret): HttpAccess => ({
   url: 'http://127.0.0.1:8500',
   token,

@@ -9,8 +9,7 @@ export const keptFiles = z
   .array(z.string().regex(/^[A-Za-z0-9_.@+-]+$/, 'must be the name of a file, without its directory'))
   .default([])
   .meta({
-    description:
-      'Names of files of others that stay though they count: in its directory, or over its unit, such as override.conf',
+    description: 'Foreign files to keep in its configuration directory or unit drop-ins, such as override.conf',
   })
 
 /** Who reads a directory, and whose files may stand in it. */

@@ -97,7 +97,7 @@ export const http = (name: string, options: HttpOptions): Resource<HttpWant> => 
   const question: HttpRequest = typeof observe === 'string' ? { path: observe } : observe
   checkRequest(resource, question)
   if (typeof rest.apply !== 'function') checkRequest(resource, rest.apply)
-  if (rest.want === undefined) throw declarationError(resource, 'it wants nothing')
+  if (rest.want === undefined) throw declarationError(resource, 'the option want is missing')
   return declare(httpType, name, {
     ...rest,
     observe: question,
@@ -111,7 +111,7 @@ const wordsOf = ({ path, method = 'GET', body }: HttpRequest): string =>
 
 const questionOf = (want: HttpWant): string => `${accessOf(want)}ask ${wordsOf(want.observe)}\ntell\n`
 
-/** Each once, whoever asks it: several things may stand in one list. */
+/** Each request once, because several resources may read one list. */
 const questionsOf = (all: readonly Resource<HttpWant>[]): readonly string[] => [
   ...new Set(all.map(({ want }) => questionOf(want))),
 ]

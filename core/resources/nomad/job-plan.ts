@@ -106,6 +106,6 @@ export const jobPlanIn = (answers: readonly Answer[], hcl: string): JobPlan | Un
     const changes = jobChanges(declaredDiff(Diff, nomads, submission.status === 200 ? undefined : hcl))
     return { kind: 'planned', changes, index: JobModifyIndex, inPlace }
   } catch {
-    return { kind: 'unfit', problem: `what Nomad answers is not a plan: ${text.slice(0, 300)}` }
+    return { kind: 'unfit', problem: `the answer of Nomad is not a plan: ${text.slice(0, 300)}` }
   }
 }

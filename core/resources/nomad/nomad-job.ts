@@ -27,7 +27,7 @@ export type NomadJobOptions = NomadAccess &
     again: string
     /** A script that succeeds before an allocation is replaced, else prints why not. `$all`: `yes` for all at once. */
     mayReplace?: string | Secret
-    /** Whether a job of this name that runs, as Nomad's API tells it, was submitted by us. Default: whoever did, it is replaced. */
+    /** Whether Caravan submitted the running job of this name. Default: any such job is replaced. */
     isOurs?: (job: SubmittedJob) => boolean
     /** What it runs, such as `image('crate')`, and how to read a running job's version. Default: any step. */
     release?: Wanted & Readonly<{ of: (job: SubmittedJob) => string | undefined }>

@@ -106,7 +106,7 @@ const parseProperties = (block: string): Unit => {
   const list = (key: string): readonly string[] => (known.get(key) ?? '').split(' ')
   const get = (key: string): string => {
     const value = known.get(key)
-    if (value === undefined) throw new ProbeError(`systemd did not say ${key}`)
+    if (value === undefined) throw new ProbeError(`systemd did not report ${key}`)
     return value
   }
   return {

@@ -125,7 +125,7 @@ const refuseUnloadable = ({ enabled }: ServiceOptions, { loaded }: Have, plan: P
   need(plan, loaded !== 'not-found', 'there is no such unit')
   need(plan, loaded !== 'bad-setting' && loaded !== 'error', `systemd cannot load the unit (${loaded})`)
   if (loaded === 'masked' && !enabled)
-    throw new ProbeError('the unit is masked', { hint: 'systemctl unmask it on the host, if nobody needs that' })
+    throw new ProbeError('the unit is masked', { hint: 'systemctl unmask it on the host, unless the mask is intended' })
 }
 
 const isActive = ({ active }: Have): boolean => ['active', 'activating', 'reloading', 'refreshing'].includes(active)

@@ -24,7 +24,7 @@ export const accountKeyFrom = (secret: Secret): AccountKey => {
   }
 }
 
-// One in 2³² is no private key. Source: SEC 2, 2.4.2, n of secp256r1
+// One in 2³² is not a private key. Source: SEC 2, 2.4.2, n of secp256r1
 const ORDER = Buffer.from('ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551', 'hex')
 
 const scalarFrom = (secret: Secret, attempt = 0): Buffer => {

@@ -41,7 +41,8 @@ const textFor = (domain: string, certificates: Known['certificates'], keys: Know
   const [certificate] = fitting.toSorted((one, other) => other.validToDate.getTime() - one.validToDate.getTime())
   if (certificate === undefined) throw wrong(`no certificate in it is for ${domain}`)
   const key = keys.find((one) => certificate.checkPrivateKey(one))
-  if (key === undefined) throw wrong(`the key of the certificate for ${domain} is not in it: those there are of others`)
+  if (key === undefined)
+    throw wrong(`the key of the certificate for ${domain} is not in it: its keys belong to other certificates`)
   return [
     key.export({ type: 'pkcs8', format: 'pem' }),
     ...chainOf(certificate, certificates).map((one) => one.toString()),

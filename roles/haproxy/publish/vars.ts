@@ -86,7 +86,7 @@ const problemsOf = (publish: Publish): readonly Problem[] => {
         ...(redirectTo === domain ? [{ key, message: `redirectTo: ${domain} leads to itself` }] : []),
         ...(same ? [{ key, message: `${domain}${path} is published twice, here and by ${same.key}` }] : []),
         ...(other
-          ? [{ key, message: `${domain} has one certificate: say the same for ${key} and for ${other.key}` }]
+          ? [{ key, message: `${domain} has one certificate: set the same value for ${key} and for ${other.key}` }]
           : []),
         ...(domain.startsWith('*') && certificate === 'http'
           ? [{ key, message: 'a wildcard needs certificate: dns, or one of your own by certificate: own' }]
@@ -103,7 +103,7 @@ export const publish = z
     for (const { key, message } of problemsOf(all)) addIssue({ code: 'custom', path: [key], message })
   })
   .meta({
-    description: 'What is on the internet: domains, maybe with a path, and their services ([how](../publish.md))',
+    description: 'Public domains, optionally with a path, and their services ([how](../publish.md))',
   })
 
 export const acme = z
@@ -117,5 +117,5 @@ export const acme = z
   .prefault({})
   .meta({
     description:
-      'Who signs certificates: { directory, email, ca }. Default: Let’s Encrypt. ca is a file with the root that the authority’s own certificate is by',
+      'The certificate authority: { directory, email, ca }. Default: Let’s Encrypt. ca is a file with the root that signed the authority’s own certificate',
   })

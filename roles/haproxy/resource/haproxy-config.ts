@@ -227,5 +227,5 @@ const clashError = (clashes: readonly Clash[]): ProbeError =>
         ...(theirs.length === 0 ? ['  the file: nothing'] : []),
       ])
       .join('\n'),
-    hint: 'make both say the same: change the vars of the role, or the file; or give up what is in the file, by foreign: replace',
+    hint: 'change the vars of the role or the file until both agree, or overwrite the file with foreign: replace',
   })

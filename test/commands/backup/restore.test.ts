@@ -111,7 +111,7 @@ for (const [what, given, message, heard] of refused)
   })
 
 for (const agreed of [{ typed: 'lab' }, { over: 'lab' }])
-  test(`data is replaced by whoever says its name, and has a backup first: ${JSON.stringify(agreed)}`, async (t) => {
+  test(`replaces data after a backup when the cluster's name is given: ${JSON.stringify(agreed)}`, async (t) => {
     const { heard, said, error } = await trial(t, { ...FULL, ...agreed })
     t.is(error, undefined)
     t.is(heard, 'try restoring list get state verify now begin restore tables accept state')
@@ -121,15 +121,12 @@ for (const agreed of [{ typed: 'lab' }, { over: 'lab' }])
 test('data that cannot be backed up is not replaced, unless a flag says so', async (t) => {
   const given = { ...FULL, over: 'lab', fails: 'now' }
   const { heard, error } = await trial(t, given)
-  t.is(
-    error,
-    'nothing was changed, because a safety step failed: what the cluster has now cannot be backed up: now failed',
-  )
+  t.is(error, 'nothing was changed, because a safety step failed: the current data cannot be backed up: now failed')
   t.is(heard, 'try restoring list get state verify now')
   const forced = await trial(t, { ...given, withoutBackup: true })
   t.is(forced.error, undefined)
   t.is(forced.heard, 'try restoring list get state verify now begin restore tables accept state')
-  t.regex(forced.said, /what the cluster has now is lost: now failed/)
+  t.regex(forced.said, /the current data is lost: now failed/)
 })
 
 test('resumes a restore that was cut off, without a backup of what is half restored', async (t) => {

@@ -63,5 +63,8 @@ test('proposals answer where nobody is asked, but only those that hold', async (
   const dialog = silently('nobody', { a: '1', b: 'no' })
   await t.throwsAsync(three(dialog), { instanceOf: UsageError, message: '--b: must not be no' })
   const missing = await t.throwsAsync(three(silently('nobody', { a: '1' })), { instanceOf: UsageError })
-  t.deepEqual([missing?.message, missing?.details.hint], ['nobody can be asked here: b', 'give --b'])
+  t.deepEqual(
+    [missing?.message, missing?.details.hint],
+    ['an answer is required, but there is no terminal: b', 'give --b'],
+  )
 })

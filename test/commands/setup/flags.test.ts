@@ -110,7 +110,7 @@ test('nor does anything wait where there is no stdin at all', (t) => {
   const command = `exec "$0" node_modules/.bin/zx playbooks/setup.mjs --defaults --inventory ${join(room, 'x.yaml')} <&-`
   const { status, stderr } = spawnSync('sh', ['-c', command, process.execPath], { encoding: 'utf8', timeout: 120_000 })
   t.is(status, 1)
-  t.regex(stderr, /^nobody can be asked here: Machines\n {2}try: give --hosts\n/)
+  t.regex(stderr, /^an answer is required, but there is no terminal: Machines\n {2}try: give --hosts\n/)
 })
 
 test('somebody’s inventory is replaced only by --overwrite', async (t) => {

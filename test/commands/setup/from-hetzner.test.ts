@@ -92,7 +92,7 @@ test('a token that is wrong can be given anew, without echo, and is kept nowhere
   await withServers(t, 'typo')
   const { provided, text, asked, kept } = choose('give another token', 'reader', 'node-1')
   t.is((await provided).machines.size, 1)
-  t.regex(text(), /Hetzner does not know this token \(HCLOUD_TOKEN\)/)
+  t.regex(text(), /Hetzner rejects this token \(HCLOUD_TOKEN\)/)
   t.is(asked[1], 'API token of the project')
   t.false(JSON.stringify(kept.answers).includes('reader'))
 })

@@ -38,7 +38,7 @@ test('what is written reads back as it was meant', (t) => {
   })
 })
 
-test('who reaches pages and APIs', (t) => {
+test('access to web UIs and APIs', (t) => {
   const cluster = { name: 'prod', datacenter: 'fsn1', network: '10.33.0.0/16' }
   const management = ['198.51.100.7', '2001:db8::/32']
   const exposed = { ...cluster, expose: 'management', management } as const

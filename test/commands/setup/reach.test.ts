@@ -75,7 +75,7 @@ it('without a terminal a key that nobody vouches for is an error that names the 
   const { machines, failures } = await reach([login()], reaching())
   t.deepEqual(machines, [])
   t.deepEqual(failures, [
-    '127.0.0.1: its host key is unknown, and there is no terminal to confirm it / compare it with what the machine says on its own console, then pass --accept-new-host-keys',
+    '127.0.0.1: its host key is unknown, and there is no terminal to confirm it / compare it with the key on the console of the machine, then pass --accept-new-host-keys',
   ])
 })
 
@@ -94,7 +94,7 @@ it('a key that is known is not asked about, and another one in its place is refu
   t.regex(way.text(), /127\.0\.0\.1 {2}known {2}/)
   const other = newKey(join(room, 'other'))
   const { failures } = await reach([login()], reaching({ ...known(other), acceptNewHostKeys: true }))
-  t.deepEqual(failures, ['127.0.0.1: its host key is not the one that is known / is it another machine?'])
+  t.deepEqual(failures, ['127.0.0.1: its host key has changed / is it another machine?'])
 })
 
 it('every machine that cannot be used says why, and the others go on', async (t) => {

@@ -103,7 +103,7 @@ test('only a machine that is gone is replaced, and only by a quorum', (t) => {
   t.true(canReplace('n3', health(leads, up, undefined)))
   t.true(canReplace('n3', health(leads, up, { ...up, voter: false })))
   t.is(canReplace('n2', health(leads, up, up)), 'n2 still votes: only a machine that is gone can be replaced')
-  t.is(canReplace('n3', health(up, undefined, undefined)), 'there is no quorum that could forget the old n3')
+  t.is(canReplace('n3', health(up, undefined, undefined)), 'a quorum is required to remove the old n3')
 })
 
 test('a gate asks for a leader and for every server that took part', (t) => {
@@ -122,7 +122,11 @@ const knowing = (
 })
 const doubted: [title: string, leader: ServerHealth, answer: true | string][] = [
   ['all are alive', knowing(leads, ['n1', 1, 'alive'], ['n2.global', 2, 'alive']), true],
-  ['one whom the others miss', knowing(leads, ['n2.global', 2, 'failed']), 'n2 has failed, as the others see it'],
+  [
+    'one whom the others miss',
+    knowing(leads, ['n2.global', 2, 'failed']),
+    'n2 has failed, as the other servers report',
+  ],
   [
     'one that had another name',
     knowing(leads, ['old', 2, 'left'], ['n2', 2, 'alive']),
@@ -336,7 +340,7 @@ test('a cluster that others set up is changed together, since its servers do not
   t.true(toy.toys.every(marked))
   rmSync(sign)
   const later = await runCluster({ ...toy, cluster }, (dir) => [note(`${dir}/config`, '3')])
-  t.deepEqual(applies(later), ['node-2', 'node-3', 'node-1'], 'whoever removes the file makes it no foreign one')
+  t.deepEqual(applies(later), ['node-2', 'node-3', 'node-1'], 'a removed file does not make the agent foreign')
 })
 
 test('a server that is out is fixed first; then the others may be disrupted', async (t) => {

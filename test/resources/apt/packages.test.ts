@@ -230,10 +230,10 @@ test('fails: unknown names, and what would take others along', async (t) => {
   }
   t.is(
     await reason(one('caravan-no-such')),
-    'apt knows no package caravan-no-such: is the name right for this release, and its repository set up?',
+    'apt does not find the package caravan-no-such: is the name right for this release, and its repository set up?',
   )
   // apt-get takes a name that it does not know for a regular expression
-  t.regex((await reason(one('caravan-a.'))) ?? '', /^apt knows no package caravan-a\.:/)
+  t.regex((await reason(one('caravan-a.'))) ?? '', /^apt does not find the package caravan-a\.:/)
   t.is(await reason(one('caravan-aa', { version: '3' })), "E: Version '3' for 'caravan-aa' was not found")
   await applyOnce(one('caravan-bb'), world.options)
   t.regex((await reason(gone('caravan-aa'))) ?? '', /^apt would also remove caravan-bb, which nothing asks for/)

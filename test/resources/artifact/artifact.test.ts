@@ -346,7 +346,7 @@ test('the stamp: what it notices, and what takes hashing', async (t) => {
   t.deepEqual(await again(one), [`content: ${path} was changed → bare`])
   await law(t, world, one)
   t.deepEqual(readFileSync(path), BARE)
-  // content that is right keeps its inode: whoever runs it is not disturbed
+  // content that is right keeps its inode: a running program is not disturbed
   const { ino } = statSync(path)
   rmSync(join(directory, 'state/artifacts/x'))
   t.deepEqual((await law(t, world, one)).map(show), ['state: of unknown origin → bare'])

@@ -119,7 +119,7 @@ wrongTable([
   [declared({ days: 1.5 }), /days 1.5/],
   [declared({ mode: '7777777' }), /octal/],
   [declared({ ca: { ...ca, certificate: 'x' } }), /CA cannot be used/],
-  [declared({ ca: { ...ca, certificate: leaf.toString('pem') } }), /CA cannot be used: it may not sign others/],
+  [declared({ ca: { ...ca, certificate: leaf.toString('pem') } }), /CA cannot be used: it may not sign certificates/],
 ])
 
 garbageTable('certificate', (output) => certificateType.parse(output, [certificate('/x', options)]), [

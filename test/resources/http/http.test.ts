@@ -142,7 +142,7 @@ test('parse: nothing answered, no curl, another status of absence', (t) => {
 type Request = Readonly<{ method: string; url: string; body: string; headers: IncomingMessage['headers'] }>
 type Api = Readonly<{ url: string; store: Map<string, string>; requests: Request[]; server: Server }>
 
-/** An API that keeps what is put under a path. With `token`, whoever does not show it is refused. */
+/** An API that keeps what is put under a path. With `token`, it rejects requests without it. */
 const api = async (t: ExecutionContext, token?: string, tls?: { key: string; cert: string }): Promise<Api> => {
   const store = new Map<string, string>()
   const requests: Request[] = []

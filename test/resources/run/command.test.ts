@@ -20,7 +20,7 @@ wrongTable([
   [() => command('x\0', options), /NUL/],
   [() => command('x', { ...options, run: ' \n' }), /nothing to run/],
   ...['', 'true', ' : ', 'false', 'exit 1'].map(
-    (unless) => [() => command('x', { ...options, unless }), /always says the same/] as const,
+    (unless) => [() => command('x', { ...options, unless }), /always has the same result/] as const,
   ),
   [() => command('x', { ...options, within: '1.5s' }), /not a number of seconds/],
   [() => command('x', { ...options, within: '0s' }), /not a number of seconds/],
