@@ -16,6 +16,8 @@ export const sshOptions = (): string[] => {
     `UserKnownHostsFile=${labPath('known_hosts')}`,
     'GlobalKnownHostsFile=/dev/null',
     'StrictHostKeyChecking=yes',
+    // the default of OpenSSH 9.2, sntrup761, costs most of a connection's CPU time
+    'KexAlgorithms=curve25519-sha256',
     'ConnectTimeout=10',
     'LogLevel=ERROR',
   ]

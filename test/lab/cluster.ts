@@ -1,7 +1,9 @@
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { labPath } from '../../lab/config.ts'
 import { on } from './machines.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -21,8 +23,15 @@ export const outputOf = (
     maxBuffer: 1e8,
   })
 
-/** A secret of the lab, in plain text. */
-export const secret = (name: string): Promise<string> => playbook('secrets', 'show', name)
+const shown = new Map<string, string>()
+
+/** A secret of the lab, in plain text. It is cached until secrets.age changes, because a playbook takes a second to start. */
+export const secret = async (name: string): Promise<string> => {
+  const key = `${name} ${readFileSync(labPath('secrets.age'), 'base64')}`
+  const text = shown.get(key) ?? (await playbook('secrets', 'show', name))
+  shown.set(key, text)
+  return text
+}
 
 /** What would be found of the lab's secrets in clear: their lines, but for certificates of CAs, which are none. */
 export const secretLines = async (): Promise<readonly string[]> => {

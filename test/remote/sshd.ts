@@ -74,6 +74,8 @@ export const startSshd = async (options: SshdOptions = {}): Promise<Sshd> => {
       'PasswordAuthentication no',
       'PermitRootLogin yes',
       'MaxSessions 100',
+      // the default of OpenSSH 9.2, sntrup761, costs most of a connection's CPU time
+      'KexAlgorithms curve25519-sha256',
       ...asRoot(directory, uid, options.sudoPassword),
     ],
     ...(options.config ?? []),
