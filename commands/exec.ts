@@ -58,7 +58,7 @@ export const exec = (lab: BootLab): Promise<void> =>
       return { host: host.name, ...(await answer.finally(() => working.delete(host.name))) }
     })
     line.stop()
-    tell(answers, input)
+    printAnswers(answers, input)
     const errors = hosts.flatMap((host) => failures.get(host) ?? [])
     if (errors.length > 0) printError(new AggregateError(errors), options)
     return errors.length === 0 && answers.every(({ exit }) => exit === 0) ? 0 : 1
@@ -78,7 +78,7 @@ const workingText = (hosts: readonly string[], seconds: number): string =>
     ? ''
     : truncate(`${duration(seconds)} · Ctrl-C ends it on ${hostNames(hosts)}`, columnsOn(process.stderr) - 1)
 
-const tell = (answers: readonly Answer[], { options, ui }: Input): void => {
+const printAnswers = (answers: readonly Answer[], { options, ui }: Input): void => {
   if (options.json) return void process.stdout.write(answerEvents(answers))
   process.stdout.write(outputOf(answers, ui.style))
   process.stderr.write(complaintsOf(answers, createStyle(wantsColours(process.stderr.isTTY, process.env))))

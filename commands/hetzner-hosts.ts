@@ -18,7 +18,7 @@ import { findToken, requireToken } from '../hetzner/token.ts'
 export type HostsAtHetzner = Readonly<{ hosts: FoundHosts; warning?: string }>
 
 /** Seconds until the last answer has to do. */
-const PATIENCE = 20
+const TIMEOUT_SECONDS = 20
 
 type Groups = Readonly<Record<string, string>>
 
@@ -30,7 +30,7 @@ export const hostsAtHetzner = async (file: string, dir: string): Promise<HostsAt
   const known = readCache(cache, groups)
   if (findToken() === undefined && known !== undefined) return { hosts: known.hosts, warning: old('no token', known) }
   try {
-    const hosts = await findHosts(openHetzner({ token: requireToken(), patience: PATIENCE }), groups, network)
+    const hosts = await findHosts(openHetzner({ token: requireToken(), patience: TIMEOUT_SECONDS }), groups, network)
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     writeWholeSync(cache, `${JSON.stringify({ at: Date.now(), groups, hosts }, null, 2)}\n`, 0o600)
     return { hosts }

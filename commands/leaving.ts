@@ -45,7 +45,7 @@ export const leaveAndConverge = async (
   const left = await within(async (input) => {
     const host = find(input)
     change = edit(host)
-    // what cannot be written is told before anything leaves
+    // what cannot be written is reported before anything leaves
     change(readFileSync(paths.inventory, 'utf8'))
     const clusters = await clustersNow(plays, input)
     refuseNeeded(host, clusters)

@@ -20,7 +20,7 @@ export const onHosts = <const Own extends Flags = NoFlags>(
 ): Promise<void> =>
   runPlaybook(playbook, [], async ({ options, hosts, fleet }) => {
     const limit = limiter(options.forks)
-    // what a person has to unlock is open before anything runs; a host that is down is the first command's to tell
+    // what a person has to unlock is open before anything runs; a host that is down fails in the first command
     if (fleet.ask !== undefined)
       await openHosts(hosts, { ...fleet, forks: options.forks, failed: () => {} }, async () => {})
     const shells = hosts.map((host) => ({

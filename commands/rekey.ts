@@ -16,7 +16,7 @@ export const rekey = async (
   place: Paths,
   { store, key }: Readonly<{ store: Store; key: FileKey }>,
   { add, remove, yes }: Rekeying,
-  ui: Pick<Ui, 'emit' | 'confirm' | 'say'>,
+  ui: Pick<Ui, 'emit' | 'confirm' | 'print'>,
 ): Promise<0 | 1> => {
   const identities = key.kind === 'identities' ? key.identities : await readIdentities(place.identity)
   if (identities === undefined)
@@ -42,10 +42,10 @@ export const rekey = async (
   const change = (now = store) => ({ ...now, recipients: recipientsIn(now) })
   const written = await changeStore(place.file, key, change, { kind: 'identities', identities })
   const recipients = written?.recipients ?? []
-  ui.say(`${place.file} is encrypted to`, ...recipients.map((one) => `  ${one}`))
+  ui.print(`${place.file} is encrypted to`, ...recipients.map((one) => `  ${one}`))
   warnOfOnlyRecipient(recipients, ui.emit)
   if (remove.length > 0)
-    ui.say('Earlier copies of the file still open: rotate the secrets too (docs/day-2/rotation.md).')
+    ui.print('Earlier copies of the file still open: rotate the secrets too (docs/day-2/rotation.md).')
   return 0
 }
 

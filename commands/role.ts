@@ -35,7 +35,7 @@ export const role = ({ plays, lab }: Readonly<{ plays: readonly Play[]; lab: Boo
       const flags = Object.entries({ roles, limit }).flatMap(([flag, names]) =>
         names.length === 0 ? [] : [` --${flag} ${quote(names.join())}`],
       )
-      ui.say('', `The same without questions: ${site}${flags.join('')}`, '')
+      ui.print('', `The same without questions: ${site}${flags.join('')}`, '')
       return runSite(
         { playbook: 'site', plays },
         {

@@ -49,12 +49,12 @@ export const rotate = async (asked: Asked, plays: readonly Play[], given: Playbo
   let now = await changeStore(file, key, (found = store) => beginRotation(found, next))
   while (now?.rotating !== undefined && Object.keys(now.rotating).length > 0) {
     const { rotating } = now
-    if (!options.json) ui.tell('', ...stageLines(rotating))
+    if (!options.json) ui.printWrapped('', ...stageLines(rotating))
     if ((await run(Object.keys(rotating), approve)) !== 0) throw cutOff(rotating, input)
     approve = agreed
     now = await changeStore(file, key, (found) => found && advance(found, rotating))
   }
-  if (!options.json) ui.tell('', `${[...begun, ...fresh].join(', ')}: changed. Commit ${file}.`)
+  if (!options.json) ui.printWrapped('', `${[...begun, ...fresh].join(', ')}: changed. Commit ${file}.`)
   return 0
 }
 

@@ -93,14 +93,14 @@ const perform = (words: readonly string[], place: Paths): Promise<void> => {
   throw unknownCommand(words, ['init', 'show', 'rotate', 'edit', 'rekey', 'merge'], usage.positionals)
 }
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`)
+const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
 const init = async ({ identity }: Paths): Promise<void> => {
   const known = await readIdentities(identity)
   const [recipient] = known === undefined ? [await makeIdentity(identity)] : await recipientsOf(known)
-  say(`${known === undefined ? 'made' : 'there is'} ${identity}, whose public key is ${recipient}`)
-  say('Keep a copy where this computer cannot take it along: without it secrets.age is lost.')
-  say(`In each clone, let git merge secrets.age: ${TEACH_GIT}`)
+  print(`${known === undefined ? 'made' : 'there is'} ${identity}, whose public key is ${recipient}`)
+  print('Keep a copy where this computer cannot take it along: without it secrets.age is lost.')
+  print(`In each clone, let git merge secrets.age: ${TEACH_GIT}`)
 }
 
 /** Not for `edit`, which is how a cluster gets another name. */
@@ -115,13 +115,13 @@ const show = async (place: Paths, name: string | undefined): Promise<void> => {
   const { secrets } = store
   if (name === undefined) {
     const wide = Math.max(0, ...Object.keys(secrets).map(({ length }) => length))
-    for (const age of agesOf(store)) say(`${pad(age.name, wide)}  ${age.text}`)
+    for (const age of agesOf(store)) print(`${pad(age.name, wide)}  ${age.text}`)
     return
   }
   const value = secrets[name]
   if (value === undefined) throw new UsageError(`no secret "${name}"${didYouMean(name, Object.keys(secrets))}`)
-  say(typeof value === 'string' ? value : `${value.certificate}${value.key}`.trimEnd())
+  print(typeof value === 'string' ? value : `${value.certificate}${value.key}`.trimEnd())
 }
 
 const edit = async (place: Paths): Promise<void> =>
-  say((await editFile(place)) ? `${place.file} is written` : 'nothing was changed')
+  print((await editFile(place)) ? `${place.file} is written` : 'nothing was changed')

@@ -143,10 +143,10 @@ const showNextSteps = async (planned: NewPlan, plays: readonly Play[], input: Pl
   const next = nextStepsOf(planned, plays, inventory, options, identity)
   if (next.steps.length === 0) return
   await ui.close()
-  ui.say(...nextLines(next, ui.columns(), ui.style))
+  ui.print(...nextLines(next, ui.columns(), ui.style))
 }
 
-/** The templates of the project that these plays use in place of Caravan's. Those that are behind are told. */
+/** The templates of the project that these plays use in place of Caravan's. Those that are behind are reported. */
 const ownTemplatesOf = (plays: readonly Play[], emit: Ui['emit']): readonly string[] => {
   const own = ownTemplates().filter(({ name }) => plays.some(({ role }) => name.startsWith(`${role.name}/`)))
   for (const { name, isBehind } of own)
@@ -232,6 +232,6 @@ export const stopOnInterrupt = ({ emit, leave }: Ui): AbortSignal => {
   return stop.signal
 }
 
-/** When a run began, and what tells it from others: containers that start in one second have the same process number too. */
+/** When a run began, and what distinguishes it from other runs: containers that start in one second have the same process number too. */
 export const runId = (): string =>
   `${new Date().toISOString().replaceAll(/[-:]/g, '').slice(0, 15)}-${randomBytes(6).toString('hex')}`

@@ -1,4 +1,4 @@
-import { type Health, patienceOf } from '../core/converge/health.ts'
+import { type Health, timeoutOf } from '../core/converge/health.ts'
 import type { HealthCheck } from '../core/declare/health.ts'
 import { isSecret } from '../core/secrets/secret.ts'
 import { hostNames } from '../core/terminal/host-names.ts'
@@ -184,7 +184,7 @@ export const checkLines = (found: readonly Health[], { columns, style }: Pick<St
 }
 
 const answerLines = ({ check, answer, status }: Health, columns: number): readonly string[] => {
-  const came = status === 124 ? `nothing within ${patienceOf(check)} s` : truncate(safeLine(answer), WHOLE) || 'nothing'
+  const came = status === 124 ? `nothing within ${timeoutOf(check)} s` : truncate(safeLine(answer), WHOLE) || 'nothing'
   const code = status === 0 || status === 124 ? '' : ` (exit ${status})`
   const same = check.same === true ? ', the same on all hosts' : ''
   return [

@@ -8,7 +8,7 @@ const PAUSE = 5
  * Keeps a screen up to date until Ctrl-C. Where the cursor cannot be moved, a screen is printed each time that it differs from
  * the one before.
  */
-export const watch = async (look: () => Promise<readonly string[]>, ui: Pick<Ui, 'canMove' | 'say' | 'style'>) => {
+export const watch = async (look: () => Promise<readonly string[]>, ui: Pick<Ui, 'canMove' | 'print' | 'style'>) => {
   const ended = new AbortController()
   const stopped = new Promise<undefined>((resolve) => {
     process.once('SIGINT', () => {
@@ -24,7 +24,7 @@ export const watch = async (look: () => Promise<readonly string[]>, ui: Pick<Ui,
     const clock = new Date().toTimeString().slice(0, 8)
     const text = lines.join('\n')
     if (ui.canMove) draw([...lines, '', ui.style.dim(`${clock} · every ${PAUSE} s · Ctrl-C ends it`)])
-    else if (text !== before) ui.say(clock, text, '')
+    else if (text !== before) ui.print(clock, text, '')
     before = text
     await setTimeout(PAUSE * 1000, undefined, { signal: ended.signal }).catch(() => undefined)
   }

@@ -49,12 +49,12 @@ export const status = ({ plays, ...about }: Status): Promise<void> =>
   runPlaybook(
     { ...about, common, flags },
     plays.map(({ role }) => role),
-    (input) => tell(plays, input),
+    (input) => report(plays, input),
   )
 
 type Viewed = Looked & Readonly<{ overview: Overview }>
 
-const tell = async (plays: readonly Play[], input: Input): Promise<number> => {
+const report = async (plays: readonly Play[], input: Input): Promise<number> => {
   const { options, inventory, ui } = input
   const selected = selectPlays(plays, options.roles, inventory)
   const chosen = plays.filter((_, index) => selected.has(index))
@@ -86,7 +86,7 @@ const tell = async (plays: readonly Play[], input: Input): Promise<number> => {
     await writeWhole(options.report, pageOfStatus({ overview, found, hosts: input.hosts, at: Date.now() }), 0o644)
   }
   if (options.json) process.stdout.write(statusEvents(found, overview.causes))
-  else ui.say(...unproved(releases, input), ...screenOf(looked, input))
+  else ui.print(...unproved(releases, input), ...screenOf(looked, input))
   // people read in the overview which hosts did not answer
   const others = errors.filter(({ host }) => host === undefined || (options.json && silent.includes(host)))
   if (others.length > 0)

@@ -44,13 +44,13 @@ export const tunnel = (about: Tunnel, pages: readonly Page[]): Promise<void> =>
     const served = await findPages(input, pages)
     const open = await Promise.all(served.map((one) => serve(input, one)))
     for (const { name } of pages.filter((page) => served.every((one) => one.page !== page)))
-      input.ui.say(`${name.padEnd(8)}  on no host`)
+      input.ui.print(`${name.padEnd(8)}  on no host`)
     if (open.length === 0)
       throw new CaravanError('no host serves a web UI', {
         hint: `${commandOf('status', input.options)} shows which services run`,
       })
     const closed = once(process, 'SIGINT')
-    input.ui.say('Ctrl-C closes them.')
+    input.ui.print('Ctrl-C closes them.')
     if (input.ui.canAsk) for (const { url } of open) if (url !== undefined) browse(url)
     await closed
     for (const { server } of open) server.close()
@@ -74,7 +74,7 @@ const serve = async (input: Input, served: Served): Promise<Readonly<{ url: stri
   const command = `${shortCommandOf('secrets', input.options)} show ${secret}`
   const shown = secret === undefined ? [] : [`${' '.repeat(10)}${kind}: ${command}`]
   // not wrapped: the command can be copied
-  input.ui.say(`${page.name.padEnd(8)}  ${url ?? page.command?.replace('PORT', `${port}`)}  (${host.name})`, ...shown)
+  input.ui.print(`${page.name.padEnd(8)}  ${url ?? page.command?.replace('PORT', `${port}`)}  (${host.name})`, ...shown)
   return { url, server }
 }
 

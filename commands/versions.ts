@@ -40,9 +40,9 @@ const perform = (words: readonly string[], input: ReleasesInput): Promise<number
   throw unknownCommand(words, ['outdated', 'lock'], COMMANDS)
 }
 
-const say = (lines: readonly string[]): void => void process.stdout.write(lines.map((line) => `${line}\n`).join(''))
+const print = (lines: readonly string[]): void => void process.stdout.write(lines.map((line) => `${line}\n`).join(''))
 
-/** @throws AggregateError of the lists that could not be read, once the others are told. */
+/** @throws AggregateError of the lists that could not be read, once the other hosts are updated. */
 const outdated = async (input: ReleasesInput): Promise<number> => {
   const catalogue = readCatalogue(input.catalogue)
   const used = programsIn(input, catalogue)
@@ -50,7 +50,7 @@ const outdated = async (input: ReleasesInput): Promise<number> => {
     used.map(({ product }) => publishedVersions(catalogue, input.inventory.downloads, product)),
   )
   const known = lists.map((list) => (list.status === 'fulfilled' ? list.value : undefined))
-  say(used.flatMap((one, index) => aboutRelease(catalogue, one, known[index])))
+  print(used.flatMap((one, index) => aboutRelease(catalogue, one, known[index])))
   const errors = lists.flatMap((list) => (list.status === 'rejected' ? [list.reason] : []))
   if (errors.length > 0) throw new AggregateError(errors)
   return 0
@@ -60,6 +60,6 @@ const lock = async (input: ReleasesInput): Promise<number> => {
   const { save } = await openReleases(input)
   await save()
   const used = programsIn(input, readCatalogue(input.catalogue))
-  say([`${input.lock} has ${used.map(({ product, version }) => `${product} ${version}`).join(', ')}`])
+  print([`${input.lock} has ${used.map(({ product, version }) => `${product} ${version}`).join(', ')}`])
   return 0
 }

@@ -7,7 +7,7 @@ import type { Thing } from './things.ts'
 type Want = Readonly<{ server: string }>
 
 /** Seconds. A server of Hetzner's takes 10 to 30. */
-const PATIENCE = 300
+const TIMEOUT_SECONDS = 300
 
 /** What is still missing; undefined: nothing. */
 const missing = (server: Thing<'servers'> | undefined): string | undefined => {
@@ -28,12 +28,12 @@ const type = apiType<Want, string | undefined>({
     change: async ({ want: { server: name } }, fetch) => {
       const project = ownProject(fetch)
       let state: string | undefined
-      const isThere = await poll(Date.now() + PATIENCE * 1000, async () => {
+      const isThere = await poll(Date.now() + TIMEOUT_SECONDS * 1000, async () => {
         state = missing((await project.list('servers', { name }))[0])
         return state === undefined || undefined
       })
       if (!isThere)
-        throw new WaitError(`${name} is still ${state} after ${PATIENCE} s`, {
+        throw new WaitError(`${name} is still ${state} after ${TIMEOUT_SECONDS} s`, {
           hint: `run again, or look at it: hcloud server describe ${name}`,
         })
     },

@@ -1,6 +1,6 @@
 import type { Facts } from '../core/declare/host.ts'
 
-/** Facts as machines of these kinds told them: what `host.facts` is in a role. */
+/** Facts as machines of these kinds reported them: what `host.facts` is in a role. */
 export const machines = {
   debian12: {
     arch: 'amd64',

@@ -42,19 +42,19 @@ const now = async (input: Input, keeper: Keeper): Promise<void> => {
   const began = performance.now()
   if (options.accept) await call('accept')
   const name = (await call('now')).toString().trim()
-  ui.say(`${name} is written and was opened again, in ${duration((performance.now() - began) / 1000)}`)
+  ui.print(`${name} is written and was opened again, in ${duration((performance.now() - began) / 1000)}`)
   const files = await keepFiles(input, keeper)
-  if (files.length > 0) ui.say(`${files.join(', ')} are kept beside it`)
+  if (files.length > 0) ui.print(`${files.join(', ')} are kept beside it`)
 }
 
 const list = async ({ ui, inventory }: Input, keeper: Keeper): Promise<void> => {
   const names = await namesAt(keeper)
   if (names.length === 0) throw new CaravanError(`there is no backup of the cluster ${inventory.cluster.name}`)
-  ui.say(...names)
+  ui.print(...names)
 }
 
 const verify = async (input: Input, keeper: Keeper, wanted?: string): Promise<void> => {
   const { name, content } = await fetchArchive(input, keeper, wanted)
   const told = (await keeper.call(`verify tables ${name}`, content)).toString().trim()
-  input.ui.say(`${name} can be restored`, ...told.split('\n').map((line) => `  ${line}`))
+  input.ui.print(`${name} can be restored`, ...told.split('\n').map((line) => `  ${line}`))
 }

@@ -22,7 +22,7 @@ export class UnsupportedVerb extends CaravanError {}
 
 const PROGRAM = '/usr/local/lib/caravan/backup'
 /** Seconds: big tables take long. */
-const PATIENCE = 24 * 3600
+const TIMEOUT_SECONDS = 24 * 3600
 /** Bytes of an archive: more does not fit into this computer's memory. */
 const LARGEST = 2 ** 30
 
@@ -49,7 +49,7 @@ const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
   return {
     host,
     call: async (verb, stdin = new Uint8Array()) => {
-      const options = { timeout: PATIENCE, maxOutput: LARGEST }
+      const options = { timeout: TIMEOUT_SECONDS, maxOutput: LARGEST }
       const { code, stdout, stderr } = await transport.send(`${PROGRAM} ${verb}`, stdin, options)
       if (code === 0) return stdout
       const lines = stderr.trim().split('\n')

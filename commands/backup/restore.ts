@@ -47,13 +47,13 @@ export const putBack = async (input: Input, { host, call }: Keeper, wanted?: str
   const seconds = () => duration((performance.now() - began) / 1000)
   await call('try')
   const [unfinished = '', phase] = (await call('restoring')).toString().trim().split(' ')
-  if (unfinished !== '' && wanted === undefined) ui.say(`resumes the restore of ${unfinished}, which has not ended`)
+  if (unfinished !== '' && wanted === undefined) ui.print(`resumes the restore of ${unfinished}, which has not ended`)
   const archive = await fetchArchive(input, { host, call }, wanted ?? (unfinished || undefined))
   refuseOther(archive, input)
   const held = dataIn((await call('state')).toString())
   const prove = async () => {
     await call('verify', archive.content)
-    ui.say(`${archive.name} can be restored (${seconds()})`)
+    ui.print(`${archive.name} can be restored (${seconds()})`)
   }
   if (held.length === 0) await prove()
   else {
@@ -65,14 +65,14 @@ export const putBack = async (input: Input, { host, call }: Keeper, wanted?: str
   await call(`begin ${archive.name}`, archive.content)
   if (!options.tables) {
     const unit = (await call('restore', archive.content)).toString().trim()
-    ui.say(`keys and jobs are back (${seconds()}); now ${unit} starts again on each host`)
+    ui.print(`keys and jobs are back (${seconds()}); now ${unit} starts again on each host`)
     await restartAll(unit, input, () => call('settle'))
   }
   await call('tables', archive.content)
   await call('accept')
   const there = dataIn((await call('state')).toString())
-  ui.say(`restored in ${seconds()}: ${there.join(', ') || 'it was empty'}`)
-  ui.say(`${commandOf('site', options)} gives hosts what changed since that backup, such as new tokens`)
+  ui.print(`restored in ${seconds()}: ${there.join(', ') || 'it was empty'}`)
+  ui.print(`${commandOf('site', options)} gives hosts what changed since that backup, such as new tokens`)
 }
 
 /** What the cluster has now gets a backup of its own. Only a flag goes on without one. */
@@ -84,9 +84,9 @@ const keepPresent = async ({ options, ui }: Input, call: Keeper['call'], spared:
         ...error.details,
         hint: 'solve that first, or add --without-backup if the current data may be lost',
       })
-    ui.say(`the current data is lost: ${error.message}`)
+    ui.print(`the current data is lost: ${error.message}`)
   })
-  if (name !== undefined) ui.say(`${name.toString().trim()} has what was there until now`)
+  if (name !== undefined) ui.print(`${name.toString().trim()} has what was there until now`)
 }
 
 const refuseOther = ({ name, about }: Archive, { inventory: { cluster } }: Input): void => {

@@ -31,8 +31,8 @@ export const caravan = async (): Promise<void> => {
   const [program = '', own = '', name = '--help', ...rest] = process.argv
   const known = [...Object.keys(OWN), ...playbooks().map(({ name }) => name)]
   if (name === COMPLETE) return complete(known, rest)
-  if (name === '--version') return say(versionLine())
-  if (name === '--help' || name === '-h' || name === 'help') return say(helpText())
+  if (name === '--version') return print(versionLine())
+  if (name === '--help' || name === '-h' || name === 'help') return print(helpText())
   const playbook = join(projectRoot, 'playbooks', `${name}.mjs`)
   if (Object.hasOwn(OWN, name)) {
     process.argv = [program, own, ...rest]
@@ -48,7 +48,7 @@ export const caravan = async (): Promise<void> => {
   process.exitCode = 1
 }
 
-const say = (text: string): void => void process.stdout.write(text)
+const print = (text: string): void => void process.stdout.write(text)
 
 const unknown = (name: string, known: readonly string[]): UsageError =>
   existsSync(join(projectRoot, 'playbooks'))
@@ -87,7 +87,7 @@ const helpText = (): string => {
 
 const complete = async (known: readonly string[], words: readonly string[]): Promise<void> => {
   const [name = '', ...rest] = words
-  if (rest.length === 0) return say(known.flatMap((one) => (one.startsWith(name) ? [`${one}\n`] : [])).join(''))
+  if (rest.length === 0) return print(known.flatMap((one) => (one.startsWith(name) ? [`${one}\n`] : [])).join(''))
   const [program = '', own = ''] = process.argv
   process.argv = [program, own, name, COMPLETE, ...rest]
   if (known.includes(name)) await caravan()

@@ -7,14 +7,14 @@ import type { Fleet } from '../../core/remote/ssh.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 
 /** Seconds that a new machine has until it answers. */
-const PATIENCE = 180
+const TIMEOUT_SECONDS = 180
 
 /** Opens the connection to a machine that may still boot. @throws ConnectError; at once where a person is wanted. */
 export const connectPatiently =
   (connect: Fleet['connect']): Fleet['connect'] =>
   async (host) => {
     let last: unknown
-    const outcome = await poll(Date.now() + PATIENCE * 1000, () =>
+    const outcome = await poll(Date.now() + TIMEOUT_SECONDS * 1000, () =>
       connect(host).then(
         () => 'open',
         (error: unknown) => {

@@ -70,9 +70,9 @@ const complete = async (
   ui: Ui,
 ): Promise<Exit> => {
   await ui.close()
-  const say = (...lines: readonly string[]) => (options.json ? undefined : ui.say(...lines))
-  say('', 'logging in to new machines, which may take a minute …')
+  const print = (...lines: readonly string[]) => (options.json ? undefined : ui.print(...lines))
+  print('', 'logging in to new machines, which may take a minute …')
   const names = await completeInventory(paths, ui)
-  say(`${names.join(', ')}: in ${paths.inventory} now. Next: ${commandOf('site', options)}`)
+  print(`${names.join(', ')}: in ${paths.inventory} now. Next: ${commandOf('site', options)}`)
   return 0
 }

@@ -13,30 +13,30 @@ import { revealed, type Secret } from '../../core/secrets/secret.ts'
 import { questionsFor } from '../status-look.ts'
 
 /** Seconds: until a host can be spared, until it is back, and until all that was well on it is well again. */
-export type Patience = Readonly<{ spared: number; back: number; whole: number }>
+export type Timeouts = Readonly<{ spared: number; back: number; whole: number }>
 
 /** `off`: hosts are turned off, and not rebooted. `whileOff`: they are off while this is done, which turns them on again. */
-export type How = Readonly<{ off: boolean; patience: Patience; whileOff?: () => Promise<void> }>
+export type How = Readonly<{ off: boolean; timeouts: Timeouts; whileOff?: () => Promise<void> }>
 
 /** Waits until the cluster can lose a host. Returns what reboots it and waits until it is healthy again. */
 export const prepareReboot = async (
   hostRun: HostRun,
   leases: Leases,
-  { off, patience, whileOff }: How,
+  { off, timeouts, whileOff }: How,
   { inventory, plays, providers = noProviders, emit }: RunInput,
 ): Promise<() => Promise<boolean>> => {
   const { host, transport } = hostRun
   const scripts = (of: 'spares' | 'handsOver') => scriptsOf(of, plays, hostRun, { inventory, providers })
-  await waitUntilSpared(hostRun, scripts('spares'), patience.spared)
+  await waitUntilSpared(hostRun, scripts('spares'), timeouts.spared)
   const questions = questionsFor(plays, inventory, host, providers).filter(({ check }) => check.deep !== true)
   const before = await examine(host.name, transport, questions)
   return async () => {
     await handOver(hostRun, scripts('handsOver'), emit)
     const isBack = await leases.lapse(host, () => {
-      if (whileOff !== undefined) return offAndOn(hostRun, patience.back, whileOff)
-      return (off ? turnOff : rebootHost)(hostRun, patience.back)
+      if (whileOff !== undefined) return offAndOn(hostRun, timeouts.back, whileOff)
+      return (off ? turnOff : rebootHost)(hostRun, timeouts.back)
     })
-    if (isBack) await waitUntilWhole(hostRun, questions, before, patience.whole)
+    if (isBack) await waitUntilWhole(hostRun, questions, before, timeouts.whole)
     return isBack
   }
 }

@@ -17,7 +17,7 @@ import { openSecrets } from '../../core/secrets/open.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
 import { type Playbook, type PlaybookInput, runPlaybook, selectHosts } from '../runner.ts'
 import { approval, runId, secretsInputOf, stopOnInterrupt } from '../site.ts'
-import { type How, type Patience, prepareReboot } from './host.ts'
+import { type How, prepareReboot, type Timeouts } from './host.ts'
 
 const usage = {
   playbook: 'reboot',
@@ -66,10 +66,10 @@ export const rebootHosts = async (
   due: Due,
 ): Promise<Exit> => rebootAll(await runInput(plays, selectHosts(input.inventory, names), input), due)
 
-export const PATIENCE: Patience = { spared: 180, back: 600, whole: 600 }
+export const TIMEOUTS: Timeouts = { spared: 180, back: 600, whole: 600 }
 
 /** A run that reboots its hosts: all of them, or those that wait for it. Like any run it tells all by its events. */
-export const rebootAll = async (run: RunInput, which: Due, patience = PATIENCE): Promise<Exit> => {
+export const rebootAll = async (run: RunInput, which: Due, timeouts = TIMEOUTS): Promise<Exit> => {
   const began = Date.now()
   const { emit, check } = run
   const hostRuns: readonly HostRun[] = run.hosts.map((host) => newHostRun(host, run.fleet, () => hostRuns))
@@ -83,7 +83,7 @@ export const rebootAll = async (run: RunInput, which: Due, patience = PATIENCE):
     const due = await dueAmong(hostRuns, which, run)
     emit({ event: 'plan', hosts: due, unchanged: Object.fromEntries(hosts.map((name) => [name, 0])) })
     const chosen = active(hostRuns).filter(({ host }) => (due[host.name] ?? []).length > 0)
-    const agreed = check || chosen.length === 0 || (await inTheirTurn(chosen, { off: which === 'off', patience }, run))
+    const agreed = check || chosen.length === 0 || (await inTheirTurn(chosen, { off: which === 'off', timeouts }, run))
     const failed = !agreed || active(hostRuns).length < hostRuns.length
     exit = failed ? 1 : check && chosen.length > 0 ? 2 : 0
   } finally {

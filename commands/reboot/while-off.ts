@@ -6,7 +6,7 @@ import type { Play } from '../../core/declare/play.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
 import type { PlaybookInput } from '../runner.ts'
 import { prepareReboot } from './host.ts'
-import { PATIENCE, runInput } from './index.ts'
+import { runInput, TIMEOUTS } from './index.ts'
 
 /** Turns a host off while `work` runs, which turns it on again. @throws CaravanError with the reason */
 export const whileOff = async (
@@ -17,14 +17,14 @@ export const whileOff = async (
 ): Promise<void> => turnedOff(await runInput(plays, [host], input), work)
 
 /** The same in a run that is given. */
-export const turnedOff = async (given: RunInput, work: () => Promise<void>, patience = PATIENCE): Promise<void> => {
+export const turnedOff = async (given: RunInput, work: () => Promise<void>, timeouts = TIMEOUTS): Promise<void> => {
   // the caller reports errors
   const run = { ...given, emit: (event: RunEvent) => (event.event === 'error' ? undefined : given.emit(event)) }
   const hostRuns: readonly HostRun[] = run.hosts.map((host) => newHostRun(host, run.fleet, () => hostRuns))
   for (const { host } of hostRuns) await run.fleet.connect(host)
   const leases = await takeLeases(hostRuns, run)
   try {
-    const how = { off: false, patience, whileOff: work }
+    const how = { off: false, timeouts, whileOff: work }
     await takeAway(hostRuns, run, (hostRun) => prepareReboot(hostRun, leases, how, run))
   } finally {
     await leases.release()

@@ -92,7 +92,7 @@ const askPerson = async (
   refused: string | undefined,
 ): Promise<string> => {
   const { ask, note, flag, choices, problem } = open
-  if (refused !== undefined) ui.say(ui.style.yellow(`${flag}: ${refused}`))
+  if (refused !== undefined) ui.print(ui.style.yellow(`${flag}: ${refused}`))
   const asked = { note, hint: `give ${flag}`, back: answers.last() !== undefined }
   const text = await (choices === undefined
     ? ui.ask(ask, { ...asked, initial: proposal(answers, key, open), ...(problem && { problem }) })

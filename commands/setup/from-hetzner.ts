@@ -49,7 +49,7 @@ export const hetznerProject = (): Project => {
       } catch (error) {
         if (!dialog.canAsk || !(error instanceof CaravanError) || error instanceof UsageError) throw error
         const { ui } = dialog
-        ui.complain([error])
+        ui.printErrors([error])
         const next = await ui.pick('What now?', [AGAIN, OTHERS, TOKEN, TYPE], { hint: 'give --hosts', back: true })
         Object.assign(asked, { lists: new Map(), around: undefined })
         if (next === TOKEN) asked.token = await typedToken(dialog)
@@ -60,18 +60,18 @@ export const hetznerProject = (): Project => {
 }
 
 /** Seconds for which a person waits until the API has time for us again. */
-const PATIENCE = 60
+const TIMEOUT_SECONDS = 60
 
 const chooseServers = async (dialog: Dialog, asked: Asked): Promise<Provided> => {
   asked.token ??= findToken() ?? (dialog.canAsk ? await typedToken(dialog) : requireToken())
   const { token, lists } = asked
-  const hetzner = openHetzner({ token, patience: PATIENCE })
+  const hetzner = openHetzner({ token, patience: TIMEOUT_SECONDS })
   const list = (label: string) => {
     const found = lists.get(label) ?? hetzner.list('servers', label === '' ? {} : { label_selector: label })
     lists.set(label, found)
     return found
   }
-  if (lists.size === 0) dialog.ui.tell('asking Hetzner for the servers …')
+  if (lists.size === 0) dialog.ui.printWrapped('asking Hetzner for the servers …')
   const all = await list('')
   if (all.length === 0) throw new CaravanError(`the project of ${token.name} has no servers`, { hint: OTHER_PROJECT })
   const text = (await dialog.ask('hetzner', questionAbout(all, token))) ?? ''

@@ -44,15 +44,15 @@ const guide = async (definition: Setup, options: SetupOptions): Promise<number> 
   const whole = { ...options, ...same, limit: [], vars: [], check: false, json: false }
   const paths = options.lab ? place : inventoryPaths(place.inventory)
   const exit = await withInventory(paths, whole, roles, (input) => runSite({ playbook: 'site', plays }, input))
-  if (exit !== 0) ui.say('', 'To continue:', `  ${shortCommandOf('site', { lab: options.lab, ...same })}`)
+  if (exit !== 0) ui.print('', 'To continue:', `  ${shortCommandOf('site', { lab: options.lab, ...same })}`)
   return exit
 }
 
 /** Secrets can be made only where there is something that opens them again. */
-const ensureIdentity = async ({ say }: Ui): Promise<void> => {
+const ensureIdentity = async ({ print }: Ui): Promise<void> => {
   const path = identityPath(undefined)
   if ((await readIdentities(path)) !== undefined) return
   await makeIdentity(path)
-  say('', `Made ${path}, which opens secrets.age.`, 'Keep a copy elsewhere: without it the secrets are lost.')
-  say(`In each clone, let git merge secrets.age: ${TEACH_GIT}`)
+  print('', `Made ${path}, which opens secrets.age.`, 'Keep a copy elsewhere: without it the secrets are lost.')
+  print(`In each clone, let git merge secrets.age: ${TEACH_GIT}`)
 }

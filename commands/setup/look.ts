@@ -38,5 +38,5 @@ const showMachines = (ui: Ui, machines: readonly Machine[]): void => {
     const own = privateInterfaces(machine).map(({ name, address }) => `${name} ${address}`)
     return [login.address, hostname, os, size, own.join(', ') || 'no private address'].map(safeLine)
   })
-  if (rows.length > 0) ui.tell('', 'Machines:', ...aligned(rows), '')
+  if (rows.length > 0) ui.printWrapped('', 'Machines:', ...aligned(rows), '')
 }

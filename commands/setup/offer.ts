@@ -26,19 +26,19 @@ export const offer = async (
   const { ui } = dialog
   const name = nearPath(file)
   if (old === text) {
-    ui.tell(`${name} says all of this already.`, '')
+    ui.printWrapped(`${name} says all of this already.`, '')
     return true
   }
   const shown = old === undefined ? text.trimEnd().split('\n') : diffLines(unifiedDiff(old, text), ui.style)
-  ui.say('', `${name}:`, '', ...shown.map((line) => `  ${line}`.trimEnd()), '')
+  ui.print('', `${name}:`, '', ...shown.map((line) => `  ${line}`.trimEnd()), '')
   const backup = old === undefined ? undefined : backupPath(file)
   if (!(await isAgreed(dialog, name, backup, agreed))) return false
   if (standingWork(file) !== old) {
-    ui.tell(`${name} was edited meanwhile: here is what changes in it now.`)
+    ui.printWrapped(`${name} was edited meanwhile: here is what changes in it now.`)
     return dialog.reopen()
   }
   writeInventory(file, text, backup)
-  ui.tell(`${name} is written${backup === undefined ? '' : `; what it was is in ${nearPath(backup)}`}.`, '')
+  ui.printWrapped(`${name} is written${backup === undefined ? '' : `; what it was is in ${nearPath(backup)}`}.`, '')
   return true
 }
 

@@ -37,12 +37,12 @@ export const prepare = async (room: Room): Promise<boolean> => {
   const onInterrupt = () => stop.abort()
   process.once('SIGINT', onInterrupt)
   const leave = (how: string): false => {
-    ui.tell(
+    ui.printWrapped(
       `${how}nothing was written${readKept(kept) === undefined ? '' : '; your answers are kept for the next time'}`,
     )
     return false
   }
-  if (ui.canAsk && !room.options.defaults) ui.tell(...BEGINNING)
+  if (ui.canAsk && !room.options.defaults) ui.printWrapped(...BEGINNING)
   try {
     const dialog = await openDialog(room, kept)
     if (!(await untilAnswered(dialog, questionsOf(room, dialog, stop.signal)))) return leave('')
@@ -115,7 +115,7 @@ const questionsOf = (
     const text = old === undefined ? fresh : updatedText(old, fresh)
     // what the site would refuse is not written either
     parseInventory(text, file, { roles, roleNames: roleNames() })
-    ui.tell(...licenceLines(catalogue, plays, versions))
+    ui.printWrapped(...licenceLines(catalogue, plays, versions))
     return offer(dialog, file, { old, text }, options)
   }
 }

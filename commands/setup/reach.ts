@@ -26,7 +26,7 @@ export type Reached = Readonly<{ machines: readonly Machine[]; failures: readonl
 /** Checks host keys, connects and inspects all machines at once. Questions come one at a time. @throws NoAnswer */
 export const reachAll = async (logins: readonly Login[], reaching: Reaching): Promise<Reached> => {
   const { ui } = reaching.dialog
-  ui.tell(`looking at ${logins.map(({ address }) => address).join(', ')} …`)
+  ui.printWrapped(`looking at ${logins.map(({ address }) => address).join(', ')} …`)
   const seen = await settled(
     logins.map((login) => ({ login })),
     ({ login }) => seeKey(login, reaching),
@@ -99,7 +99,7 @@ const showKeys = (seen: readonly SeenKey[], ui: Ui): void => {
     known ? 'known' : 'new',
     `${key.type} ${key.fingerprint}`,
   ])
-  ui.tell('', 'Host keys:', ...aligned(rows))
+  ui.printWrapped('', 'Host keys:', ...aligned(rows))
 }
 
 const askAboutKeys = async (ui: Ui): Promise<void> => {

@@ -85,7 +85,7 @@ const whatNow = (
   others: number,
 ): Promise<string> => {
   if (!canAsk) throw new AggregateError(problems)
-  ui.complain(problems)
+  ui.printErrors(problems)
   const asked = { hint: 'give --hosts', back: true }
   return ui.pick('What now?', others === 0 ? choices : [...choices, goOn(others)], asked)
 }

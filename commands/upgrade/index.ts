@@ -54,8 +54,8 @@ const perform = async (plays: readonly Play[], words: readonly string[], input: 
   const { options, inventory, ui } = input
   const goal = goalOf(words, inventory.versions)
   const stages = await stagesTo(plays, goal, await installedOn(input), input)
-  const tell = (...lines: readonly string[]): void => (options.json ? undefined : ui.tell(...lines, ''))
-  tell(...stages.map(textOf))
+  const print = (...lines: readonly string[]): void => (options.json ? undefined : ui.printWrapped(...lines, ''))
+  print(...stages.map(textOf))
   await warnOfIncompatible(plays, stages, input)
   const snapshots: string[] = []
   let isDecided = options.check
@@ -83,7 +83,7 @@ const perform = async (plays: readonly Play[], words: readonly string[], input: 
     if (exit !== 0 || options.check) return exit
   }
   await decide()
-  if (snapshots.length > 0) tell('What the clusters held before:', ...snapshots.map((path) => `  ${path}`))
+  if (snapshots.length > 0) print('What the clusters held before:', ...snapshots.map((path) => `  ${path}`))
   return 0
 }
 

@@ -77,7 +77,7 @@ type Resolved = Readonly<{
   warnings: readonly Warning[]
 }>
 
-/** The digests of those images that the lock has not; a registry that does not tell one is a warning. */
+/** The digests of those images that the lock has not; a registry that does not return one is a warning. */
 export const resolveImages = async (
   names: readonly string[],
   { images }: Lock,

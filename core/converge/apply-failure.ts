@@ -17,7 +17,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
   [/Operation not permitted/, LOCKED.immutable[1]],
 ]
 
-/** The line that tells most: the last one, but apt and dpkg name the cause first and sum up last. */
+/** The most informative line: the last one, but apt and dpkg name the cause first and sum up last. */
 const telling = (lines: readonly string[]): string | undefined => {
   if (!lines.at(-1)?.startsWith('E: ')) return lines.at(-1)
   const broken = lines.findIndex((line) => line.startsWith('dpkg: error'))

@@ -65,7 +65,7 @@ const lockFor = (fragments: readonly Fragment[], index: number, run: string): re
   return [`${isLast ? 'rm -rf $uploads; ' : ''}uploads=; exec 9>&-`]
 }
 
-// each change is told to the host's journal too, and what a run leaves behind is swept
+// each change is logged to the host's journal too, and what a run leaves behind is swept
 const FINISH = `finish() {
   [ ! -s "$made" ] || logger -t caravan --file "$made"
   rm -rf "$out" "$made" $uploads

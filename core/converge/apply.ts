@@ -117,7 +117,7 @@ const explain = async ({ works }: Fragment, transport: Transport): Promise<strin
 
 const armedFirst = ({ text, works }: Fragment, armed: string): Fragment => ({ works, text: `(\n${armed}\n)\n${text}` })
 
-/** Tells the progress of each work as its fragment begins and ends. */
+/** Reports the progress of each work as its fragment begins and ends. */
 const reporter = (fragments: readonly Fragment[], progress: Progress) => {
   const started = new Map<number, number>()
   return (index: number, code: number | undefined): void => {

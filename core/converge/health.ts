@@ -17,19 +17,18 @@ export type Health = Readonly<{
 
 export type Question = Readonly<{ role: string; check: HealthCheck }>
 
-/** Seconds. */
-const PATIENCE = 10
+const TIMEOUT_SECONDS = 10
 /** Bytes that all answers of a host may have together; each has its share. */
 const MOST = 8 * 1024 ** 2
 
 /** Seconds that a check has. */
-export const patienceOf = ({ within = PATIENCE }: HealthCheck): number => within
+export const timeoutOf = ({ within = TIMEOUT_SECONDS }: HealthCheck): number => within
 
 const shellFor = ({ ask }: HealthCheck): string =>
   isSecret(ask) ? unseenShell(ask.reveal()) : `sh -c ${quote(ask)} </dev/null`
 
 const asked = (check: HealthCheck): string => `
-ask() { timeout ${patienceOf(check)} ${shellFor(check)}
+ask() { timeout ${timeoutOf(check)} ${shellFor(check)}
 }
 answer=$(ask 2>&1) && status=0 || status=$?
 tell`
@@ -42,7 +41,7 @@ const scriptOf = (questions: readonly Question[], nonce: string): string => {
 }
 
 const secondsFor = (questions: readonly Question[]): number =>
-  questions.reduce((sum, { check }) => sum + patienceOf(check), 60)
+  questions.reduce((sum, { check }) => sum + timeoutOf(check), 60)
 
 /** Asks a host all questions in one round trip. @throws ProbeError when its answer makes no sense; ConnectError */
 export const examine = async (

@@ -92,16 +92,16 @@ export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun
 })
 
 /** Seconds that a host has to answer over a new connection. */
-const PATIENCE = 10
+const TIMEOUT_SECONDS = 10
 
 const reachOf = (all: () => readonly HostRun[]): Reach => ({
   connections: () =>
     all().every(({ api }) => api !== undefined) ? undefined : all().flatMap(({ connection }) => connection ?? []),
   unreachable: async () => {
-    const deadline = Date.now() + PATIENCE * 1000
+    const deadline = Date.now() + TIMEOUT_SECONDS * 1000
     const asked = active(all()).filter(({ api }) => api === undefined)
     const answers = asked.map(({ transport }) =>
-      poll(deadline, () => transport.run(':', { fresh: true, timeout: PATIENCE }).catch(() => undefined)),
+      poll(deadline, () => transport.run(':', { fresh: true, timeout: TIMEOUT_SECONDS }).catch(() => undefined)),
     )
     const reached = await Promise.all(answers)
     return asked.flatMap(({ host }, index) => (reached[index] === undefined ? [host.name] : []))

@@ -31,7 +31,7 @@ export const observeAll = async (hostRuns: readonly HostRun[], input: RunInput):
   await input.secretsFile?.refuseStale(new Map(kept.filter((one): one is [string, string] => one[1] !== undefined)))
 }
 
-/** A phase of one host, told as it begins and ends, on the clock of its kind. */
+/** A phase of one host, reported as it begins and ends, on the clock of its kind. */
 const timed = async <T>(
   { host, seconds }: HostRun,
   phase: 'connect' | 'facts' | 'probe' | 'verify',

@@ -34,7 +34,7 @@ if [ -e /run/caravan/lock ]; then
   exec 9<&-
 fi`
 
-/** One read-only script that tells the facts and observes all resources. */
+/** One read-only script that prints the facts and observes all resources. */
 export const probeScript = (nonce: string, batches: readonly Batch[]): string => {
   const all = batches.flatMap(({ resources }) => resources)
   const observing = batches.map(({ type, resources }) => type.probe(resources))

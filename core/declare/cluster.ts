@@ -4,7 +4,7 @@ import type { Host } from './host.ts'
 
 /** One who belongs to a cluster, or did: a server, and in Consul any agent. */
 export type Member = Readonly<{
-  /** As the program tells it, which may add a region. */
+  /** As the program reports it, which may add a region. */
   name: string
   /** Its private address. */
   address: string

@@ -12,7 +12,7 @@ type WholeChange = Readonly<{
 /** Bytes (of UTF-16) of either text above which a diff is not made. */
 const LARGEST = 256 * 1024
 /** Milliseconds that one diff may take. */
-const PATIENCE = 1000
+const TIMEOUT_MS = 1000
 
 /** Characters of one value above which it is cut: it may be a host's, which says what it likes. */
 const LONGEST_VALUE = 4000
@@ -30,7 +30,7 @@ export const unifiedDiff = (from: string, to: string): string => {
   if (Math.max(from.length, to.length) > LARGEST) return '@@ too large to show @@'
   // Loaded on demand: a run that changes nothing needs none.
   const { structuredPatch, formatPatch, OMIT_HEADERS } = require('diff') as typeof import('diff')
-  const patch = structuredPatch('', '', from, to, '', '', { context: 3, timeout: PATIENCE })
+  const patch = structuredPatch('', '', from, to, '', '', { context: 3, timeout: TIMEOUT_MS })
   return patch === undefined ? '@@ too different to compare @@' : formatPatch(patch, OMIT_HEADERS).replace(/\n$/, '')
 }
 

@@ -6,15 +6,15 @@ import { hasEnded, processName } from './own-process.ts'
 import { quote } from './quote.ts'
 
 /** Seconds that others may take: each holds the lock only while it reads and writes one small file. */
-const PATIENCE = 20
+const TIMEOUT_SECONDS = 20
 
 /** Works on a file under the lock `.NAME.lock`, which ends with its process. @throws CaravanError when it is held */
 export const locked = async <Result>(file: string, work: () => Promise<Result>): Promise<Result> => {
   const lock = join(dirname(file), `.${basename(file)}.lock`)
-  const deadline = Date.now() + PATIENCE * 1000
+  const deadline = Date.now() + TIMEOUT_SECONDS * 1000
   while (!(await take(lock))) {
     if (Date.now() > deadline)
-      throw new CaravanError(`another process has been writing ${file} for ${PATIENCE} s`, {
+      throw new CaravanError(`another process has been writing ${file} for ${TIMEOUT_SECONDS} s`, {
         hint: `look for it; if there is none: rm ${quote(lock)}`,
       })
     await sleep(50)

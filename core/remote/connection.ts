@@ -18,7 +18,7 @@ export type Connection = Readonly<{
 export type Person = Readonly<{
   /** Does what talks to the terminal itself, with everything else out of its way. */
   handOver: <T>(work: () => Promise<T>) => Promise<T>
-  say: (...lines: readonly string[]) => void
+  print: (...lines: readonly string[]) => void
   /** Asks for a password, without an echo. */
   askPassword: (question: string) => Promise<string>
 }>
@@ -99,7 +99,7 @@ const askUntilOpen = async (
     // An open socket means that ssh let us in, so it is sudo that waits for a person.
     const isSudo = await isListening(socket)
     if (isSudo ? atSudo++ === SUDO_TRIES : atSsh++ > 0) throw error
-    person.say('', `${name}: ${error.message}`)
+    person.print('', `${name}: ${error.message}`)
     if (isSudo) usePassword(await person.askPassword(`${name}: password for sudo`))
     else await atTerminal(route)
   }

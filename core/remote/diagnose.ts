@@ -36,7 +36,7 @@ export const notConnected = (stderr: string, peer: Peer): ConnectError =>
 export const isSilentJump = (error: unknown): boolean =>
   error instanceof ConnectError && JUMP_ENDED.test(error.details.detail ?? '')
 
-/** The error for ssh that ended with 255 after our first line, and never told how the script ended. */
+/** The error for ssh that ended with 255 after our first line, and never reported how the script ended. */
 export const lost = (stderr: string, { name }: Peer): UnfinishedError =>
   new UnfinishedError('the connection was lost while a script was running', {
     host: name,
@@ -53,7 +53,7 @@ export const notRoot = (printed: string, code: number, peer: Peer): ConnectError
     ...said(printed),
   })
 
-// The line that told us, else the last one.
+// The line that matched, else the last one.
 const said = (text: string, pattern?: RegExp): { detail?: string } => {
   const lines = text.split(/\r?\n/).filter((line) => line.trim() !== '')
   const line = (pattern && lines.findLast((one) => pattern.test(one))) ?? lines.at(-1)

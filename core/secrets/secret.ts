@@ -3,12 +3,12 @@ import { inspect } from 'node:util'
 import { DeclarationError } from '../errors.ts'
 import { callSite } from '../text/call-site.ts'
 
-// New in each process: what it marks can be compared within a run, and tells nothing about a value to anybody else.
+// New in each process: what it marks can be compared within a run, and reveals nothing about a value to anybody else.
 const key = randomBytes(32)
 
 const markOf = (content: string | Uint8Array): string => createHmac('sha256', key).update(content).digest('hex')
 
-/** What is shown of a secret content: whether two are equal, within one run. Its size would tell too much already. */
+/** What is shown of a secret content: whether two are equal, within one run. Its size would reveal too much already. */
 export const hidden = (content: string | Uint8Array): string => `secret, mark ${markOf(content).slice(0, 8)}`
 
 /** A value that cannot be printed by accident: conversion to text throws, and inspection shows its name. */

@@ -85,7 +85,7 @@ export const unlock = async (path: string, content: Uint8Array, key: FileKey): P
   return withDigest(storeIn(path, text), content)
 }
 
-// of what is encrypted, so that it tells nothing of what is inside; and not of the armour, which an editor may touch
+// of what is encrypted, so that it reveals nothing of what is inside; and not of the armour, which an editor may touch
 const withDigest = (store: Store, content: Uint8Array): Store => {
   const digest = createHash('sha256').update(binary(content)).digest('hex').slice(0, 32)
   return { ...store, history: [...(store.history ?? []), digest] }

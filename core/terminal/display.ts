@@ -85,7 +85,7 @@ const createProblems = (progress: Progress, screen: Screen, options: DisplayOpti
         ...errorLines(progress.errors.slice(shown), style, layout),
       ]
       const gap = lines.length > 0 && countPlan(progress.plan).all > 0 ? [''] : []
-      screen.say([...gap, ...lines], 'stderr')
+      screen.print([...gap, ...lines], 'stderr')
       shown = progress.errors.length
     },
     repeat: () => {
@@ -105,36 +105,36 @@ const handlersOf = (progress: Progress, screen: Screen, problems: Problems, opti
     start: problems.repeat,
     phase: ({ host, phase }) => {
       const time = pad(duration((performance.now() - began) / 1000), 8, 'left')
-      if (verbose) screen.say([style.dim(`${time}  ${safeLine(host)}  ${phaseText[phase]}`)])
+      if (verbose) screen.print([style.dim(`${time}  ${safeLine(host)}  ${phaseText[phase]}`)])
       else screen.observing()
     },
     warning: problems.warn,
     plan: (plan) => {
       const { all, foreign } = countPlan(plan)
       if (all + foreign === 0) return
-      screen.say(planLines(plan, { ...view(), hosts: [...progress.hosts.keys()], leftOut: failedHosts(progress) }))
+      screen.print(planLines(plan, { ...view(), hosts: [...progress.hosts.keys()], leftOut: failedHosts(progress) }))
       // Beside the plan: who is asked about it must know what is not in it.
       problems.show()
     },
     play: ({ play, hosts }) => {
-      if (!canMove) screen.say(['', `${style.cyan(safeLine(play))} on ${hostNames(hosts)}`])
+      if (!canMove) screen.print(['', `${style.cyan(safeLine(play))} on ${hostNames(hosts)}`])
     },
     applying: () => screen.working(),
     applied: (event) => {
-      if (!canMove) screen.say([appliedLine(event, [...progress.hosts.keys()])])
+      if (!canMove) screen.print([appliedLine(event, [...progress.hosts.keys()])])
     },
     stopping: () => {
-      if (!canMove || !progress.applied) screen.say([stoppingLine(progress)])
+      if (!canMove || !progress.applied) screen.print([stoppingLine(progress)])
     },
     cluster: (cluster) => {
       clusters.push(clusterLine(cluster, style))
     },
     summary: () => {
-      screen.say(summaryLines(progress, view()))
+      screen.print(summaryLines(progress, view()))
       if (progress.applied) problems.repeat()
       problems.show()
-      screen.say([...(progress.applied && clusters.length > 0 ? [''] : []), ...clusters.splice(0)])
-      screen.say(closingLines(progress, view()))
+      screen.print([...(progress.applied && clusters.length > 0 ? [''] : []), ...clusters.splice(0)])
+      screen.print(closingLines(progress, view()))
       void screen.settle()
     },
   }

@@ -9,8 +9,8 @@ export const askPlainly = async (
   streams: PromptStreams,
 ): Promise<Outcome> => {
   const { type, choices = [], initial } = prompt
-  const say = (lines: readonly string[]) => streams.terminal?.write(lines.map((line) => `${line}\n`).join(''))
-  say([...note, ...choices.map((choice, index) => `  ${index + 1}) ${choice}`)])
+  const print = (lines: readonly string[]) => streams.terminal?.write(lines.map((line) => `${line}\n`).join(''))
+  print([...note, ...choices.map((choice, index) => `  ${index + 1}) ${choice}`)])
   const enter = { confirm: 'y/N', select: '1', multiselect: 'none', invisible: '', input: initial ?? '' }[type]
   const keys = [enter === '' ? '' : `(${enter})`, back ? '[<: back]' : ''].filter((part) => part !== '').join(' ')
   for (;;) {
@@ -20,7 +20,7 @@ export const askPlainly = async (
     if (back && line === '<') return 'back'
     const read = understand[type](line, prompt)
     if (typeof read !== 'string') return read
-    say([`> ${read}`])
+    print([`> ${read}`])
   }
 }
 

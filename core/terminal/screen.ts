@@ -14,7 +14,7 @@ export type ScreenOptions = Readonly<{
 
 /** Lines, and at most one thing that moves below them. Lines are held back while the live display is there. */
 export type Screen = Readonly<{
-  say: (lines: readonly string[], stream?: 'stdout' | 'stderr') => void
+  print: (lines: readonly string[], stream?: 'stdout' | 'stderr') => void
   /** Hosts are being observed: a status line, if it takes long. */
   observing: () => void
   /** Things are being applied: the live display. */
@@ -43,7 +43,7 @@ export const createScreen = (progress: Progress, options: ScreenOptions): Screen
   }
   let settling: Promise<void> | undefined
   return Object.freeze({
-    say: (lines, stream = 'stdout') => {
+    print: (lines, stream = 'stdout') => {
       if (lines.length === 0) return
       status.clear()
       held.push(() => options[stream].write(`${lines.join('\n')}\n`))

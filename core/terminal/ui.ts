@@ -43,16 +43,16 @@ export type Ui = Person &
     columns: () => number
     style: Style
     /** Prints lines for people, as they are. */
-    say: (...lines: readonly string[]) => void
+    print: (...lines: readonly string[]) => void
     /** Prints sentences and tables for people: a line that is too long for the terminal goes on below, set in. */
-    tell: (...lines: readonly string[]) => void
+    printWrapped: (...lines: readonly string[]) => void
     /** Prints errors in full. */
-    complain: (errors: readonly CaravanError[]) => void
+    printErrors: (errors: readonly CaravanError[]) => void
     /** Runs what talks to the terminal itself, such as ssh that asks for a passphrase, with the display out of its way. */
     handOver: <T>(work: () => Promise<T>) => Promise<T>
     /** Gives the terminal back as it was, at once, with a last line: the program is about to be ended. */
     leave: (why: string) => void
-    /** Ends the display; everything that was told is written then. */
+    /** Ends the display; all output is written then. */
     close: () => Promise<void>
   }>
 
@@ -89,7 +89,7 @@ export const createUi = (options: UiOptions): Ui => {
     await settle()
     return work()
   }
-  const say: Ui['say'] = (...lines) => void stdout.write(`${lines.join('\n')}\n`)
+  const print: Ui['print'] = (...lines) => void stdout.write(`${lines.join('\n')}\n`)
   return Object.freeze({
     emit: (event) => {
       show(event)
@@ -99,10 +99,10 @@ export const createUi = (options: UiOptions): Ui => {
     canMove,
     columns,
     style,
-    say,
-    tell: (...lines) =>
-      say(...lines.flatMap((line) => hanging(/^ */.exec(line)?.[0] ?? '', line.trimStart(), columns()))),
-    complain: (errors) => say('', ...errorText(errors, style, columns()), ''),
+    print,
+    printWrapped: (...lines) =>
+      print(...lines.flatMap((line) => hanging(/^ */.exec(line)?.[0] ?? '', line.trimStart(), columns()))),
+    printErrors: (errors) => print('', ...errorText(errors, style, columns()), ''),
     ...createPerson({ streams, columns, style, handOver }),
     handOver,
     // past the stream, whose lines the live display holds back. Source: xterm's control sequences, DECTCEM

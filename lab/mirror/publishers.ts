@@ -11,7 +11,7 @@ import { ARCH } from './paths.ts'
 import type { Published } from './publish.ts'
 
 // Seconds: for an answer, so that a computer without internet does not wait long; and for an archive of 100 MB.
-const PATIENCE = 4
+const TIMEOUT_SECONDS = 4
 const DEADLINE = 900
 
 /** Fetches the archive of a version. @throws CaravanError that says why it cannot be had. */
@@ -47,9 +47,11 @@ export const publishers = (
 
 const answers = async (url: string): Promise<void> => {
   // read to its end, since the next request may take the same connection
-  const read = get(url, PATIENCE).then((response) => response.arrayBuffer())
+  const read = get(url, TIMEOUT_SECONDS).then((response) => response.arrayBuffer())
   await read.catch((error: unknown) => {
     const late = error instanceof Error && error.name === 'TimeoutError'
-    throw new LabError(`${new URL(url).host} does not answer: ${late ? `not within ${PATIENCE} s` : reasonOf(error)}`)
+    throw new LabError(
+      `${new URL(url).host} does not answer: ${late ? `not within ${TIMEOUT_SECONDS} s` : reasonOf(error)}`,
+    )
   })
 }

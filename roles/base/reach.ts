@@ -2,7 +2,7 @@ import type { HealthCheck, HealthInput } from '../../core/index.ts'
 
 /**
  * Whether the host reaches all others on the ports that roles have there for hosts of the cluster. Who refuses has nothing
- * listening there, and who is silent has a firewall on the way. UDP cannot be asked so: gossip tells of it.
+ * listening there, and who is silent has a firewall on the way. UDP cannot be asked so: gossip covers it.
  * Source: bash(1), "/dev/tcp/host/port"
  */
 export const reachesNodes = ({

@@ -11,7 +11,7 @@ type RaftServer = Readonly<{ Address?: unknown; Leader?: unknown; Voter?: unknow
 type Told = Readonly<{ Name?: unknown; Addr?: unknown; Status?: unknown }>
 
 /**
- * The servers of Consul. Each tells of itself, not of what the leader says: before there is a leader nobody knows the
+ * The servers of Consul. Each reports on itself, not of what the leader says: before there is a leader nobody knows the
  * token, so that a server takes part only once it follows one.
  * Source: consul's API, "Operator: Raft", "List Members"; before 1.15 it cannot hand over, and an election follows the restart
  */

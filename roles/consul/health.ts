@@ -142,7 +142,7 @@ const hasVoters = (servers: readonly Host[], secrets: Secrets): HealthCheck => {
   }
 }
 
-/** A member or a server, as Consul tells of it. */
+/** A member or a server, as Consul reports it. */
 type Told = Readonly<{ Name: string; Status?: number; Voter?: boolean; Healthy?: boolean }>
 
 const listed = (all: readonly Told[], words: (one: Told) => string): string => all.map(words).sort().join(', ')

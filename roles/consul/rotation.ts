@@ -1,7 +1,7 @@
 import { consulPut, http, type Resource, type Secret, type Secrets } from '../../core/index.ts'
 import { managed } from './cluster.ts'
 
-/** One pool of gossip, as Consul tells of it. How many of its nodes have a key, and how many send by it. */
+/** One pool of gossip, as Consul reports it. How many of its nodes have a key, and how many send by it. */
 type Pool = Readonly<{ Keys: Counts; PrimaryKeys: Counts; NumNodes: number }>
 type Counts = Readonly<Record<string, number | undefined>>
 

@@ -70,7 +70,7 @@ export default defineRole(
   { secrets: consulSecrets, products: ({ from, version }) => (from === 'release' ? { consul: version } : {}) },
 )
 
-// 20 bits of a hash tell nothing of what was hashed, and are enough to tell that it changed.
+// 20 bits of a hash reveal nothing of what was hashed, and are enough to tell that it changed.
 const generationOf = (inputs: readonly string[]): number =>
   600 + (createHash('sha256').update(inputs.join('\n')).digest().readUInt32BE() >>> 12)
 

@@ -2,7 +2,7 @@ import { command, http, onOne, type Resource, Secret, type Secrets, withApi } fr
 import { asManager } from './api.ts'
 import { DATA } from './files.ts'
 
-/** Gossip, as Nomad tells of it: how many of its servers have a key. */
+/** Gossip, as Nomad reports it: how many of its servers have a key. */
 type Keyring = Readonly<{ Keys: Readonly<Record<string, number | undefined>>; NumNodes: number }>
 
 /**

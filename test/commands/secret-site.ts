@@ -102,7 +102,7 @@ export const secretSite = (
     },
     ui: {
       canAsk: false,
-      tell: () => {},
+      printWrapped: () => {},
       emit: (event: RunEvent) => void events.push(event),
       confirm: async () => {
         await approved()

@@ -7,7 +7,7 @@ const watching = (look: () => Promise<readonly string[]>) => {
   const ui = {
     canMove: false,
     style: createStyle(false),
-    say: (...lines: readonly string[]) => void said.push(...lines),
+    print: (...lines: readonly string[]) => void said.push(...lines),
   }
   return { said, ended: watch(look, ui) }
 }

@@ -41,7 +41,7 @@ const reach = (ssh: Partial<SshSettings>, askPassword?: (question: string) => Pr
     dir,
     acceptNewHostKeys: false,
     ownConfig: [],
-    person: askPassword && { handOver: (work) => work(), say: () => {}, askPassword },
+    person: askPassword && { handOver: (work) => work(), print: () => {}, askPassword },
   })
   return { fleet, one, transport: fleet.transport(one) }
 }

@@ -305,7 +305,7 @@ it('what we write is ours alone', async (t) => {
 
 it('ask without a need asks nothing; with one that no question fixes, it fails as before', async (t) => {
   const never = () => t.fail() as never
-  const person = { handOver: <T>(work: () => Promise<T>) => work(), say: never, askPassword: never }
+  const person = { handOver: <T>(work: () => Promise<T>) => work(), print: never, askPassword: never }
   await reach({ ssh: pinned(), person }).ask()
   const port = await freePort()
   await fails(t, reach({ ssh: { port }, person }).ask(), /refuses connections/)

@@ -1,7 +1,7 @@
 import type { Member, ServerHealth } from '../../declare/cluster.ts'
 import type { Host } from '../../declare/host.ts'
 
-/** All members as the leader tells them, or else any server that takes part; none where nobody tells. */
+/** All members as the leader lists them, or else any server that takes part; none without an answer. */
 export const membersTold = (servers: Iterable<ServerHealth | undefined>): readonly Member[] => {
   const all = [...servers].filter((one) => one?.healthy === true && one.members !== undefined)
   return (all.find((one) => one?.leader) ?? all[0])?.members ?? []

@@ -85,7 +85,7 @@ export const observeCluster = async (run: AskedCluster): Promise<ObservedCluster
   }
 }
 
-// What a run tells of the cluster at its end is what was seen last, also of servers that it left alone.
+// A run's report on the cluster at its end is what was seen last, also of servers that it left alone.
 const remember = (host: Host, { cluster, hostRuns }: AskedCluster, observed: ObservedServer | undefined): void => {
   const hostRun = hostRuns.find((one) => one.host.name === host.name)
   if (hostRun !== undefined) hostRun.haves = new Map([...hostRun.haves, [healthIdentity(cluster), observed]])

@@ -1,7 +1,7 @@
 import { type Upgrades, wayTo } from '../../declare/upgrades.ts'
 import { ApplyError } from '../../errors.ts'
 
-/** A release that is to be there, as its provider tells it. */
+/** A release that is to be there, as its provider reports it. */
 export type Wanted = Readonly<{ version?: string | undefined; upgrades?: Upgrades | undefined }>
 
 /** @throws ApplyError for a step that the publisher does not allow, with the way to take instead. */

@@ -42,10 +42,10 @@ type Listed = Readonly<{ AccessorID: string; SecretID: string; Policies?: unknow
 const withSecret = (all: unknown, secret: Secret): Listed | undefined =>
   (all as readonly Listed[]).find(({ SecretID }) => SecretID === secret.reveal())
 
-/** All tokens are told by one answer, however many there are. Source: consul's API, "ACL Tokens" */
+/** All tokens are listed in one answer, however many there are. Source: consul's API, "ACL Tokens" */
 export const consulToken = (description: string, options: ConsulTokenOptions): Resource => {
   const { api, secret, policies = [], node } = options
-  // its public identity is made from its secret, and tells nothing of it
+  // its public identity is made from its secret, and reveals nothing of it
   const AccessorID = derivedUuid(secret, 'accessor').reveal()
   const token = {
     SecretID: secret,

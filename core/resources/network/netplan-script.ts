@@ -15,7 +15,7 @@ name_of() {
 }
 live() { timeout 10 resolvectl dns "$1" 2>/dev/null | tr -s '\\n ' ' ' | sed 's/^[^)]*): *//'; }`
 
-/** A read-only fragment that tells a line for each thing that `NetplanHave` has. */
+/** A read-only fragment that prints a line for each thing that `NetplanHave` has. */
 export const look = (networkInterface: string): string => `${FUNCTIONS}
 name=$(name_of ${networkInterface})
 [ -z "$name" ] || echo "name $name"

@@ -1,7 +1,7 @@
 import type { Answer } from '../http/client.ts'
 
 /**
- * A function of `sh`, `evidence JOB DEPLOYMENT TASKS`, that tells what may explain why a job does not get on: its
+ * A function of `sh`, `evidence JOB DEPLOYMENT TASKS`, that prints what may explain why a job does not get on: its
  * evaluations, and up to two allocations of the deployment that are not healthy, with the end of what their tasks print.
  * Source: https://developer.hashicorp.com/nomad/api-docs/deployments, /allocations and /client ("Stream Logs")
  */

@@ -5,7 +5,7 @@ import type { Answer } from '../http/client.ts'
 import { declaredDiff } from './added-by-nomad.ts'
 import { type JobDiff, jobChanges } from './nomad-diff.ts'
 
-/** A job, as Nomad tells it. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Read Job" */
+/** A job, as Nomad returns it. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Read Job" */
 export type SubmittedJob = Readonly<{
   /** It was stopped, and not started again. */
   Stop?: boolean

@@ -5,7 +5,7 @@ import { answersOf } from '../common/answers.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
-import { tellDropIns } from '../systemd/overrides.ts'
+import { printDropIns } from '../systemd/overrides.ts'
 
 /** What is waited for. */
 export type ReadyOptions = Readonly<{
@@ -87,4 +87,4 @@ done`
 const showUnit = (unit: string): string => `
     timeout 10 systemctl --no-pager --full -n 0 status ${quote(unit)} || :
     timeout 10 journalctl --no-pager -q -n 20 -u ${quote(unit)} || :
-    ${tellDropIns(quote(unit))}`
+    ${printDropIns(quote(unit))}`

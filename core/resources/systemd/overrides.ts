@@ -89,5 +89,5 @@ export const overridesOf = (
 }
 
 /** Prints the drop-ins of a unit that failed: a reason that its journal never names. */
-export const tellDropIns = (unit: string): string =>
+export const printDropIns = (unit: string): string =>
   `timeout 10 systemctl show -p DropInPaths --value -- ${unit} | sed -n 's/^./its drop-ins: &/p'`

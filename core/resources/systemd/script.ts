@@ -1,5 +1,5 @@
 import { quote, words } from '../../remote/shell.ts'
-import { tellDropIns } from './overrides.ts'
+import { printDropIns } from './overrides.ts'
 
 /** Reload first, and restart only when that took effect. */
 export type ReloadFirst = Readonly<{
@@ -80,7 +80,7 @@ mark() (
 )
 explain() {
   journalctl --no-pager -q -o cat -n 15 -u "$unit" 2>/dev/null || :
-  ${tellDropIns('"$unit"')}
+  ${printDropIns('"$unit"')}
   echo "$1"
   exit 1
 }

@@ -48,7 +48,7 @@ const trial = async (t: ExecutionContext, given: Given) => {
     ui: {
       canAsk: typed !== undefined,
       ask: async () => typed,
-      say: (...lines: string[]) => said.push(...lines),
+      print: (...lines: string[]) => said.push(...lines),
       emit: ({ message }: { message: string }) => said.push(message),
     },
   } as unknown as Input
