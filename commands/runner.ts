@@ -32,11 +32,19 @@ export type FindLab = () => Promise<{ labDir: () => string }>
 
 /** Loads what boots the lab where it is not up. */
 export type BootLab = () => Promise<{
-  labUp: (options: { log: (line: string) => void; inventory: string | undefined }) => Promise<InventoryPaths>
+  labUp: (options: {
+    log: (line: string) => void
+    inventory: string | undefined
+    leaveOff?: boolean | undefined
+  }) => Promise<InventoryPaths>
 }>
 
 export type Playbook<Own extends Flags = Flags, Common extends CommonFlag = CommonFlag> = Usage<Own, Common> &
-  Readonly<{ lab?: BootLab }>
+  Readonly<{
+    lab?: BootLab
+    /** True: `--lab` does not start a machine that was stopped. */
+    leaveOff?: boolean
+  }>
 
 /** What a playbook works with, once its command line and the inventory were read. */
 export type PlaybookInput<Given = CommonOptions> = Readonly<{
@@ -108,11 +116,15 @@ export const inventoryPaths = (inventory = join(projectRoot, 'inventory.yaml')):
 
 /** The inventory that the command line means; with `--lab` the lab is booted, and its machines stand for the hosts. */
 export const findInventory = async (
-  { lab }: Pick<Playbook, 'lab'>,
+  { lab, leaveOff }: Pick<Playbook, 'lab' | 'leaveOff'>,
   options: Pick<CommonOptions, 'lab' | 'inventory'>,
 ): Promise<InventoryPaths> => {
   if (lab !== undefined && options.lab)
-    return (await lab()).labUp({ log: (line) => process.stderr.write(`${line}\n`), inventory: options.inventory })
+    return (await lab()).labUp({
+      log: (line) => process.stderr.write(`${line}\n`),
+      inventory: options.inventory,
+      leaveOff,
+    })
   return inventoryPaths(options.inventory)
 }
 

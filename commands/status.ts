@@ -47,7 +47,7 @@ type Input = PlaybookInput<Options<typeof flags, (typeof common)[number]>>
  */
 export const status = ({ plays, ...about }: Status): Promise<void> =>
   runPlaybook(
-    { ...about, common, flags },
+    { ...about, common, flags, leaveOff: true },
     plays.map(({ role }) => role),
     (input) => report(plays, input),
   )

@@ -34,6 +34,8 @@ export type LabOptions = Readonly<{
   programs?: string
   /** True: machines that are made are as others leave them, and not new. */
   livedIn?: boolean
+  /** True: a stopped machine stays off while the rest of the lab runs. */
+  leaveOff?: boolean | undefined
   /** Takes a line for a person about each step that takes time. */
   log: (line: string) => void
 }>
@@ -46,14 +48,14 @@ export const labUp = async ({ inventory, ...options }: LabOptions): Promise<Lab>
   return { ...lab, inventory: await writeInventoryFrom(inventory, labNodes(nodes)) }
 }
 
-const up = async ({ nodes, system, programs, livedIn, log }: LabOptions): Promise<Lab> => {
+const up = async ({ nodes, system, programs, livedIn, leaveOff = false, log }: LabOptions): Promise<Lab> => {
   const wanted = labNodes(count(nodes))
   const chosen = systemNamed(system)
   if ((system || livedIn) && existing().length >= wanted.length)
     throw new LabError('lab: every machine has its disk already, with the system that is on it', {
       hint: `npx zx playbooks/lab.mjs reset${system ? ` --system ${system}` : ''}${livedIn ? ' --lived-in' : ''}`,
     })
-  if (!programs && (await isHealthy(wanted))) return describe(wanted)
+  if (!programs && (await isHealthy(wanted, leaveOff))) return describe(wanted)
   return bringUp(wanted, [], { system: chosen, programs, livedIn, log })
 }
 
@@ -154,9 +156,10 @@ export const nodeNamed = (name: string): Node => {
 const isDown = (): LabError => new LabError('lab: it is down', { hint: 'npx zx playbooks/lab.mjs up' })
 
 /** Without a single fork, as every test and every run with --lab asks. */
-const isHealthy = async (nodes: readonly Node[]): Promise<boolean> => {
+const isHealthy = async (nodes: readonly Node[], leaveOff: boolean): Promise<boolean> => {
   if (routerOwner() !== labDir() || !DAEMONS.every(daemonPid)) return false
   if (existing().length !== nodes.length || !existsSync(inventoryPath())) return false
+  if (leaveOff) return true
   return nodes.every(isOn) && (await Promise.all(nodes.map((node) => answers(node, 1000)))).every(Boolean)
 }
 

@@ -106,6 +106,8 @@ test('with node-1 off, the others still know them', async (t) => {
       t.regex(await eventually(name, `getent ahostsv4 ${asked}`, 60), /^\d/, `${name}: ${asked}`)
       t.regex(await eventually(name, lookUpInside(asked), 60), /Address.*\d+\.\d+\.\d+\.\d+/, `${name}: ${asked}`)
     }
+  const { stdout } = await t.throwsAsync<Error & { stdout: string }>(playbook('status', '--roles', 'cni'))
+  t.regex(stdout, /^✖ node-1 does not answer .*\n {2}npx caravan lab start node-1$/m)
   await labStart('node-1')
   t.is((await site(['--yes', '--lock-wait', '60'])).exit, 0)
 })
