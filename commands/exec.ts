@@ -3,7 +3,7 @@ import { asCaravanError, CaravanError, UsageError } from '../core/errors.ts'
 import { openHosts } from '../core/remote/open-hosts.ts'
 import { quote, unseenShell } from '../core/remote/shell.ts'
 import type { Transport } from '../core/remote/transport.ts'
-import { commandOf, type Options } from '../core/terminal/cli.ts'
+import { type CommonOptions, commandOf, type Options } from '../core/terminal/cli.ts'
 import { printError } from '../core/terminal/errors.ts'
 import { parseNumber } from '../core/terminal/flags.ts'
 import { hostNames } from '../core/terminal/host-names.ts'
@@ -40,7 +40,7 @@ type Input = PlaybookInput<Options<typeof usage.flags, (typeof usage.common)[num
 export const exec = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab }, [], async (input) => {
     const { options, hosts, fleet } = input
-    const command = commandIn(options.positionals)
+    const command = commandIn(options)
     const failures = new Map<Host, CaravanError>()
     const failed = (host: Host, error: unknown) => failures.set(host, asCaravanError(error).with({ host: host.name }))
     const stop = new AbortController()
@@ -64,12 +64,17 @@ export const exec = (lab: BootLab): Promise<void> =>
     return errors.length === 0 && answers.every(({ exit }) => exit === 0) ? 0 : 1
   })
 
-const commandIn = (words: readonly string[]): string => {
+const commandIn = (
+  options: Pick<CommonOptions, 'lab' | 'inventory' | 'limit'> & Readonly<{ positionals: readonly string[] }>,
+): string => {
+  const { positionals: words, limit } = options
   const [command = ''] = words
   if (words.length === 1 && command.trim() !== '') return command
   const quoted = quote(words.join(' ').trim() || 'uptime')
+  // pasted without these flags, the hint would run on other hosts
+  const hosts = limit.length === 0 ? '' : ` --limit ${quote(limit.join())}`
   throw new UsageError(words.length > 1 ? 'the command must be one argument' : 'there is no command to run', {
-    hint: `${commandOf(usage.playbook)} ${quoted}`,
+    hint: `${commandOf(usage.playbook, options)}${hosts} ${quoted}`,
   })
 }
 

@@ -48,7 +48,7 @@ export const leaveAndConverge = async (
     // what cannot be written is reported before anything leaves
     change(readFileSync(paths.inventory, 'utf8'))
     const clusters = await clustersNow(plays, input)
-    refuseNeeded(host, clusters)
+    refuseNeeded(host, clusters, options)
     const only = leave(host)
     const beforeApply = () => leadElsewhere(host, clusters, input)
     return runSite(
@@ -58,15 +58,19 @@ export const leaveAndConverge = async (
   })
   if (left !== 0 || options.check) return left
   await editNames(paths.inventory, change)
-  return within((input) => runSite({ playbook, plays }, input))
+  return within((input) => {
+    if (!options.json)
+      input.ui.printWrapped('', 'Step 2 of 2: the hosts get the new inventory. This has a plan of its own.', '')
+    return runSite({ playbook, plays }, input)
+  })
 }
 
-const refuseNeeded = (host: Host, clusters: readonly ClusterNow[]): void => {
+const refuseNeeded = (host: Host, clusters: readonly ClusterNow[], options: CommonOptions): void => {
   for (const { cluster, health } of isServer(host) ? clusters : []) {
     const answer = canRemove(host.name, health)
     if (answer !== true)
       throw new CaravanError(`${cluster.name}: ${answer}`, {
-        hint: `add a server first; or give a new machine its place: ${commandOf('replace')} ${host.name}`,
+        hint: `add a server first; or give a new machine its place: ${commandOf('replace', options)} ${host.name}`,
       })
   }
 }

@@ -7,11 +7,13 @@ export const nearest = (word: string, candidates: readonly string[]): string | u
   return best !== undefined && best.distance <= Math.max(2, Math.floor(word.length / 3)) ? best.candidate : undefined
 }
 
-/** ` (did you mean "docker"?)`, or the valid ones where none is near and they are few, else an empty string. */
+/** ` (did you mean "docker"?)`, or all candidates when they are few, or those that contain the word, or an empty string. */
 export const didYouMean = (word: string, candidates: readonly string[]): string => {
   const best = nearest(word, candidates)
   if (best !== undefined) return ` (did you mean "${best}"?)`
-  return candidates.length > 0 && candidates.length <= 12 ? ` (valid: ${candidates.join(', ')})` : ''
+  if (candidates.length > 0 && candidates.length <= 12) return ` (valid: ${candidates.join(', ')})`
+  const longer = candidates.filter((candidate) => candidate.includes(word))
+  return longer.length > 0 && longer.length <= 3 ? ` (did you mean "${longer.join('" or "')}"?)` : ''
 }
 
 // Levenshtein's distance, one row at a time; words are cut so that hostile input stays cheap.

@@ -111,10 +111,10 @@ it('a command that takes too long is ended on the host', async (t) => {
 })
 
 for (const [argv, message, hint] of [
-  [[], 'there is no command to run', 'uptime'],
-  [['systemctl', 'status'], 'the command must be one argument', "'systemctl status'"],
-  [['df', '-h', '/'], 'the command must be one argument', "'df -h /'"],
-  [['ls', '-la', '--color', '/'], 'the command must be one argument', "'ls -la --color /'"],
+  [[], 'there is no command to run', '--lab --limit up uptime'],
+  [['systemctl', 'status'], 'the command must be one argument', "--lab --limit up 'systemctl status'"],
+  [['df', '-h', '/'], 'the command must be one argument', "--lab --limit up 'df -h /'"],
+  [['ls', '-la', '--color', '/'], 'the command must be one argument', "--lab --limit up 'ls -la --color /'"],
   [['uptime', '--timout', '5'], 'unknown flag --timout (did you mean "--timeout"?)', '--help'],
   [['uptime', '--timeout', '0'], '--timeout must be a whole number of seconds from 1 to 99999, not 0', '--help'],
 ] as const)
