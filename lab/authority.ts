@@ -35,7 +35,8 @@ export const startAuthority = async (log: (line: string) => void): Promise<void>
   }
   await writeFile(files('config.json'), JSON.stringify({ pebble }))
   const argv = [program, '-config', files('config.json'), '-dnsserver', `${PUBLIC.dns}:53`]
-  await startDaemon('authority', argv, { PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: '0' })
+  // by default Pebble skips half of the validations at random
+  await startDaemon('authority', argv, { PEBBLE_AUTHZREUSE: '0', PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: '0' })
   if (!(await waitFor(() => listens(PUBLIC.controller, AUTHORITY_PORT + 1000, 500), 10)))
     throw new LabError('lab: the certificate authority does not listen', { hint: `read ${labPath('authority.log')}` })
   const roots = `https://${PUBLIC.controller}:${AUTHORITY_PORT + 1000}/roots/0`

@@ -32,7 +32,12 @@ export const routerUp = async (): Promise<void> => {
     // Last, as it says that the network is whole.
     await run(['ip', 'link', 'set', CONTROLLER_LINK, 'alias', labDir()])
   }
-  await writeFile(labPath('dnsmasq.conf'), dnsmasqConfig())
+  await startDnsmasq(dnsmasqConfig())
+}
+
+/** Starts the DHCP and DNS server, unless it runs. */
+export const startDnsmasq = async (config: string): Promise<void> => {
+  await writeFile(labPath('dnsmasq.conf'), config)
   await startDaemon('dnsmasq', [...IN_ROUTER, 'dnsmasq', `--conf-file=${labPath('dnsmasq.conf')}`])
 }
 

@@ -5,8 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'
 import test, { type ExecutionContext } from 'ava'
 import { ISSUER } from '../../lab/authority.ts'
+import { dnsmasqConfig } from '../../lab/dnsmasq.ts'
 import { labReset, labStart, labStop, nodeNamed } from '../../lab/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
+import { stopDaemon } from '../../lab/processes.ts'
+import { startDnsmasq } from '../../lab/router.ts'
 import { PROGRAM } from '../../roles/haproxy/publish/certificates.ts'
 import { CERTIFICATES, SERVED } from '../../roles/haproxy/publish/config.ts'
 import { holdTimers, PLACE, provideKey, startStore } from './backups.ts'
@@ -104,9 +107,15 @@ slow('answers only on ports 22, 80 and 443 of the public interface, over IPv4 an
   }
 })
 
-slow('renews on another node when the node that requested the certificate is off', async (t) => {
+/** Restarts the lab's DNS server, without the record of the domain for this address. */
+const restartDns = async (without?: string): Promise<void> => {
+  await stopDaemon('dnsmasq')
+  await startDnsmasq(dnsmasqConfig().replace(`host-record=${DOMAIN},${without}\n`, ''))
+}
+
+slow('renews on another node when the node that renewed last is off', async (t) => {
   const former = await served()
-  const [off = ''] = await requesters()
+  const off = 'node-2'
   const others = NODES.filter((name) => name !== off)
   await labStop(off)
   // The program's clock reads the last day of the certificate, as long as the node has this one.
@@ -121,6 +130,12 @@ chmod +x /run/late/date
 printf '[Service]\\nEnvironment=PATH=/run/late:%s\\n' "$PATH" >/run/systemd/system/caravan-certificates.service.d/late.conf
 systemctl daemon-reload`
   await Promise.all(others.map((name) => on(name, late)))
+  // the authority may try the node that is off
+  const { address } = nodeNamed(off)
+  const state = `PATH=/run/late:$PATH ${PROGRAM} state ${DOMAIN}`
+  t.log(await eventually('node-1', `${state} || ${state} | grep -q '${address} is in DNS and does not answer'`, 240))
+  t.teardown(() => restartDns())
+  await restartDns(address)
   const renewed = await served(others, former).finally(() => labStart(off))
   t.is(await served(), renewed, 'the node that comes back has it too')
 })

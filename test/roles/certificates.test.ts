@@ -256,6 +256,27 @@ test('for real: a domain that cannot have a certificate says why, and costs the 
   t.deepEqual(both.served(), ['site.example.com.pem'])
 })
 
+test('for real: names a host that is off and still in DNS, and asks again once its record is gone', async (t) => {
+  const consul = await started(t)
+  if (consul === undefined) return
+  const { root, call, asked, served } = node(t, consul, SHOP, await challenged(t))
+  const inDns = (addresses: string) =>
+    writeFileSync(join(root, 'bin/getent'), `#!/bin/sh\nprintf '%s\\n' ${addresses}\n`)
+  inDns('127.0.0.1 127.0.0.2')
+  writeFileSync(join(root, 'refusal'), 'urn:ietf:params:acme:error:connection :: dial tcp 127.0.0.2:80: i/o timeout')
+  await call('run')
+  t.regex(
+    (await call('state', 'shop.example.com')).out,
+    /127\.0\.0\.2 is in DNS and does not answer the authority: start/,
+  )
+  writeFileSync(join(root, 'refusal'), '')
+  await call('run')
+  t.is(asked(), 3, 'it waits while nothing has changed')
+  inDns('127.0.0.1')
+  await call('run')
+  t.deepEqual(served(), ['shop.example.com.pem'])
+})
+
 test('a proof goes into the zone of Hetzner that has the domain, and out again', async (t) => {
   const asked: string[] = []
   const server = createServer(async (request, response) => {
