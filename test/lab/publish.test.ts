@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls'
 import test, { type ExecutionContext } from 'ava'
 import { ISSUER } from '../../lab/authority.ts'
 import { dnsmasqConfig } from '../../lab/dnsmasq.ts'
-import { labReset, labStart, labStop, nodeNamed } from '../../lab/index.ts'
+import { labReset, labStart, labStop, labUp, nodeNamed } from '../../lab/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { stopDaemon } from '../../lab/processes.ts'
 import { startDnsmasq } from '../../lab/router.ts'
@@ -118,6 +118,7 @@ slow('renews on another node when the node that renewed last is off', async (t) 
   const off = 'node-2'
   const others = NODES.filter((name) => name !== off)
   await labStop(off)
+  t.teardown(() => labUp({ log: t.log }))
   // The program's clock reads the last day of the certificate, as long as the node has this one.
   const late = `mkdir -p /run/late /run/systemd/system/caravan-certificates.service.d
 cp ${SERVED}/${DOMAIN}.pem /run/late/former
@@ -136,7 +137,8 @@ systemctl daemon-reload`
   t.log(await eventually('node-1', `${state} || ${state} | grep -q '${address} is in DNS and does not answer'`, 240))
   t.teardown(() => restartDns())
   await restartDns(address)
-  const renewed = await served(others, former).finally(() => labStart(off))
+  const renewed = await served(others, former)
+  await labStart(off)
   t.is(await served(), renewed, 'the node that comes back has it too')
 })
 

@@ -263,7 +263,7 @@ test('for real: names a host that is off and still in DNS, and asks again once i
   const inDns = (addresses: string) =>
     writeFileSync(join(root, 'bin/getent'), `#!/bin/sh\nprintf '%s\\n' ${addresses}\n`)
   inDns('127.0.0.1 127.0.0.2')
-  writeFileSync(join(root, 'refusal'), 'urn:ietf:params:acme:error:connection :: dial tcp 127.0.0.2:80: i/o timeout')
+  writeFileSync(join(root, 'refusal'), 'urn:ietf:params:acme:error:connection :: context deadline exceeded')
   await call('run')
   t.regex(
     (await call('state', 'shop.example.com')).out,
