@@ -198,4 +198,4 @@ proved:
   cni-plugins: { 1.9.1: 2026-12-17 with Debian 12 and Debian 13 }
   consul: { 1.15.4: 2026-12-17 with Debian 12 and Debian 13 }
   coredns: { 1.14.7: 2026-12-17 with Debian 12 and Debian 13 }
-  nomad: { 1.6.2: 2026-12-17 with Debian 12 and Debian 13 }
+  nomad: { 1.6.2: 2026-12-17 with Debian 12 and Debian 13, 1.11.3: 2026-12-25 with Debian 12 and Debian 13 }
