@@ -36,7 +36,7 @@ export const wrap = (text: string, columns: number): readonly string[] => {
     const space = head.lastIndexOf(' ')
     const end = rest[head.length] === ' ' || space <= 0 ? head.length : space
     lines.push(rest.slice(0, end))
-    rest = rest.slice(end).trimStart()
+    rest = rest.slice(end).replace(/^ +/, '')
   }
   return rest === '' && lines.length > 0 ? lines : [...lines, rest]
 }

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process'
 import test from 'ava'
-import fc from 'fast-check'
 import { frameFunction, frameReader, newNonce } from '../../core/converge/frames.ts'
 import { UnfinishedError } from '../../core/errors.ts'
 import { quote } from '../../core/remote/shell.ts'
+import fc from '../property.ts'
 
 const nonce = 'caravan-0123'
 const read = (pieces: readonly Buffer[]) => {

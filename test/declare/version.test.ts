@@ -1,7 +1,7 @@
 import test from 'ava'
-import fc from 'fast-check'
 import { atLeast, compareVersions, satisfies } from '../../core/declare/version.ts'
 import { DeclarationError } from '../../core/errors.ts'
+import fc from '../property.ts'
 
 const version = fc.tuple(fc.nat(999), fc.nat(999), fc.nat(999))
 

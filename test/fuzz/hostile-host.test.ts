@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import test, { type ExecutionContext } from 'ava'
-import fc from 'fast-check'
+import fc from '../property.ts'
 import { attacks } from './attacker.ts'
 import { seed } from './seed.ts'
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import fc from '../property.ts'
 import { mutation } from './mutations.ts'
 
 // As lab/inventory.ts writes it: other indentation, lists over several lines.

@@ -1,12 +1,12 @@
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
-import fc from 'fast-check'
 import { InventoryError } from '../../core/errors.ts'
 import { parseInventory } from '../../core/inventory/read.ts'
 import { sshConfig } from '../../core/remote/ssh-config.ts'
 import base from '../../roles/base/index.ts'
 import docker from '../../roles/docker/index.ts'
+import fc from '../property.ts'
 import { bomb, inventories, mutatedInventory } from './inventories.ts'
 import { seed, tries } from './seed.ts'
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import fc from '../property.ts'
 
 // What may come in the place of a piece of YAML.
 const PIECES = [

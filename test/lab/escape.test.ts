@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import fc from '../property.ts'
 import { hostile, rendered } from '../secrets/hostile.ts'
 import { on } from './machines.ts'
 

@@ -4,7 +4,7 @@ import { FULL } from './full.ts'
 import { hostSite, hostsConverged, NODES, on, tornOn, type Watch } from './machines.ts'
 
 const kills = FULL ? 30 : 3
-const seed = Number(process.env.CARAVAN_SEED ?? Date.now() % 1_000_000)
+const seed = Number(process.env.CARAVAN_SEED ?? 1)
 
 /** mulberry32: the same numbers for the same seed. */
 const random = ((state: number) => () => {

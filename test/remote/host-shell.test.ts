@@ -1,10 +1,10 @@
 import test from 'ava'
-import fc from 'fast-check'
 import { $, ProcessOutput } from 'zx'
 import { type CaravanError, DeclarationError, UnfinishedError, UsageError } from '../../core/errors.ts'
 import { hostShell, thrownByPlaybook } from '../../core/remote/host-shell.ts'
 import { limiter } from '../../core/remote/limiter.ts'
 import { localTransport } from '../../core/remote/local.ts'
+import fc from '../property.ts'
 import { hostile } from '../secrets/hostile.ts'
 import { host } from './hosts.ts'
 

@@ -1,7 +1,7 @@
 import test from 'ava'
-import fc from 'fast-check'
 import { configChanges, mergeConfigs, sameConfig } from '../../roles/haproxy/resource/merge.ts'
 import { type Config, parseConfig, renderConfig, versionIn } from '../../roles/haproxy/resource/text.ts'
+import fc from '../property.ts'
 
 const OURS = `# Written by Caravan.
 

@@ -1,7 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are not our templates
-import fc from 'fast-check'
+
 import { DeclarationError } from '../../core/errors.ts'
 import { render } from '../../core/secrets/template.ts'
+import fc from '../property.ts'
 
 /** How many strings are tried in all; `CARAVAN_FUZZ` gives another number. */
 export const TRIES = Number(process.env.CARAVAN_FUZZ ?? 10_000)

@@ -1,10 +1,10 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are not our templates
 import test from 'ava'
-import fc from 'fast-check'
 import type { RunEvent } from '../../core/events/schema.ts'
 import { redacting, redactor } from '../../core/secrets/redact.ts'
 import { Secret } from '../../core/secrets/secret.ts'
 import { render } from '../../core/secrets/template.ts'
+import fc from '../property.ts'
 import { hostile } from './hostile.ts'
 
 const token = Secret.of('token', 'pa"ss <w&rd>/+ü')

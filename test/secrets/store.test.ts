@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { armor, Encrypter, generateIdentity } from 'age-encryption'
 import test from 'ava'
-import fc from 'fast-check'
 import { CaravanError } from '../../core/errors.ts'
 import { identityPath, makeIdentity, readIdentities, recipientsOf } from '../../core/secrets/identity.ts'
 import { type FileKey, keyKindOf, readEncrypted, type Store, unlock, writeStore } from '../../core/secrets/store.ts'
+import fc from '../property.ts'
 import './quick-passphrase.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'caravan-store-'))

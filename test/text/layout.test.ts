@@ -1,11 +1,11 @@
 import test from 'ava'
-import fc from 'fast-check'
 import { changeEvent, unifiedDiff } from '../../core/events/change.ts'
 import { hostNames } from '../../core/terminal/host-names.ts'
 import { createStyle } from '../../core/terminal/style.ts'
 import { clusterLine } from '../../core/terminal/summary-view.ts'
 import { columnsOn, duration, hanging, pad, truncate, width, wrap } from '../../core/text/layout.ts'
 import { safeJson, safeLine, safeText } from '../../core/text/safe.ts'
+import fc from '../property.ts'
 
 const lines: readonly [text: string, line: string, text_: string][] = [
   ['plain – ünïcode 日本', 'plain – ünïcode 日本', 'plain – ünïcode 日本'],
@@ -58,6 +58,7 @@ test('wrap breaks at spaces, breaks long words, and loses nothing', (t) => {
   t.deepEqual(wrap('one two three', 7), ['one two', 'three'])
   t.deepEqual(wrap('/a/very/long/path', 6), ['/a/ver', 'y/long', '/path'])
   t.deepEqual(wrap('', 5), [''])
+  t.deepEqual(wrap('ab\u00a0c', 2), ['ab', '\u00a0c'])
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme-composite' }), fc.integer({ min: 2, max: 40 }), (text, columns) => {
       const wrapped = wrap(text, columns)

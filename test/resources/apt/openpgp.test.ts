@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import test from 'ava'
-import fc from 'fast-check'
 import { fingerprintsOf, keyringOf } from '../../../core/resources/apt/openpgp.ts'
+import fc from '../../property.ts'
 import { sandbox } from '../law.ts'
 
 // The examples of RFC 9580 A.1 (version 4) and A.3 (version 6), with the fingerprints that it names.

@@ -11,11 +11,11 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import fc from 'fast-check'
 import { ProbeError } from '../../../core/errors.ts'
 import { type PathState, sha256Of } from '../../../core/resources/common/observe.ts'
 import { type FileOptions, file, fileType } from '../../../core/resources/files/file.ts'
 import { hidden } from '../../../core/secrets/secret.ts'
+import fc from '../../property.ts'
 import {
   applyOnce,
   differences,
