@@ -167,6 +167,7 @@ const off = (input: Input): readonly Resource[] => [
   command('no certificates of former domains', {
     unless: `[ ! -e ${SETTINGS} ]`,
     run: `systemctl disable --now caravan-certificates.timer caravan-certificates.service 2>/dev/null
+systemctl reset-failed caravan-certificates.service 2>/dev/null || :
 [ ! -x ${PROGRAM} ] || ${PROGRAM} forget ${publishedNames(input)} || exit
 rm -f ${PROGRAM} ${UNIT}.service ${UNIT}.timer
 rm -rf ${CERTIFICATES}
