@@ -138,7 +138,7 @@ const held: readonly [title: string, answer: string, well: boolean, ...told: str
 ]
 for (const [title, answer, well, ...told] of held)
   test(`fixes of held packages: ${title}`, async (t) => {
-    const [, , fixes] = base.health(input(base, hosts[0], facts.debian12, {}))
+    const [, , , fixes] = base.health(input(base, hosts[0], facts.debian12, {}))
     const tools = await mkdtemp(join(tmpdir(), 'caravan-apt-'))
     t.teardown(() => rm(tools, { recursive: true }))
     const tool = (name: string, says: string) =>
@@ -151,7 +151,7 @@ for (const [title, answer, well, ...told] of held)
   })
 
 test('a reboot that is due, and silence, are not well', (t) => {
-  const [, , fixes, reboot] = base.health(input(base, hosts[0], facts.debian12, {}))
+  const [, , , fixes, reboot] = base.health(input(base, hosts[0], facts.debian12, {}))
   t.true(reboot?.judge('no', 0))
   for (const answer of ['yes\nlinux-image-amd64', '']) t.false(reboot?.judge(answer, 0))
   t.false(fixes?.judge('', 0))

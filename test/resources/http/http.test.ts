@@ -95,7 +95,7 @@ wrongTable([
   [declared({ tokenHeader: 'X-Token: a' }), /not the name of a header/],
   [declared({ ca: 'ca.pem' }), /relative/],
   [declared({ ca: '/ca\n.pem' }), /one line/],
-  [declared({ want: undefined }), /wants nothing/],
+  [declared({ want: undefined }), /want is missing/],
   [declared({ within: '1m' as '1s' }), /number of seconds/],
 ])
 
