@@ -188,3 +188,12 @@ case $* in *SRV) echo '1 1 ${port} node.' ;; *) echo 127.0.0.1 ;; esac`
   writeFileSync(`${root}/own/crate.curl`, 'silent\n')
   t.like(await call('crate=; sql "SELECT 1"; says 1'), { code: 0, err: '' })
 })
+
+test('retries a snapshot that Raft refuses after a server joined', async (t) => {
+  let tries = 0
+  const port = await answering(t, () => (tries++ === 0 ? [500, 'cannot take snapshot now'] : [200, 'state']))
+  const { root, call } = running(t, { directory: '/mnt/x' })
+  writeFileSync(`${root}/own/nomad.curl`, 'silent\n')
+  const script = `nomad=http://127.0.0.1:${port}; mkdir "$work/state"; snapshot nomad /; cat "$work/state/nomad.snap"`
+  t.deepEqual(await call(script), { code: 0, out: ['state'], err: '' })
+})
