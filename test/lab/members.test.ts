@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import test, { type ExecutionContext } from 'ava'
@@ -187,7 +188,8 @@ slow('a server that becomes a client keeps nothing that servers alone know', asy
   await on('node-4', 'mkdir -p /etc/caravan-backup && echo secret >/etc/caravan-backup/consul.curl')
   const inventory = await inventoryWith(NODES)
   good(t, await site(['--inventory', inventory, '--yes']))
-  t.deepEqual(await patiently(() => votersOf('node-1'), 60), [NODES.join(' '), NODES.join(' ')])
+  // Nomad's autopilot removes the vote once gossip has marked the server as failed
+  await patiently(async () => deepStrictEqual(await votersOf('node-1'), [NODES.join(' '), NODES.join(' ')]), 120)
   const left =
     'ls -d /opt/consul/raft /opt/nomad/data/server /etc/caravan-backup /var/lib/caravan/established-* 2>/dev/null || :'
   t.is(await on('node-4', left), '')
