@@ -42,7 +42,7 @@ const perform = (words: readonly string[], input: ReleasesInput): Promise<number
 
 const print = (lines: readonly string[]): void => void process.stdout.write(lines.map((line) => `${line}\n`).join(''))
 
-/** @throws AggregateError of the lists that could not be read, once the other hosts are updated. */
+/** @throws AggregateError of the lists that could not be read, after the other lists are printed. */
 const outdated = async (input: ReleasesInput): Promise<number> => {
   const catalogue = readCatalogue(input.catalogue)
   const used = programsIn(input, catalogue)

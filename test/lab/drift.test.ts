@@ -108,7 +108,8 @@ const rounds: readonly (readonly Case[])[] = [
   [
     {
       title: 'a unit stopped by hand',
-      byHand: 'systemctl stop docker.service',
+      // Nomad starts with Docker, and a last request of it would start Docker again through the socket
+      byHand: 'systemctl stop nomad 2>/dev/null || :; systemctl stop docker.service',
       plan: ['firm service docker.service: running', 'wait ready docker answers: ready'],
       restarts: ['docker'],
     },

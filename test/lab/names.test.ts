@@ -1,5 +1,7 @@
+import { deepStrictEqual } from 'node:assert'
 import test from 'ava'
 import { labNodes, PUBLIC, PUBLIC_NAME } from '../../lab/config.ts'
+import { patiently } from './cluster.ts'
 import { changedNothing, converged, invocationOf, NODES, on, planOf, site } from './machines.ts'
 
 const NODE = 'node-2'
@@ -24,7 +26,8 @@ const answer = async (asked: string): Promise<readonly [string, number]> => {
 
 test.before(async (t) => void (await converged(t)))
 test.beforeEach(async (t) => {
-  t.deepEqual(await told(NODE, CLUSTER), addresses)
+  // a restarted agent needs a moment, and resolvers cache a failure
+  await patiently(async () => deepStrictEqual(await told(NODE, CLUSTER), addresses), 60)
   t.true((await told(NODE, PUBLIC_NAME)).length > 0)
 })
 

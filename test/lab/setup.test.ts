@@ -202,7 +202,8 @@ test('answers that are wrong bring the questions back, and Ctrl-C writes nothing
     person.press('Enter')
   }
   // the first one takes passwords too, so their errors are not the same
-  for (const address of addresses) await person.sees(`${address}: the host rejects the login of "nobody-here" with`)
+  for (const hosts of [addresses[0], addresses.slice(1).join(', ')])
+    await person.sees(`${hosts}: the host rejects the login of "nobody-here" with`)
   await person.sees('? What now?')
   person.press('Down', 'Enter')
   await person.sees('? Which machines?')
