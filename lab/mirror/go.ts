@@ -40,7 +40,9 @@ export const goBuild = async ({ module, packages, output, cgo, tags, ldflags }: 
       'build',
       '-trimpath',
       '-buildvcs=false',
-      '-gcflags=all=-dwarf=false',
+      // Inlining is much of the compiler's work. Only the standard library, where the hot loops are, keeps it.
+      '-gcflags=all=-dwarf=false -l',
+      '-gcflags=std=-dwarf=false',
       '-tags',
       tagged.join(','),
       '-ldflags',
