@@ -10,6 +10,7 @@ import { labReset, labUp } from '../../lab/index.ts'
 import { ensureMirror } from '../../lab/mirror/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { between, randomOf, seed } from '../faults/random.ts'
+import { content, fill, holdTimers, PLACE, provideKey, startStore } from './backups.ts'
 import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './cluster.ts'
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
@@ -99,6 +100,8 @@ slow(
     await submit(READER)
     const read = await eventually('node-1', readBy, 120)
     t.is(read, 'node-1 node-2 node-3')
+    // for the restore below: the key of this variable is a file
+    await fill('of 1.6', 'one', 'two')
     const nodes = await allocationsOf(token, 'crate')
     t.is(nodes.length, 3)
     for (const version of others) {
@@ -120,9 +123,24 @@ slow(
       `[ "$(${readBy} | xargs)" = ${quote(read)} ] && [ "$(docker ps -q --filter name=^reads- | wc -l)" = 1 ]`,
       120,
     )
-    await purge('reader')
   },
 )
+
+slow('restores a backup of the upgraded cluster onto new machines', async (t) => {
+  t.timeout(HOUR)
+  const store = await startStore()
+  t.teardown(store.end)
+  await provideKey(t)
+  await holdTimers()
+  await converged(t, '--vars', PLACE)
+  await playbook('backup', 'now')
+  await labReset({ nodes: NODES.length, log: t.log })
+  await converged(t, '--vars', PLACE)
+  t.log(await playbook('restore'))
+  t.is(await content(), 'of 1.6, of 1.6, kept, 2 rows')
+  t.is(await eventually('node-1', readBy, 180), 'node-1 node-2 node-3')
+  await purge('reader')
+})
 
 test('a host is rebooted, is whole again, and nobody notices', async (t) => {
   await converged(t)
