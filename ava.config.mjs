@@ -12,6 +12,8 @@ const rank = (/** @type {string} */ file) => {
 export default {
   files: ['test/**/*.test.ts', '!test/{lab,faults,fuzz,scale}/**'],
   extensions: ['ts'],
+  // its imports are resolved faster
+  require: ['./core/start.mjs'],
   // on a busy computer
   timeout: '3m',
   sortTestFiles: (/** @type {string} */ a, /** @type {string} */ b) => rank(a) - rank(b) || a.localeCompare(b),

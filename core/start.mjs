@@ -24,3 +24,15 @@ if (problem !== undefined) {
 
 // what was stripped and compiled once is read from there: it halves the time until the first line
 module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'caravan', 'node'))
+
+// For each import Node looks up the real path and the nearest package.json, which is a quarter of a start. Caravan's own
+// relative imports need neither.
+const root = new URL('../', import.meta.url).href
+const [ending, format] = isPackage ? ['.js', 'module'] : ['.ts', 'module-typescript']
+const folders = ['core/', 'commands/', 'hetzner/', 'lab/', 'roles/'].map((name) => `${root}${name}`)
+module.registerHooks({
+  resolve: (specifier, context, next) =>
+    specifier.startsWith('.') && specifier.endsWith(ending) && folders.some((one) => context.parentURL?.startsWith(one))
+      ? { url: new URL(specifier, context.parentURL).href, format, shortCircuit: true }
+      : next(specifier, context),
+})
