@@ -41,10 +41,14 @@ export const bringUp = async (
   requireRoot()
   // both need them, and apt-get runs once at a time
   await ensureRequirements(log)
-  const [made] = await Promise.all([locked(() => boot(wanted, scrapped, system, log)), ensureMirror(log, { programs })])
+  const booting = locked(async () => {
+    const made = await boot(wanted, scrapped, system, log)
+    await startAuthority(log)
+    return made
+  })
+  const [made] = await Promise.all([booting, ensureMirror(log, { programs })])
   return locked(async () => {
     await startMirror(log)
-    await startAuthority(log)
     if (livedIn && made.length > 0) {
       log(`installing foreign software on ${made.map(({ name }) => name).join(', ')} (about a minute)`)
       await Promise.all(made.map(liveIn))

@@ -27,6 +27,8 @@ export const makeDisk = async (node: Node, rootfs: string, keys: readonly string
   await put('etc/ssh/ssh_host_ed25519_key', secret, 0o600)
   await put('etc/ssh/ssh_host_ed25519_key.pub', `${shown}\n`, 0o644)
   await put('etc/shadow', await shadowOf(rootfs), 0o640)
+  // a machine that loses power keeps this computer's page cache, so an fsync for each file only costs time
+  await put('etc/dpkg/dpkg.cfg.d/lab', 'force-unsafe-io\n', 0o644)
   const { public: login } = await clientKey()
   for (const home of ['home/deploy', 'home/ops']) await put(`${home}/.ssh/authorized_keys`, `${login}\n`, 0o600)
   await put('root/.ssh/authorized_keys', [login, ...keys, ''].join('\n'), 0o600)

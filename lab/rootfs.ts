@@ -16,7 +16,7 @@ const image = join(import.meta.dirname, 'image')
 const PACKAGES = [
   'systemd systemd-sysv systemd-timesyncd libpam-systemd dbus udev',
   'openssh-server sudo netplan.io iproute2 iputils-ping netbase nftables',
-  'kmod procps ca-certificates curl',
+  'kmod procps ca-certificates curl dmidecode',
 ].flatMap((line) => line.split(' '))
 
 /** apt settings of the build that stay in the image. The sources may be a frozen mirror, as this computer's are. */

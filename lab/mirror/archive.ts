@@ -30,7 +30,8 @@ const zip = async (directory: string, archive: string): Promise<string[]> => {
     await lutimes(path, DATE, DATE)
   }
   // -X: no owners and no times beside the one, which is in local time. -j: no directories.
-  return ['env', 'TZ=UTC', 'zip', '-q', '-X', '-j', archive, ...paths]
+  // -0: compressing takes longer than the lab's network does.
+  return ['env', 'TZ=UTC', 'zip', '-q', '-0', '-X', '-j', archive, ...paths]
 }
 
 const tar = (directory: string, archive: string, below: string, ...how: string[]): string[] => [

@@ -10,11 +10,12 @@ export default defineRole(
   DockerVars,
   ({ host, vars }) => {
     const { keep } = vars
-    const { before, installed } = install(host, vars)
+    const { before, helpers, installed } = install(host, vars)
     const daemon = daemonFile(host, vars)
     return [
       ...before,
       daemon.before,
+      ...helpers,
       ...installed,
       directory('/etc/docker', {}),
       daemon.config,

@@ -14,7 +14,11 @@ const REPOSITORY = 'https://download.docker.com/linux'
 /** Docker's packages, held, and what must stand before them. */
 export const install = (host: HostWithFacts, vars: DockerVars) => ({
   before: [noOther(vars.package), ...(vars.package === 'docker-ce' ? [repository(host, vars)] : [])],
-  installed: packages(packagesOf(vars.package, host).map((name) => ({ name, hold: true }))),
+  // Of the recommended packages dockerd needs these two. The rest, with git and Perl, takes longer than Docker itself.
+  helpers: packages(['apparmor', 'xz-utils'].map((name) => ({ name, minimal: true }))),
+  installed: packages(
+    packagesOf(vars.package, host).map((name) => ({ name, hold: true, minimal: vars.package === 'docker.io' })),
+  ),
 })
 
 const packagesOf = (name: DockerVars['package'], { facts: { os } }: HostWithFacts): readonly string[] => {

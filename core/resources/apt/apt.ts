@@ -11,6 +11,8 @@ export type AptWork = Readonly<{
   pinned: boolean
   /** Something is half there: files of what is installed are unpacked again. */
   broken: boolean
+  /** Without recommended packages. */
+  minimal?: boolean
 }>
 
 /**
@@ -18,17 +20,21 @@ export type AptWork = Readonly<{
  * were edited; refreshes the lists only when they are over a day old, older than the sources, or do not offer it.
  * Source: apt-get(8), apt.conf(5), dpkg(1), needrestart(1)
  */
-export const aptFragment = ({ install, remove, hold, unhold, pinned, broken }: AptWork): string => `
+export const aptFragment = ({ install, remove, hold, unhold, pinned, broken, minimal }: AptWork): string => `
 ${APT_FUNCTIONS}
 installs='${install.join(' ')}'
 removes=${remove.length === 0 ? '' : `$(installed ${words(remove)})`}
-set -- ${pinned ? '--allow-downgrades' : ''} ${broken ? '--reinstall' : ''} install $installs
+set -- ${pinned ? '--allow-downgrades' : ''} ${broken ? '--reinstall' : ''}${minimal && install.length > 0 ? ' --no-install-recommends' : ''} install $installs
 for name in $removes; do set -- "$@" "$name-"; done
 if [ -n "$installs$removes" ]; then
   after_cloud_init
   mend_dpkg
-  plan=$(simulate "$@") && fresh_enough || { refresh; plan=$(simulate "$@") || explain; }
-  only_removes "$plan"
+  fresh_enough && refreshed= || { refresh; refreshed=yes; }
+  # a simulation takes seconds, and is needed only where apt would fail or remove something
+  if ! apt --print-uris --no-remove --allow-change-held-packages "$@" >/dev/null 2>&1; then
+    plan=$(simulate "$@") || { [ -z "$refreshed" ] && refresh && plan=$(simulate "$@"); } || explain
+    only_removes "$plan"
+  fi
   held=${install.length === 0 ? '' : `$(apt-mark showhold ${words(install.map((one) => one.replace(/=.*/, '')))})`}
   [ -z "$held$removes" ] || apt-mark unhold $held $removes
   status=0

@@ -19,6 +19,8 @@ export type PackageOptions = Readonly<{
   version?: string
   /** True: apt does not upgrade it by itself; false: it may. Default: as it is. */
   hold?: boolean
+  /** True: without the packages that it recommends, unless a package beside it needs them. Default false. */
+  minimal?: boolean
 }>
 
 export type PackageWant =
@@ -27,6 +29,7 @@ export type PackageWant =
       state: 'installed'
       version?: string
       hold?: boolean
+      minimal?: true
       /** As new as the lists of its repositories have it. */
       newest?: true
     }>
@@ -114,13 +117,13 @@ export const asNewest = (resource: Resource): Resource => {
  */
 export const packages = (all: readonly (string | PackageOptions)[]): readonly Resource<PackageWant>[] =>
   all.map((one) => {
-    const { name, version, hold } = typeof one === 'string' ? { name: one } : one
+    const { name, version, hold, minimal } = typeof one === 'string' ? { name: one } : one
     checkName(name)
     // Source: deb-version(7)
     if (version !== undefined && !/^[0-9][A-Za-z0-9.+:~-]*$/.test(version))
       throw declarationError(`package ${name}`, `${JSON.stringify(version)} is not a version of a package`)
     const pinned = { ...(version === undefined ? {} : { version }), ...(hold === undefined ? {} : { hold }) }
-    return declare(packageType, name, { state: 'installed', ...pinned })
+    return declare(packageType, name, { state: 'installed', ...pinned, ...(minimal && { minimal }) })
   })
 
 /** Packages that are not installed; their configuration files stay. What else would have to go fails the apply. */
@@ -192,6 +195,7 @@ const applyPackages = (inputs: readonly ApplyInput<PackageWant, PackageHave>[]):
     hold: present.filter(({ hold }) => hold === true).map(({ id }) => id),
     unhold: present.filter(({ hold }) => hold === false).map(({ id }) => id),
     pinned: due.some(({ version }) => version !== undefined),
+    minimal: due.every(({ minimal }) => minimal),
     broken: due.some(({ have }) => have?.state === 'broken'),
   })
 }

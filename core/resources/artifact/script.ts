@@ -63,7 +63,8 @@ mv -f -T -- "$work/whole" "$stamp"`
 // A line of a stamp: inode, size, time of the last change, sha256, path.
 const FUNCTIONS = `
 die() { printf '%s\\n' "$*" >&2; exit 1; }
-sum_of() { sum=$(sha256sum <"$1"); printf %s "\${sum%% *}"; }
+# OpenSSL uses the processor's instructions for it, and the coreutils of Debian 12 do not
+sum_of() { sum=$(openssl dgst -sha256 -r <"$1" 2>/dev/null) || sum=$(sha256sum <"$1"); printf %s "\${sum%% *}"; }
 current() {
   [ -f "$stamp" ] || return 1
   {
