@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Play } from '../core/declare/play.ts'
+import { rolesByName } from '../core/declare/role.ts'
 import { CaravanError } from '../core/errors.ts'
 import { inventoryJsonSchema } from '../core/inventory/json-schema.ts'
 import { projectRoot } from '../core/local/project.ts'
@@ -19,7 +20,7 @@ const usage = {
 export const schema = ({ plays }: Readonly<{ plays: readonly Play[] }>): Promise<void> =>
   runCommand(usage, async ({ check }) => {
     const path = join(projectRoot, 'inventory.schema.json')
-    const roles = new Map(plays.map(({ role }) => [role.name, role]))
+    const roles = rolesByName(plays.map(({ role }) => role))
     const text = `${JSON.stringify(inventoryJsonSchema([...roles.keys()].sort().flatMap((name) => roles.get(name) ?? [])), null, 2)}\n`
     if (!check) return writeWhole(path, text, 0o644)
     if (readText(path) !== text) throw new CaravanError(`${path} does not fit the roles`, { hint: commandOf('schema') })

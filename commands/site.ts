@@ -25,6 +25,7 @@ import { withKept } from './kept-releases.ts'
 import { nextLines, nextStepsOf } from './next-steps.ts'
 import { establishedServer, saveSecrets, secretsPlace } from './opening-secrets.ts'
 import { withGuards } from './public-ports.ts'
+import { recipientsIn, recipientsPlay } from './recipients.ts'
 import { releasesInput } from './releases.ts'
 import { reportFlag, withReport } from './report.ts'
 import { type Playbook, type PlaybookInput, runPlaybook } from './runner.ts'
@@ -66,16 +67,15 @@ export const runSite = async (
   more: Partial<Pick<RunInput, 'approve' | 'stop'>> = {},
 ): Promise<Exit> => {
   const { options, inventory, hosts, dir, fleet, ui } = input
-  const selected =
-    only === undefined
-      ? withGuards(plays, selectPlays(plays, options.roles, inventory), input)
-      : new Set(only.map((one) => plays.indexOf(one)))
+  const selected = selectedOf(plays, only, input)
   const taking = withController(hosts, plays, selected, options.limit, inventory.cluster)
   const chosen = plays.filter((_, index) => selected.has(index))
   const { releases, image, ...lock } = await releasesOf(chosen, taking, input)
   const templates = ownTemplatesOf(chosen, ui.emit)
   let planned: NewPlan = {}
-  const { secrets, file: secretsFile } = await openSecrets(secretsInputOf(plays, selected, input))
+  const people = only === undefined ? recipientsIn(chosen, inventory.cluster) : undefined
+  const { secrets, file: secretsFile } = await openSecrets({ ...secretsInputOf(plays, selected, input), people })
+  const rekeying = recipientsPlay(secretsFile, options, ui.emit)
   const exit = await run({
     id: runId(),
     playbook,
@@ -88,10 +88,10 @@ export const runSite = async (
       await beforeApply?.(secrets, secretsFile)
     },
     // alone: what they ask and do is not compared with the site
-    plays: only ?? plays,
-    selected: only === undefined ? selected : new Set(only.keys()),
+    plays: only ?? [...plays, ...rekeying],
+    selected: new Set(only?.keys() ?? [...selected, ...rekeying.map(() => plays.length)]),
     together: only !== undefined,
-    hosts: taking,
+    hosts: rekeying.length === 0 ? taking : [...new Set([controllerHost, ...taking])],
     check: options.check,
     forks: options.forks,
     lockWait: options.lockWait,
@@ -109,6 +109,11 @@ export const runSite = async (
   if (exit === 0 && !options.check && !options.json && only === undefined) await showNextSteps(planned, plays, input)
   return exit
 }
+
+const selectedOf = (plays: readonly Play[], only: Converging['only'], input: PlaybookInput): ReadonlySet<number> =>
+  only === undefined
+    ? withGuards(plays, selectPlays(plays, input.options.roles, input.inventory), input)
+    : new Set(only.map((one) => plays.indexOf(one)))
 
 /** The releases that these plays install. What a person should know of them is a warning. */
 const releasesOf = async (chosen: readonly Play[], taking: readonly Host[], input: PlaybookInput): Promise<Opened> => {

@@ -21,6 +21,8 @@ export type Page = Readonly<{
   path: string
   /** True: the program listens on the host's private address. Default: on its loopback. */
   private?: boolean
+  /** True: many clusters do not have it, so its absence is not reported. */
+  optional?: boolean
   /** For what is not a page: the command that uses the port, as `psql -p PORT`. Its word PORT is replaced. */
   command?: string
   /** Where the host keeps the certificate of the CA that its TLS is by; the browser here then needs to know none. */
@@ -43,7 +45,7 @@ export const tunnel = (about: Tunnel, pages: readonly Page[]): Promise<void> =>
   runPlaybook({ ...about, common }, [], async (input) => {
     const served = await findPages(input, pages)
     const open = await Promise.all(served.map((one) => serve(input, one)))
-    for (const { name } of pages.filter((page) => served.every((one) => one.page !== page)))
+    for (const { name } of pages.filter((page) => !page.optional && served.every((one) => one.page !== page)))
       input.ui.print(`${name.padEnd(8)}  on no host`)
     if (open.length === 0)
       throw new CaravanError('no host serves a web UI', {

@@ -10,6 +10,7 @@ const { keysTable, varsTable } = await import('./tables/vars.ts')
 const { clusterSchema, downloadsSchema, hetznerSchema, hostSchema, versionsSchema } = await import(
   '../core/inventory/schema.ts'
 )
+const { personSchema } = await import('../core/inventory/people.ts')
 const { readCatalogue } = await import('../core/artifacts/catalogue.ts')
 const { versionsTable } = await import('./tables/versions.ts')
 const { eventTables } = await import('./tables/events.ts')
@@ -27,7 +28,10 @@ const roles = await Promise.all(names.map(async (name) => (await import(`../role
 const pageOf = (/** @type {string} */ role) =>
   read(`docs/roles/${role}.md`) || `# ${role}\n\n## Vars\n\n<!-- vars: made by npm run schema -->\n<!-- end -->\n`
 const pages = new Map(
-  roles.map((role) => [`docs/roles/${role.name}.md`, withGenerated(pageOf(role.name), 'vars', varsTable(role))]),
+  // people are a section of the inventory, and their role has no vars
+  roles
+    .filter(({ name }) => name !== 'people')
+    .map((role) => [`docs/roles/${role.name}.md`, withGenerated(pageOf(role.name), 'vars', varsTable(role))]),
 )
 /** A page with several texts put in, each at its name. */
 const filled = (/** @type {string} */ path, /** @type {Record<string, string>} */ texts) =>
@@ -44,6 +48,7 @@ const made = [
       screen: `\`\`\`console\n$ npx zx playbooks/site.mjs --check\n${read('test/terminal/screens/drift.txt')}\`\`\``,
     }),
   ],
+  ['docs/roles/people.md', filled('docs/roles/people.md', { person: keysTable(personSchema, '`people.NAME.`') })],
   ['docs/ci.md', filled('docs/ci.md', { github: recipe('github'), gitlab: recipe('gitlab') })],
   [
     'docs/inventory.md',

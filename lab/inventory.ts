@@ -78,7 +78,7 @@ const readOther = async (path: string): Promise<Partial<Inventory> & Pick<Invent
 
 /** The hosts, groups and vars of an inventory, on machines of the lab: the first host is the first machine. */
 export const onMachines = (
-  { cluster, vars, groups, hosts }: Partial<Inventory> & Pick<Inventory, 'hosts'>,
+  { cluster, vars, groups, hosts, people }: Partial<Inventory> & Pick<Inventory, 'hosts'>,
   lab: Inventory,
 ): Inventory => {
   const machines = Object.values(lab.hosts)
@@ -87,6 +87,7 @@ export const onMachines = (
     cluster: { ...lab.cluster, ...(cluster?.datacenter !== undefined && { datacenter: cluster.datacenter }) },
     vars: over(vars ?? {}, lab.vars),
     groups: groups ?? lab.groups,
+    ...(people !== undefined && { people }),
     hosts: Object.fromEntries(
       Object.entries(hosts).map(([name, host], index) => [
         name,

@@ -16,20 +16,31 @@ import docker from '../roles/docker/index.ts'
 import hetznerFirewall from '../roles/firewall/hetzner.ts'
 import firewall from '../roles/firewall/index.ts'
 import haproxy from '../roles/haproxy/index.ts'
+import logs from '../roles/logs/index.ts'
+import monitoring from '../roles/monitoring/index.ts'
 import netplan from '../roles/netplan/index.ts'
 import nomadAcl from '../roles/nomad/acl.ts'
 import { nomadCluster } from '../roles/nomad/cluster.ts'
 import nomadInConsul from '../roles/nomad/consul.ts'
 import { noFormerNodes, noServerOfNomad } from '../roles/nomad/departure.ts'
 import nomad from '../roles/nomad/index.ts'
+import people from '../roles/people/index.ts'
+import peopleTokens from '../roles/people/tokens.ts'
 import resolved from '../roles/resolved/index.ts'
+import ssh from '../roles/ssh/index.ts'
 import storage from '../roles/storage/index.ts'
+import updates from '../roles/updates/index.ts'
 
 export const plays = [
   play(base),
   // before anything listens
   play(firewall),
   play(hetznerFirewall, { on: 'controller', where: (cluster) => cluster.firewall === 'hetzner', guards: true }),
+  // early, so that a broken cluster does not keep a revoked key alive
+  play(people, { permanent: true }),
+  play(ssh, { serial: true, permanent: true }),
+  play(updates),
+  play(logs),
   play(docker, { serial: true }),
   play(cni),
   play(consul, { on: 'servers', cluster: consulCluster }),
@@ -48,9 +59,11 @@ export const plays = [
   play(nomad, { except: 'servers', needs: ['nomad'] }),
   // before CrateDB, which needs the place of a node that is gone
   play(noFormerNodes, { on: 'servers', needs: ['nomad'] }),
+  play(peopleTokens, { on: 'servers', needs: ['consul', 'nomad'], permanent: true }),
   play(haproxy),
   play(crate, { on: 'servers', needs: ['nomad'] }),
   play(backup, { on: 'servers', needs: ['consul', 'nomad'] }),
+  play(monitoring, { needs: ['consul'] }),
   // a host that was a server knows all secrets of the cluster
   play(noServerOfConsul, { except: 'servers', needs: ['consul'] }),
   play(noServerOfNomad, { except: 'servers', needs: ['nomad'] }),

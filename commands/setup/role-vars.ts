@@ -1,5 +1,5 @@
 import type { Facts } from '../../core/declare/host.ts'
-import type { Role } from '../../core/declare/role.ts'
+import { type Role, rolesByName } from '../../core/declare/role.ts'
 import type { RoleVars, VarOverride } from '../../core/inventory/vars.ts'
 import type { Dialog } from './dialog.ts'
 
@@ -14,6 +14,7 @@ export const askVars = async (
   const found = new Map(Object.entries(before))
   for (const { role, key, value } of overrides) found.set(role, { ...found.get(role), [key]: value })
   for (const role of roles) {
+    if (role.yieldsName && rolesByName(roles).get(role.name) !== role) continue
     const given = found.get(role.name) ?? {}
     const own = { ...role.propose(machines, await sizeOf(dialog, role, machines, given)), ...given }
     if (Object.keys(own).length > 0) found.set(role.name, own)

@@ -36,7 +36,7 @@ export const teardown = ({ plays, first, lab }: Teardown): Promise<void> =>
       const { purge } = input.options
       if (purge !== undefined && purge !== name)
         throw new UsageError(`--purge takes the name of the cluster, and this one is called ${name}`)
-      const own = plays.filter(({ on }) => on !== CONTROLLER).toReversed()
+      const own = plays.filter(({ on, permanent }) => on !== CONTROLLER && !permanent).toReversed()
       const purges = purge !== undefined
       const steps = [
         // while the files are there that say whose data it is: one that was cut off can be run again

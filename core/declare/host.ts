@@ -1,3 +1,5 @@
+import type { People } from './people.ts'
+
 /** What a host says about itself. Facts shape that host's own resources; they never reach another host's. */
 export type Facts = Readonly<{
   /** Debian's name of the architecture: `amd64`, `arm64`. */
@@ -76,6 +78,8 @@ export type Cluster = Readonly<{
   acceptWarnings?: readonly string[] | undefined
   /** Days after which `status` warns that a secret needs rotation; default 365. */
   rotateAfter?: number | undefined
+  /** The section `people` of the inventory. */
+  people?: People
 }>
 
 /** The name under which plays address this computer: for resources behind a vendor's API. No host may have it. */

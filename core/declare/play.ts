@@ -20,10 +20,14 @@ export type Play = Readonly<{
   guards: boolean
   /** Roles whose failed gate keeps this play from beginning. */
   needs: readonly string[]
+  /** True: `teardown` leaves it, because people log in with it. */
+  permanent?: boolean
 }>
 
 /** What may be said of a play. */
-export type PlayOptions = Partial<Pick<Play, 'on' | 'except' | 'serial' | 'cluster' | 'where' | 'guards' | 'needs'>>
+export type PlayOptions = Partial<
+  Pick<Play, 'on' | 'except' | 'serial' | 'cluster' | 'where' | 'guards' | 'needs' | 'permanent'>
+>
 
 /** Declares a play: `play(docker)`, `play(consul, { on: 'servers', cluster: consulCluster })`. */
 export const play = (role: Role, options: PlayOptions = {}): Play =>

@@ -101,6 +101,8 @@ export type Role<Vars = any> = Readonly<{
   images: (vars: Vars) => readonly string[]
   /** The vars of other roles that it reads by `varsOf`; they are checked with its own. */
   reads: readonly z.ZodType[]
+  /** True: where a project has its own role of this name, the vars under that name are the project's. */
+  yieldsName?: boolean
 }>
 
 /** What a role may say of itself besides its resources. */
@@ -120,6 +122,7 @@ export type RoleOptions<Vars> = Partial<
     | 'products'
     | 'images'
     | 'reads'
+    | 'yieldsName'
   >
 >
 
@@ -142,6 +145,7 @@ export const defineRole = <Schema extends z.ZodType>(
     products = () => ({}),
     images = () => [],
     reads = [],
+    yieldsName = false,
   }: RoleOptions<z.infer<Schema>> = {},
 ): Role<z.infer<Schema>> =>
   Object.freeze({
@@ -161,7 +165,12 @@ export const defineRole = <Schema extends z.ZodType>(
     products,
     images,
     reads,
+    yieldsName,
   })
+
+/** For each name, the role whose schema checks its vars. */
+export const rolesByName = (roles: readonly Role[]): ReadonlyMap<string, Role> =>
+  new Map([...roles, ...roles.filter(({ yieldsName }) => !yieldsName)].map((role) => [role.name, role]))
 
 /** The vars of a role on a host, checked and with their defaults. */
 export const ownVarsOf = <Vars>({ name, vars }: Role<Vars>, host: Host): Vars =>

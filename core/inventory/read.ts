@@ -75,10 +75,10 @@ export const parseInventory = (text: string, file: string, options: InventoryOpt
   if (meaning.length > 0) throw refused([...new Set(meaning)])
   const hosts = Object.keys(data.hosts).map((name, index) => toHost(name, data, file, checked[index]?.vars ?? {}))
   const groups = Object.fromEntries(Object.entries(data.groups).map(([name, group]) => [name, hostsOf(group)]))
-  const { cluster, versions, downloads, hetzner } = data
+  const { cluster, versions, downloads, hetzner, people } = data
   return Object.freeze({
     file,
-    cluster: Object.freeze(cluster),
+    cluster: Object.freeze({ ...cluster, ...(people && { people }) }),
     hosts: Object.freeze(hosts),
     groups,
     versions,

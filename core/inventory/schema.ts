@@ -11,6 +11,7 @@ import {
   versionSchema,
   vulnerabilitySchema,
 } from '../declare/products.ts'
+import { peopleSchema } from './people.ts'
 
 const ipv4 = z.ipv4({ error: 'must be an IPv4 address such as 10.33.0.2' })
 const roleVars = z.record(z.string(), z.record(z.string(), z.unknown()))
@@ -177,6 +178,7 @@ export const inventorySchema = z.strictObject({
   versions: versionsSchema.prefault({}),
   downloads: downloadsSchema.prefault({}),
   hetzner: hetznerSchema.optional(),
+  people: peopleSchema,
   hosts: z.record(dnsLabel, hostSchema).refine((hosts) => Object.keys(hosts).length > 0, 'must name at least one host'),
 })
 

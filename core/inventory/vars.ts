@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import type { Role } from '../declare/role.ts'
+import { type Role, rolesByName } from '../declare/role.ts'
 import { didYouMean } from '../text/nearest.ts'
 import type { PlacedYaml, YamlPath } from './places.ts'
 import type { InventoryFile } from './schema.ts'
@@ -33,7 +33,7 @@ export const layersOf = (host: string, data: InventoryFile, overrides: readonly 
 export const schemasOf = (roles: readonly Role[]): ReadonlyMap<string, z.ZodType> =>
   new Map([
     ...roles.flatMap(({ reads }) => reads.map((schema): [string, z.ZodType] => [schema.meta()?.title ?? '', schema])),
-    ...roles.map(({ name, vars }): [string, z.ZodType] => [name, vars]),
+    ...[...rolesByName(roles)].map(([name, { vars }]): [string, z.ZodType] => [name, vars]),
   ])
 
 /** The vars of one host: a later layer wins per role and key; those with a schema are checked, and get their defaults. */

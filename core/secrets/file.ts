@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CaravanError } from '../errors.ts'
 import { isKept, keptText, staleness } from './generation.ts'
+import { type Recipients, sameRecipients, withPeople } from './recipients.ts'
 import type { Values } from './rotation.ts'
 import { changeStore, encryptFor, type FileKey, type Store } from './store.ts'
 
@@ -12,6 +13,8 @@ export type SecretsFile = Readonly<{
   save: (kept: ReadonlyMap<string, string>) => Promise<void>
   /** What a server that keeps `kept` is to keep instead; undefined: it may stay, or nothing was saved yet. */
   keptInstead: (kept: string) => string | undefined
+  /** The recipients of people that `save` has yet to change. */
+  recipientChanges: () => readonly Readonly<{ name: string; from: string | undefined; to: string | undefined }>[]
   /** Encrypts other data to the recipients of the file. */
   encrypt: (content: Uint8Array) => Promise<Uint8Array>
 }>
@@ -23,9 +26,10 @@ type InRun = Readonly<{
   whole: Store
   /** The names of secrets that the selected roles use. */
   used: ReadonlySet<string>
+  people?: Recipients | undefined
 }>
 
-export const secretsFile = (path: string, key: FileKey, { opened, whole, used }: InRun): SecretsFile => {
+export const secretsFile = (path: string, key: FileKey, { opened, whole, used, people }: InRun): SecretsFile => {
   const made = Object.entries(whole.secrets).filter(([name]) => opened.secrets[name] === undefined)
   let saved = opened
   return {
@@ -45,11 +49,20 @@ export const secretsFile = (path: string, key: FileKey, { opened, whole, used }:
         if (others.length > 0) throw writtenSince(path, others)
         const isNew = made.some(([name]) => now?.secrets[name] === undefined) || now?.cluster !== whole.cluster
         const since = { ...whole.since, ...now?.since }
-        return isNew ? { ...(now ?? opened), cluster: whole.cluster, secrets, since } : undefined
+        const next = { ...withPeople(now ?? opened, people), cluster: whole.cluster, secrets, since }
+        return isNew || !sameRecipients(now ?? opened, next) ? next : undefined
       }
       saved = (await changeStore(path, key, change)) ?? opened
     },
     keptInstead: (kept) => (isKept(saved, kept) ? undefined : keptText(saved)),
+    recipientChanges: () =>
+      Object.keys(people === undefined ? {} : { ...saved.people, ...people })
+        .map((name) => ({
+          name,
+          from: saved.recipients.find((one) => one === saved.people?.[name]),
+          to: people?.[name],
+        }))
+        .filter(({ from, to }) => from !== to),
     encrypt: (content) => encryptFor(saved, key, content),
   }
 }

@@ -17,9 +17,11 @@ export const mergeStores = (base: Store, ours: Store, theirs: Store): Store => {
   const undecided = { ...earlier.merged, ...secrets.undecided }
   const rotating = mergeValues(base.rotating ?? {}, ours.rotating ?? {}, theirs.rotating ?? {})
   const since = mergeValues(base.since ?? {}, ours.since ?? {}, theirs.since ?? {}).merged
+  const people = orNothing(mergeValues(base.people ?? {}, ours.people ?? {}, theirs.people ?? {}).merged)
   refuseTwoRotations(Object.keys(rotating.undecided))
   return {
     recipients: mergeRecipients(base.recipients, ours.recipients, theirs.recipients),
+    ...(people && { people }),
     cluster,
     secrets: secrets.merged,
     undecided: orNothing(undecided),

@@ -5,6 +5,7 @@ import { makeIdentity, readIdentities, recipientsOf } from './identity.ts'
 import { isGiven, makeSecret, type SecretKind, unfit } from './kinds.ts'
 import { undecidedError } from './merge.ts'
 import { isForeign, namedBeside, refuseForeign } from './path.ts'
+import { type Recipients, requireAccess, sameRecipients, withPeople } from './recipients.ts'
 import { today, type Values } from './rotation.ts'
 import { type FileKey, keyKindOf, readEncrypted, type Store, unlock } from './store.ts'
 
@@ -22,6 +23,8 @@ export type SecretsInput = Readonly<{
   selected: readonly NamesSecrets[]
   /** A server that carries the mark of an established cluster, if there is one. @throws when a server cannot be asked. */
   established: () => Promise<string | undefined>
+  /** The people who should open the file. Default: no change. */
+  people?: Recipients | undefined
   /** Asks for the passphrase of the file; undefined without a terminal. */
   askPassphrase: ((question: string) => Promise<string>) | undefined
 }>
@@ -48,15 +51,16 @@ export const openSecrets = async (input: SecretsInput): Promise<OpenedSecrets> =
   )
   const made = await Promise.all(missing.map(async ({ name, kind }) => [name, await makeSecret(name, kind)] as const))
   const whole: Store = {
-    ...store,
+    ...withPeople(store, input.people),
     cluster: store.cluster ?? input.cluster,
     secrets: { ...store.secrets, ...Object.fromEntries(made) },
     since: { ...store.since, ...Object.fromEntries(made.map(([name]) => [name, today()])) },
   }
+  if (!sameRecipients(store, whole)) await requireAccess(file, whole, key)
   const ownSecrets = Object.fromEntries(Object.entries(whole.secrets).filter(([name]) => used.has(name)))
   return {
     secrets: handles(whole),
-    file: secretsFile(file, key, { opened: store, whole, used }),
+    file: secretsFile(file, key, { opened: store, whole, used, people: input.people }),
     values: { ...whole, secrets: ownSecrets },
     recipients: whole.recipients,
   }

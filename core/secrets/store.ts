@@ -21,6 +21,8 @@ export type Store = Values &
   Readonly<{
     /** Whom it is encrypted to, such as `age1…`; with a passphrase none. */
     recipients: readonly string[]
+    /** The recipients that belong to people of the inventory, by name. */
+    people?: Readonly<Record<string, string>> | undefined
     /** The name of their cluster in the inventory; undefined: the lab's, or a file from before there was a name in it. */
     cluster?: string | undefined
     /** What the other side of a merge has for secrets that both had changed; a person has to choose. */
@@ -34,6 +36,7 @@ const value = z.union([z.string(), z.strictObject({ certificate: z.string(), key
 const values = z.record(name, value)
 const schema = z.strictObject({
   recipients: z.array(z.string().regex(/^age1[0-9a-z]+$/)),
+  people: z.record(z.string(), z.string()).optional(),
   cluster: z
     .string()
     .regex(/^[a-z0-9-]{1,63}$/)

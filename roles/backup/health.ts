@@ -47,14 +47,18 @@ export const files = (program: string): HealthCheck =>
     remedy: 'now',
   })
 
-const HOURS: Readonly<Record<BackupVars['drill'], number>> = { daily: 24, weekly: 7 * 24, monthly: 31 * 24 }
+export const DRILL_HOURS: Readonly<Record<BackupVars['drill'], number>> = {
+  daily: 24,
+  weekly: 7 * 24,
+  monthly: 31 * 24,
+}
 
 /** The last backup whose tables were restored for proof is at most two intervals old. */
 export const proved = (program: string, { drill }: BackupVars): HealthCheck =>
   ageCheck({
     name: 'last backup proved by a restore',
     ask: `${program} proof`,
-    hours: 2 * HOURS[drill],
+    hours: 2 * DRILL_HOURS[drill],
     none: 'the timer restores the first one, or backup.mjs verify',
     remedy: 'verify',
   })

@@ -1,4 +1,5 @@
 import { consulPolicy, consulTokens, defineRole, onOne } from '../../core/index.ts'
+import { isMonitored, METRICS_SERVICE } from '../monitoring/vars.ts'
 import { managed } from './cluster.ts'
 import { gossipKeys, managementTokens } from './rotation.ts'
 import { agentTokens } from './tokens.ts'
@@ -15,7 +16,15 @@ export default defineRole(
   ConsulVars,
   ({ hosts, cluster: { datacenter }, secrets }) => {
     const api = managed(secrets)
+    const policies = hosts.some(isMonitored) ? [METRICS_SERVICE] : []
     return onOne(
+      ...policies.map((name) =>
+        consulPolicy(name, {
+          api,
+          description: 'Agents announce metrics',
+          rules: `service "${name}" { policy = "write" }\n`,
+        }),
+      ),
       consulPolicy(READS_NAMES, {
         api,
         description: 'Answers to DNS',
@@ -32,6 +41,7 @@ export default defineRole(
           api,
           ...agentTokens(name, secrets),
           node: { name, datacenter },
+          policies,
         }),
       ),
       ...managementTokens(secrets),

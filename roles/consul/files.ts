@@ -14,6 +14,7 @@ import {
   serversOf,
   template,
 } from '../../core/index.ts'
+import { isMonitored } from '../monitoring/vars.ts'
 import type { Installation } from './install.ts'
 import { type ConsulVars, httpsPort } from './vars.ts'
 
@@ -122,6 +123,7 @@ const settingsOf = ({ host, cluster, vars }: Input) => ({
   address: host.privateIp,
   https: { port: httpsPort(cluster), addresses: httpsAddresses(host, cluster) },
   raftMultiplier: vars.raftMultiplier,
+  metrics: isMonitored(host),
 })
 
 /** In management the loopback has the same port without TLS. */

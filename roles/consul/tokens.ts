@@ -15,6 +15,7 @@ import {
   template,
   withApi,
 } from '../../core/index.ts'
+import { isMonitored, METRICS_SERVICE, PORTS } from '../monitoring/vars.ts'
 import { managed } from './cluster.ts'
 import { CONFIG, keptBy, OURS, TOKENS } from './files.ts'
 import { install } from './install.ts'
@@ -43,14 +44,16 @@ export default defineRole(
     const { host, secrets, vars } = input
     const { program, dnsToken } = install(input)
     const tokens = { agent: agentTokens(host.name, secrets).secret, [dnsToken]: secrets.value('consul-dns-token') }
+    const metrics = isMonitored(host) && { name: METRICS_SERVICE, port: PORTS.node }
     const generation = generationOf([
       secrets.ca('consul-ca').trusted,
       ...Object.entries(tokens).flatMap(([name, token]) => [name, token.reveal()]),
+      ...(metrics ? [metrics.name] : []),
     ])
     return [
       file(TOKENS, {
         ...OURS,
-        content: template('consul/consul-tokens.hcl.ejs', { tokens, generation }),
+        content: template('consul/consul-tokens.hcl.ejs', { tokens, generation, metrics }),
         validate: `${program} validate -quiet "\${1%/*}"`,
         siblings: [
           ...['consul.hcl', 'consul-join.hcl', 'settings.json'].map((name) => `${CONFIG}/${name}`),

@@ -13,6 +13,7 @@ import {
   z,
 } from '../../core/index.ts'
 import { downloadFindings } from '../base/downloads.ts'
+import { metricsAddress } from '../monitoring/vars.ts'
 import { addressesOf } from './ask.ts'
 import { corednsHealth } from './health.ts'
 import { OF_HETZNER, upstreamFindings, upstreamsFor, upstreamsSchema } from './upstreams.ts'
@@ -22,7 +23,7 @@ import { OF_HETZNER, upstreamFindings, upstreamsFor, upstreamsSchema } from './u
  * Source: CoreDNS, coremain/run.go: it ends at once with a file that it does not like.
  */
 const VALIDATE =
-  'sed -E \'s/:53 \\{$/:0 {/; s/bind .*/bind 127.0.0.1/; s/(health|ready) .*/\\1 127.0.0.1:0/; /^ +loop$/d\' "$1" >copy; ' +
+  'sed -E \'s/:53 \\{$/:0 {/; s/bind .*/bind 127.0.0.1/; s/(health|ready|prometheus) .*/\\1 127.0.0.1:0/; /^ +loop$/d\' "$1" >copy; ' +
   'timeout 2 /usr/local/bin/coredns -conf copy; [ $? = 124 ]'
 
 export const CorednsVars = z.strictObject({
@@ -51,6 +52,7 @@ export default defineRole(
         address: host.privateIp,
         upstreams: vars.upstreams,
         log: vars.log,
+        metrics: metricsAddress(host, 'coredns'),
       }),
       group: 'coredns',
       mode: '0640',

@@ -1,4 +1,5 @@
 import { type HostWithFacts, json, precondition, type Resource } from '../../core/index.ts'
+import { metricsAddress } from '../monitoring/vars.ts'
 import type { DockerVars } from './vars.ts'
 
 const DAEMON = '/etc/docker/daemon.json'
@@ -46,7 +47,8 @@ export const daemonFile = (host: HostWithFacts, vars: DockerVars) => {
   return { before: notTwice(keys), config, validate: `set -- ${DAEMON}\n${VALIDATE}` }
 }
 
-const settingsOf = ({ facts }: HostWithFacts, { logMaxSize, logMaxFiles, settings }: DockerVars) => {
+const settingsOf = (host: HostWithFacts, { logMaxSize, logMaxFiles, settings }: DockerVars) => {
+  const metrics = metricsAddress(host, 'docker')
   const { 'log-driver': driver = 'json-file' } = settings
   // other drivers do not know these options, and dockerd does not start with one that its driver does not know
   const rotates = driver === 'json-file' || driver === 'local'
@@ -54,8 +56,9 @@ const settingsOf = ({ facts }: HostWithFacts, { logMaxSize, logMaxFiles, setting
     'live-restore': true,
     'log-driver': driver,
     ...(rotates && { 'log-opts': { 'max-size': logMaxSize, 'max-file': String(logMaxFiles) } }),
-    mtu: facts.privateMtu ?? 1450,
+    mtu: host.facts.privateMtu ?? 1450,
     'userland-proxy': false,
+    ...(metrics && { 'metrics-addr': metrics }),
     ...settings,
   } as Parameters<typeof json>[1]['merge']
 }

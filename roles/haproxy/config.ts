@@ -10,6 +10,7 @@ import {
   varsOf,
 } from '../../core/index.ts'
 import { CrateVars, USED_AFTER_LEAVING } from '../crate/vars.ts'
+import { metricsAddress } from '../monitoring/vars.ts'
 import { aliveAs, endpointOf, listeningOf, STATS_PORT } from './listen.ts'
 import { publishSections } from './publish/config.ts'
 import { publishBinds } from './publish/ports.ts'
@@ -34,6 +35,7 @@ export const configText = (input: Input): ConfigText => {
     ...listeningOf(input),
     httpService: vars.httpService ?? crate.httpService,
     pgService: vars.pgService ?? crate.pgService,
+    metrics: metricsAddress(host, 'haproxy'),
     alive: aliveAs(crate).join(),
     // of those seconds Consul, a question a second and its repetition take three
     obsolete: `${USED_AFTER_LEAVING - 3}s`,

@@ -11,6 +11,7 @@ import {
   serversOf,
   template,
 } from '../../core/index.ts'
+import { jobsLogToJournal } from '../logs/vars.ts'
 import { AFTER_BOOT } from './after-boot.ts'
 import { hasIdentities } from './consul.ts'
 import { totalCompute } from './cpu.ts'
@@ -81,6 +82,7 @@ export const configuration = (input: Input): readonly Resource[] => {
     // without one the host is kept out of the run: see health.ts
     interface: host.facts.privateInterface ?? 'none',
     volumes: volumesOf(input),
+    journal: jobsLogToJournal(host),
     compute: totalCompute(host, releases('nomad').version),
   })
   const token = secrets.value(consulTokenOf(host))

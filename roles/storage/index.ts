@@ -33,15 +33,17 @@ const volume = z.strictObject({
     .default('0750'),
 })
 
-export const StorageVars = z.strictObject({
-  volumes: z
-    .record(z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/, 'must be a name of letters, digits and -'), volume)
-    .prefault({ 'crate-data': {} })
-    .meta({
-      description:
-        'Volumes by name, each of `device` (below /dev/disk/by-id/; default: a directory of the root disk), `fsType` (ext4), `path` (/var/lib/nomad-volumes/NAME), `owner` and `group` (1000), `mode` (0750)',
-    }),
-})
+export const StorageVars = z
+  .strictObject({
+    volumes: z
+      .record(z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/, 'must be a name of letters, digits and -'), volume)
+      .prefault({ 'crate-data': {} })
+      .meta({
+        description:
+          'Volumes by name, each of `device` (below /dev/disk/by-id/; default: a directory of the root disk), `fsType` (ext4), `path` (/var/lib/nomad-volumes/NAME), `owner` and `group` (1000), `mode` (0750)',
+      }),
+  })
+  .meta({ title: 'storage' })
 
 type Volume = Readonly<{ name: string } & z.infer<typeof volume>>
 
@@ -79,7 +81,8 @@ export default defineRole(
 const placeOf = ({ name, path }: Volume): string => path ?? `${VOLUMES}/${name}`
 
 /** On a device the data is below the mount point: where nothing is mounted, that directory does not exist. */
-const dataOf = (volume: Volume): string => (volume.device === undefined ? placeOf(volume) : `${placeOf(volume)}/data`)
+export const dataOf = (volume: Volume): string =>
+  volume.device === undefined ? placeOf(volume) : `${placeOf(volume)}/data`
 
 const storedAt = (volume: Volume): Stored => {
   const { device, fsType } = volume

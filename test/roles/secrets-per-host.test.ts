@@ -85,12 +85,16 @@ for (const own of hosts.filter(isServer))
     const { probes, changes, asked } = await sentTo(own)
     const all = secretsIn([...probes, ...changes, ...asked])
     t.deepEqual(values.flatMap(([name]) => (all.includes(name) ? [] : [name])).sort(), [
-      // there is no place for backups here, and nothing is published
+      // there is no place for backups here, and nothing is published, monitored or forwarded
+      'alert-mail-password',
+      'alert-webhook',
       'backup-secret-key',
       'certificates-key',
       'consul-agent-key',
       'consul-ca',
+      'consul-monitoring-token',
       'hetzner-dns-token',
+      'logs-password',
       'nomad-ca',
       'own-certificates',
       'publish-password',

@@ -6,7 +6,7 @@ export const OUR_DROP_IN = '90-caravan'
  * `keys`: extended regular expressions of the keys, with dots. Only where a file has one at all is systemd asked.
  * Source: systemd-analyze(1) "cat-config", sysctl.d(5): the order is that of the names, whatever directory they are in.
  */
-export const readLater = (config: 'sysctl.d' | 'systemd/resolved.conf', keys: readonly string[]): string => {
+export const readLater = (config: 'sysctl.d' | `systemd/${string}.conf`, keys: readonly string[]): string => {
   const drops = config.endsWith('.d') ? config : `${config}.d`
   const files = ['/etc', '/run', '/usr/local/lib', '/usr/lib'].map((root) => `${root}/${drops}/*.conf`).join(' ')
   const key = `(${keys.join('|')})`

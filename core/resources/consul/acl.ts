@@ -77,14 +77,17 @@ export const consulTokens = (
   if (other === undefined) return [own]
   const { secret, ended } = other
   if (!ended) return [own, consulToken(`${description} (its other value)`, { ...options, secret })]
-  const gone = http(`no former consul token: ${description}`, {
-    ...options.api,
+  return [own, noConsulToken(description, options.api, secret)]
+}
+
+/** Consul has no token with this secret. */
+export const noConsulToken = (description: string, api: HttpAccess, secret: Secret): Resource =>
+  http(`no former consul token: ${description}`, {
+    ...api,
     observe: '/v1/acl/tokens',
     want: (all: unknown) => withSecret(all, secret) === undefined,
     apply: (have) => ({ method: 'DELETE', path: `/v1/acl/token/${accessorIn(have, secret)}` }),
   })
-  return [own, gone]
-}
 
 const accessorIn = (have: HttpHave | undefined, secret: Secret): string =>
   (have?.kind === 'present' ? withSecret(have.body, secret)?.AccessorID : undefined) ??

@@ -5,7 +5,7 @@ import { type PreconditionOptions, precondition } from '../run/precondition.ts'
 
 /** Requires that no later drop-in overrides our `90-caravan.conf`. `content`: of our file. */
 export const notOverruled = (
-  config: 'systemd/resolved.conf',
+  config: `systemd/${string}.conf`,
   content: string,
   hint: string,
 ): Resource<PreconditionOptions> => {

@@ -1,0 +1,31 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { z } from 'zod'
+import type { Resource } from './resource.ts'
+import { defineRole, type Role, type RoleInput, type RoleOptions } from './role.ts'
+
+/**
+ * Whether these vars enable an optional role. A project may have its own role of that name, with its own `enabled`.
+ * Only vars that this schema has checked and completed count.
+ */
+export const isEnabled = (schema: z.ZodType, vars: unknown): boolean =>
+  (vars as { enabled?: unknown } | undefined)?.enabled === true && isDeepStrictEqual(schema.safeParse(vars).data, vars)
+
+type Options<Vars> = Pick<RoleOptions<Vars>, 'health' | 'ports' | 'propose' | 'builtOn' | 'secrets' | 'reads'> &
+  Readonly<{
+    /** Removes what the role left while it was enabled. */
+    off: (input: Omit<RoleInput<Vars>, 'vars'>) => readonly Resource[]
+  }>
+
+/** Declares a role that does nothing until its var `enabled` is true. */
+export const defineOptionalRole = <Schema extends z.ZodType>(
+  name: string,
+  schema: Schema,
+  resources: (input: RoleInput<z.infer<Schema>>) => readonly Resource[],
+  { off, health, ports, ...options }: Options<z.infer<Schema>>,
+): Role<z.infer<Schema>> =>
+  defineRole(name, schema, (input) => (isEnabled(schema, input.vars) ? resources(input) : off(input)), {
+    ...options,
+    yieldsName: true,
+    health: (input) => (health && isEnabled(schema, input.vars) ? health(input) : []),
+    ports: (input) => (ports && isEnabled(schema, input.vars) ? ports(input) : []),
+  })

@@ -1,0 +1,63 @@
+import {
+  directory,
+  file,
+  type HealthCheck,
+  leftovers,
+  onlyIfActive,
+  packages,
+  precondition,
+  type Resource,
+  type RoleInput,
+  Secret,
+  service,
+  template,
+} from '../../core/index.ts'
+import type { LogsVars } from './vars.ts'
+
+const CONF = '/etc/syslog-ng/caravan.conf'
+const UNIT = 'syslog-ng.service'
+
+export const isForwarding = ({ syslog, loki, otlp }: LogsVars): boolean => (syslog ?? loki ?? otlp) !== undefined
+
+export const noForwarding = (): Resource => leftovers('of log forwarding', { marker: CONF, units: [UNIT] })
+
+/** syslog-ng reads the journal and remembers its position. Source: syslog-ng's administration guide */
+export const forwarding = ({ host, cluster, vars, secrets }: RoleInput<LogsVars>): readonly Resource[] => {
+  const { protocol, hostname, port } = new URL(vars.syslog ?? 'tcp://unused')
+  const password = vars.user === undefined ? undefined : secrets.value('logs-password')
+  const conf = file(CONF, {
+    content: template('logs/caravan-syslog-ng.conf.ejs', {
+      ...vars,
+      host: host.name,
+      cluster: cluster.name,
+      server: { transport: protocol.slice(0, -1), host: hostname.replaceAll(/[[\]]/g, ''), port },
+      login: password && Secret.of(password.name, btoa(`${vars.user}:${password.reveal()}`), [password]),
+    }),
+  })
+  const unit = file(`/etc/systemd/system/${UNIT}`, { content: template('logs/caravan-syslog-ng.service.ejs') })
+  const installed = packages(['syslog-ng-core', 'syslog-ng-mod-http'].map((name) => ({ name, minimal: true })))
+  return [
+    precondition('no other syslog daemon is installed', {
+      check: `[ ! -x /usr/sbin/rsyslogd ] || { echo 'rsyslog is installed, and syslog-ng would replace it'; exit 1; }
+[ -f ${CONF} ] || ! systemctl -q is-active ${UNIT} || { echo 'syslog-ng runs with a foreign configuration'; exit 1; }`,
+      hint: 'forward with that daemon, or remove it with apt-get. The journal keeps all lines without it',
+    }),
+    // before the package, whose own configuration copies the journal to /var/log
+    directory('/etc/syslog-ng'),
+    conf,
+    unit,
+    ...installed,
+    service(UNIT, { enabled: true, running: true, restartOn: [conf, unit], validate: `syslog-ng -s -f ${CONF}` }),
+  ]
+}
+
+// Source: syslog-ng-ctl(1), stats
+export const forwardingHealth: HealthCheck = {
+  name: 'lines that wait to be sent',
+  ask: `${onlyIfActive(UNIT)}
+syslog-ng-ctl stats | awk -F';' '$1 ~ /^dst/ && $5 == "queued" && $6 >= most { most = $6 } END { print most }'`,
+  expect: 'fewer than 500',
+  problem: (answer) => (/^\d+$/.test(answer) ? `the log server has not accepted ${answer} lines` : answer),
+  remedy: ['logs', 'syslog-ng', '--limit', 'HOSTS'],
+  judge: (answer) => /^\d+$/.test(answer) && Number(answer) < 500,
+}

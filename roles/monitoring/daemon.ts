@@ -1,0 +1,34 @@
+import { file, packages, precondition, type Resource, template } from '../../core/index.ts'
+
+export const CONFIG = '/etc/caravan-monitoring'
+
+type Daemon = Readonly<{
+  /** Of the package, its program and its unit. */
+  name: string
+  flags: readonly string[]
+  /** The unit does not start without this file. */
+  config: string
+  /** The directory that it writes. */
+  data?: string
+  /** MiB. */
+  memory?: number
+}>
+
+/** A program of the distribution with our unit. The unit comes first, because that of the package listens publicly. */
+export const daemon = (
+  options: Daemon,
+): Readonly<{ check: Resource; unit: Resource; installed: readonly Resource[] }> => {
+  const { name } = options
+  const path = `/etc/systemd/system/${name}.service`
+  return {
+    check: precondition(`no foreign ${name} runs`, {
+      check: `grep -qs '^# Written by Caravan' ${path} || ! systemctl -q is-active ${name} ||
+  { echo '${name} runs already, and Caravan did not set it up'; exit 1; }`,
+      hint: `systemctl disable --now ${name} hands it over. Its configuration and data stay, unused`,
+    }),
+    unit: file(path, { content: template('monitoring/caravan-daemon.service.ejs', options) }),
+    installed: packages([{ name, minimal: true }]),
+  }
+}
+
+export const curl = (url: string): string => `curl -qfsS --noproxy '*' --max-time 8 '${url}'`

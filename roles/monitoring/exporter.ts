@@ -1,0 +1,85 @@
+import {
+  directory,
+  file,
+  insideTask,
+  isServer,
+  leftovers,
+  type Resource,
+  type RoleInput,
+  ready,
+  service,
+  template,
+} from '../../core/index.ts'
+import { OWN } from '../backup/access.ts'
+import { CERTIFICATES } from '../haproxy/publish/config.ts'
+import { curl, daemon } from './daemon.ts'
+import { type MonitoringVars, PORTS } from './vars.ts'
+
+const NAME = 'prometheus-node-exporter'
+const COLLECTOR = '/usr/local/lib/caravan/collect-metrics'
+const TEXTS = '/run/caravan-metrics'
+
+// Containers come and go, and each would leave series of its mounts and interfaces. Source: node_exporter's README
+const COLLECTORS = [
+  'cpu',
+  'diskstats',
+  'filesystem',
+  'loadavg',
+  'meminfo',
+  'netdev',
+  'pressure',
+  'stat',
+  'time',
+  'uname',
+  'vmstat',
+  'conntrack',
+  'filefd',
+  'textfile',
+]
+const FLAGS = [
+  '--collector.disable-defaults',
+  ...COLLECTORS.map((name) => `--collector.${name}`),
+  `--collector.textfile.directory=${TEXTS}`,
+  '--collector.filesystem.mount-points-exclude=^/(dev|proc|sys|run/.+|var/lib/docker/.+|.+/alloc/.+)($|/)',
+  '--collector.filesystem.fs-types-exclude=^(autofs|iso9660|nsfs|squashfs)$',
+  '--collector.netdev.device-exclude=^(lo$|veth)',
+]
+
+/** The node exporter, and a script for what no program exports: leaders, certificates, backups and CrateDB. */
+export const exporter = ({ host, vars }: RoleInput<MonitoringVars>): readonly Resource[] => {
+  const address = `${host.privateIp}:${PORTS.node}`
+  const { check, unit, installed } = daemon({
+    name: NAME,
+    config: COLLECTOR,
+    flags: [`--web.listen-address=${address}`, ...FLAGS],
+  })
+  const script = file(COLLECTOR, {
+    content: template('monitoring/collect-metrics.sh.ejs', {
+      ...{ server: isServer(host), published: CERTIFICATES, backups: OWN, seconds: vars.scrapeSeconds },
+      insideCrate: insideTask('crate'),
+    }),
+    mode: '0755',
+    validate: 'sh -n "$1"',
+  })
+  const collector = file('/etc/systemd/system/caravan-metrics.service', {
+    content: template('monitoring/caravan-metrics.service.ejs', { program: COLLECTOR }),
+  })
+  return [
+    check,
+    directory('/usr/local/lib/caravan'),
+    script,
+    collector,
+    service('caravan-metrics', { enabled: true, running: true, restartOn: [script, collector] }),
+    unit,
+    ...installed,
+    service(NAME, { enabled: true, running: true, restartOn: [unit] }),
+    ready('the host serves its metrics', {
+      check: `${curl(`http://${address}/metrics`)} | grep -c ^caravan_`,
+      within: '60s',
+      unit: `${NAME}.service`,
+    }),
+  ]
+}
+
+export const noExporter = (): Resource =>
+  leftovers('of the node exporter', { marker: COLLECTOR, units: ['caravan-metrics.service', `${NAME}.service`] })

@@ -1,0 +1,65 @@
+import { defineOptionalRole, type HealthCheck, type HealthInput, type Host } from '../../core/index.ts'
+import { BackupVars } from '../backup/vars.ts'
+import { CrateVars } from '../crate/vars.ts'
+import { StorageVars } from '../storage/index.ts'
+import { curl } from './daemon.ts'
+import { exporter, noExporter } from './exporter.ts'
+import { ALERTMANAGER, noPrometheus, prometheus, scrapes, TOKEN } from './prometheus.ts'
+import { noScrapeToken, scrapeToken } from './token.ts'
+import { MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
+
+const runsPrometheus = (host: Host, hosts: readonly Host[]): boolean =>
+  prometheusHosts(hosts).some(({ name }) => name === host.name)
+
+/** Metrics and alerts. The roles of Consul, CoreDNS, Docker and HAProxy turn on their own metrics. */
+export default defineOptionalRole(
+  'monitoring',
+  MonitoringVars,
+  (input) => [
+    ...scrapeToken(input),
+    ...exporter(input),
+    ...(runsPrometheus(input.host, input.hosts) ? prometheus(input) : [noPrometheus()]),
+  ],
+  {
+    off: (input) => [noPrometheus(), noExporter(), ...noScrapeToken(input)],
+    reads: [BackupVars, CrateVars, StorageVars],
+    builtOn: ['docker', 'consul', 'coredns', 'nomad', 'haproxy'],
+    health: (input) => health(input),
+    ports: () =>
+      (['node', 'coredns', 'docker', 'haproxy'] as const).map((name) => ({
+        port: PORTS[name],
+        what: `metrics of ${name}`,
+        for: 'cluster',
+      })),
+    secrets: {
+      [TOKEN]: 'uuid',
+      'alert-webhook': 'given',
+      'alert-mail-password': 'given',
+      'consul-management-token': 'uuid',
+      'consul-ca': 'ca',
+      'nomad-ca': 'ca',
+    },
+  },
+)
+
+const health = ({ host, hosts }: HealthInput<MonitoringVars>): readonly HealthCheck[] => [
+  ...prometheusHosts(hosts).map(
+    (server): HealthCheck => ({
+      name: `scraped by ${server.name}`,
+      ask: scrapes(server, host),
+      expect: 'all',
+      problem: (answer) => `Prometheus on ${server.name}: ${answer}`,
+      ofOthers: true,
+      judge: (answer) => answer === 'all',
+    }),
+  ),
+  ...(runsPrometheus(host, hosts) ? [alertmanagerAnswers] : []),
+]
+
+const alertmanagerAnswers: HealthCheck = {
+  name: 'alertmanager answers',
+  ask: curl(`http://${ALERTMANAGER}/-/ready`),
+  expect: 'OK',
+  problem: 'Alertmanager does not answer',
+  judge: (_, status) => status === 0,
+}

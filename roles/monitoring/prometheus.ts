@@ -1,0 +1,142 @@
+import {
+  CaravanError,
+  directory,
+  file,
+  type Host,
+  leftovers,
+  type Resource,
+  type RoleInput,
+  ready,
+  service,
+  template,
+  varsOf,
+} from '../../core/index.ts'
+import { httpsPort } from '../consul/vars.ts'
+import { dataOf, StorageVars } from '../storage/index.ts'
+import { CONFIG, curl, daemon } from './daemon.ts'
+import { rulesOf } from './rules.ts'
+import { METRICS_SERVICE, type MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
+
+type Input = RoleInput<MonitoringVars>
+
+export const TOKEN = 'consul-monitoring-token'
+export const ALERTMANAGER = '127.0.0.1:9093'
+const [PROMETHEUS_YML, ALERTMANAGER_YML, RULES, CA] = [
+  `${CONFIG}/prometheus.yml`,
+  `${CONFIG}/alertmanager.yml`,
+  `${CONFIG}/rules.yml`,
+  `${CONFIG}/ca.pem`,
+]
+const READABLE = { group: 'prometheus', mode: '0640' }
+const PROGRAMS = ['node', 'consul', 'nomad', 'coredns', 'haproxy', 'docker'] as const
+
+/** Prometheus and Alertmanager. Each Prometheus scrapes all hosts, and the Alertmanagers send each alert once. */
+export const prometheus = (input: Input): readonly Resource[] => {
+  const { host } = input
+  const data = dataDirectory(input)
+  const [server, alerts] = [serverOf(input, `${data}/prometheus`), alertmanagerOf(input, `${data}/alertmanager`)]
+  const [scraping, routing] = [scrapeFiles(input), routeFile(input)]
+  return [
+    ...[server.check, alerts.check, server.unit, alerts.unit, ...server.installed, ...alerts.installed],
+    ...(input.vars.volume === undefined ? [directory(data)] : []),
+    ...['prometheus', 'alertmanager'].map((name) =>
+      directory(`${data}/${name}`, { owner: 'prometheus', group: 'prometheus', mode: '0750', purge: true }),
+    ),
+    directory(CONFIG),
+    ...scraping,
+    routing,
+    service('prometheus-alertmanager', { enabled: true, running: true, restartOn: [alerts.unit, routing] }),
+    service('prometheus', { enabled: true, running: true, restartOn: [server.unit, ...scraping] }),
+    ready('alertmanager answers', {
+      check: curl(`http://${ALERTMANAGER}/-/ready`),
+      within: '30s',
+      unit: 'prometheus-alertmanager.service',
+    }),
+    ready('prometheus scrapes its host', {
+      check: scrapes(host, host, ['node', 'consul']),
+      within: '180s',
+      unit: 'prometheus.service',
+    }),
+  ]
+}
+
+/** The data stays. */
+export const noPrometheus = (): Resource =>
+  leftovers('of prometheus', {
+    marker: CA,
+    units: ['prometheus.service', 'prometheus-alertmanager.service'],
+    files: [PROMETHEUS_YML, ALERTMANAGER_YML, RULES],
+  })
+
+/** Fails with the programs of `host` that the Prometheus of `server` has no metrics of. */
+export const scrapes = (server: Host, host: Host, programs: readonly string[] = PROGRAMS): string => `
+up=$(${curl(`http://${server.privateIp}:${PORTS.prometheus}/api/v1/query?query=${encodeURIComponent(`up{instance="${host.name}"}==1`)}`)}) || exit
+missing=
+for job in ${programs.join(' ')}; do case $up in *"\\"job\\":\\"$job\\""*) ;; *) missing="$missing $job" ;; esac; done
+[ -z "$missing" ] || { echo "no metrics of$missing; a run of the whole site turns them on"; exit 1; }
+echo all`
+
+const dataDirectory = ({ host, vars: { volume: name } }: Input): string => {
+  if (name === undefined) return '/var/lib/caravan-monitoring'
+  const volume = varsOf(host, StorageVars).volumes[name]
+  if (host.slot === undefined || volume?.mode !== '0755' || ![0, 'root'].includes(volume.owner))
+    throw new CaravanError(`monitoring.volume needs a volume "${name}" that root owns, on a host with a slot`, {
+      hint: `in vars.storage.volumes: ${name}: { owner: root, group: root, mode: "0755" }`,
+    })
+  return dataOf({ name, ...volume })
+}
+
+const serverOf = ({ host, vars }: Input, data: string) =>
+  daemon({
+    ...{ name: 'prometheus', config: PROMETHEUS_YML, data, memory: vars.memory },
+    flags: [
+      `--config.file=${PROMETHEUS_YML}`,
+      `--web.listen-address=${host.privateIp}:${PORTS.prometheus}`,
+      `--storage.tsdb.path=${data}`,
+      `--storage.tsdb.retention.time=${vars.retentionDays}d`,
+      `--storage.tsdb.retention.size=${vars.retentionGb}GB`,
+    ],
+  })
+
+const alertmanagerOf = ({ host, hosts }: Input, data: string) => {
+  const peers = prometheusHosts(hosts).filter(({ name }) => name !== host.name)
+  return daemon({
+    ...{ name: 'prometheus-alertmanager', config: ALERTMANAGER_YML, data },
+    flags: [
+      `--config.file=${ALERTMANAGER_YML}`,
+      `--web.listen-address=${ALERTMANAGER}`,
+      `--storage.path=${data}`,
+      `--cluster.listen-address=${peers.length === 0 ? '' : `${host.privateIp}:${PORTS.gossip}`}`,
+      ...peers.map(({ privateIp }) => `--cluster.peer=${privateIp}:${PORTS.gossip}`),
+    ],
+  })
+}
+
+const scrapeFiles = (input: Input): readonly Resource[] => {
+  const { cluster, secrets, vars } = input
+  const ports = { ...PORTS, consul: httpsPort(cluster), nomad: 4646 }
+  const content = template('monitoring/caravan-prometheus.yml.ejs', {
+    ...{ cluster: cluster.name, interval: `${vars.scrapeSeconds}s`, token: secrets.value(TOKEN) },
+    ...{ service: METRICS_SERVICE, alertmanager: ALERTMANAGER, rules: RULES, ca: CA },
+    jobs: PROGRAMS.map((name) => ({ name, port: ports[name] })),
+  })
+  return [
+    file(CA, { content: secrets.ca('consul-ca').trusted + secrets.ca('nomad-ca').trusted }),
+    file(RULES, {
+      content: `# Written by Caravan.\n${JSON.stringify(rulesOf(input), null, 2)}\n`,
+      validate: '/usr/bin/promtool check rules "$1"',
+    }),
+    file(PROMETHEUS_YML, { ...READABLE, content }),
+  ]
+}
+
+const routeFile = ({ vars: { webhook, mail }, secrets }: Input): Resource =>
+  file(ALERTMANAGER_YML, {
+    ...READABLE,
+    content: template('monitoring/caravan-alertmanager.yml.ejs', {
+      mail,
+      webhook: webhook === 'secret' ? secrets.value('alert-webhook') : webhook,
+      password: mail?.user && secrets.value('alert-mail-password'),
+    }),
+    validate: '/usr/bin/amtool check-config "$1"',
+  })

@@ -1,0 +1,108 @@
+import { type HealthInput, serversOf, varsOf } from '../../core/index.ts'
+import { DRILL_HOURS } from '../backup/health.ts'
+import { BackupVars, place } from '../backup/vars.ts'
+import { CrateVars } from '../crate/vars.ts'
+import { isMonitored, type MonitoringVars } from './vars.ts'
+
+type Input = Pick<HealthInput<MonitoringVars>, 'host' | 'hosts' | 'vars'>
+type Alert = Readonly<{ alert: string; expr: string; summary: string; fix: string; critical?: true }>
+
+const HOST = '{{ $labels.instance }}'
+const FREE = 'node_filesystem_avail_bytes / node_filesystem_size_bytes'
+
+/** The rule file. Source: Prometheus' documentation, "Alerting rules" */
+export const rulesOf = (input: Input) => {
+  // Consul forgets a node that is gone, and the inventory does not
+  const expected = input.hosts
+    .filter(isMonitored)
+    .map(({ name }) => ({ record: 'caravan_host', expr: 'vector(1)', labels: { instance: name } }))
+  const alerts = [...ofCluster(input), ...OF_HOSTS, ...ofBackups(input)].map(
+    ({ alert, expr, summary, fix, critical }) => ({
+      ...{ alert, expr, for: input.vars.alertAfter },
+      labels: { severity: critical ? 'critical' : 'warning' },
+      annotations: { summary, fix: `npx caravan ${fix}` },
+    }),
+  )
+  return {
+    groups: [
+      { name: 'caravan', rules: [...expected, ...alerts] },
+      { name: 'inventory', rules: input.vars.rules },
+    ],
+  }
+}
+
+// Nomad drops a counter that was idle for a minute, so `increase` would miss most restarts.
+const RESTART = 'nomad_client_allocs_restart'
+const RESTARTS = `(${RESTART} - ${RESTART} offset 30s) > 0 or (${RESTART} unless ${RESTART} offset 30s)`
+
+const ofCluster = ({ host, hosts }: Input): readonly Alert[] => {
+  const servers = serversOf(hosts).filter(isMonitored)
+  const { nodes } = varsOf(servers[0] ?? host, CrateVars)
+  return [
+    {
+      alert: 'QuorumLost',
+      expr: 'sum by (program) (caravan_has_leader) == 0',
+      summary: '{{ $labels.program }} has no leader',
+      fix: 'site',
+      critical: true,
+    },
+    {
+      alert: 'QuorumAtRisk',
+      expr: `sum by (program) (caravan_has_leader) > 0 < ${servers.length}`,
+      summary: `only {{ $value }} of ${servers.length} servers of {{ $labels.program }} have a leader`,
+      fix: 'site',
+    },
+    {
+      alert: 'CrateNotGreen',
+      expr: `(min(caravan_crate_nodes) or vector(0)) < ${nodes} or max(caravan_crate_unhealthy_tables) > 0`,
+      summary: 'CrateDB lacks a node, or copies of a table',
+      fix: 'site',
+      critical: true,
+    },
+    {
+      alert: 'JobRestarts',
+      expr: `sum by (namespace, exported_job) (sum_over_time((${RESTARTS})[30m:30s])) >= 4`,
+      summary: 'the job {{ $labels.exported_job }} restarted {{ $value }} times in 30 minutes',
+      // a job may have any name, and people paste this command
+      fix: `logs {{ reReplaceAll "[^A-Za-z0-9_./-]" "_" $labels.exported_job }} --since 30m`,
+    },
+  ]
+}
+
+const OF_HOSTS: readonly Alert[] = [
+  {
+    alert: 'NodeGone',
+    expr: 'caravan_host unless on (instance) sum by (instance) (up{job=~"node|consul|nomad"}) == 3',
+    summary: `${HOST}, its Consul or its Nomad does not answer`,
+    fix: `site --limit ${HOST}`,
+    critical: true,
+  },
+  {
+    alert: 'DiskFills',
+    expr: `(${FREE} < 0.15 or node_filesystem_files_free / node_filesystem_files < 0.15
+or (${FREE} < 0.4 and predict_linear(node_filesystem_avail_bytes[6h], 86400) < 0 and node_filesystem_avail_bytes offset 1h))
+unless node_filesystem_readonly == 1`,
+    summary: `{{ $labels.mountpoint }} on ${HOST} has {{ $value | humanizePercentage }} of its space or inodes left`,
+    fix: `exec --limit ${HOST} 'apt-get clean; journalctl --vacuum-size=200M; docker image prune -af'`,
+  },
+  {
+    alert: 'CertificateExpires',
+    expr: '(caravan_certificate_expiry_timestamp_seconds - time()) / 86400 < 14',
+    summary: `{{ $labels.path }} on ${HOST} expires in {{ printf "%.0f" $value }} days`,
+    fix: `{{ if match "tls/ca.pem$" $labels.path }}secrets rotate consul-ca nomad-ca{{ else }}site{{ end }}`,
+  },
+]
+
+/** The same limits as in `status`: two intervals. */
+const ofBackups = ({ host, hosts }: Input): readonly Alert[] => {
+  const vars = varsOf(serversOf(hosts)[0] ?? host, BackupVars)
+  if (place(vars) === undefined) return []
+  const older = (what: string, hours: number) => ({
+    expr: `time() - max(caravan_backup_${what}_timestamp_seconds) > ${2 * hours} * 3600`,
+    summary: `no readable backup was ${what} in the last ${2 * hours} hours`,
+  })
+  return [
+    { alert: 'BackupTooOld', ...older('taken', Number.parseInt(vars.every, 10)), fix: 'backup now' },
+    { alert: 'BackupNotVerified', ...older('verified', DRILL_HOURS[vars.drill]), fix: 'backup verify' },
+  ]
+}

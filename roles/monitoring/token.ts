@@ -1,0 +1,39 @@
+import {
+  consulPolicy,
+  consulTokens,
+  isServer,
+  noConsulToken,
+  onOne,
+  type Resource,
+  type RoleInput,
+} from '../../core/index.ts'
+import { managed } from '../consul/cluster.ts'
+import { TOKEN } from './prometheus.ts'
+import { isMonitored } from './vars.ts'
+
+type Input = Pick<RoleInput<unknown>, 'host' | 'hosts' | 'secrets'>
+
+const POLICY = 'caravan-monitoring'
+const description = 'Prometheus finds and scrapes hosts'
+const rules = ['agent', 'node', 'service'].map((kind) => `${kind}_prefix "" { policy = "read" }\n`).join('')
+
+export const scrapeToken = ({ host, secrets }: Input): readonly Resource[] => {
+  if (!isServer(host)) return []
+  const api = managed(secrets)
+  return onOne(
+    consulPolicy(POLICY, { api, description, rules }),
+    ...consulTokens(description, {
+      api,
+      secret: secrets.value(TOKEN),
+      other: secrets.other(TOKEN),
+      policies: [POLICY],
+    }),
+  )
+}
+
+/** For a host without monitoring. The token stays while another host has it. */
+export const noScrapeToken = (input: Input): readonly Resource[] => {
+  const { host, hosts, secrets } = input
+  if (!isServer(host) || hosts.some(isMonitored)) return scrapeToken(input)
+  return onOne(noConsulToken(description, managed(secrets), secrets.value(TOKEN)))
+}

@@ -1,0 +1,40 @@
+import { createHash } from 'node:crypto'
+import { command, type DeadMan, file, precondition, type Resource } from '../../core/index.ts'
+
+export const DROP_INS = '/etc/ssh/sshd_config.d'
+
+/** A reload with an address that it cannot bind ends sshd. Open sessions survive a restart. */
+const RESTART = 'systemctl reset-failed ssh.service; systemctl restart ssh.service'
+export const RELOAD = 'systemctl try-reload-or-restart ssh.service'
+
+export const readsDropIns = (): Resource =>
+  precondition('sshd reads sshd_config.d', {
+    check: `grep -qiE '^[[:blank:]]*Include[[:blank:]].*sshd_config\\.d/\\*' /etc/ssh/sshd_config ||
+  { echo '/etc/ssh/sshd_config does not include sshd_config.d'; exit 1; }`,
+    hint: `make this its first line: Include ${DROP_INS}/*.conf`,
+  })
+
+/** A file of sshd and its reload. Two roles have such a file, so neither of them owns the service. */
+export const dropIn = (name: string, content: string): readonly Resource[] => {
+  const [path, stamp] = [`${DROP_INS}/${name}`, `/var/lib/caravan/${name}.loaded`]
+  const state = `stat -c '%i %y' ${path}`
+  return [
+    file(path, { content, validate: '/usr/sbin/sshd -t -f "$1"' }),
+    command(`sshd has loaded ${name}`, {
+      unless: `echo '${createHash('sha256').update(content).digest('hex')}  ${path}' | sha256sum -c --status &&
+  [ "$(${state})" = "$(cat ${stamp})" ]`,
+      // the reload only sends a signal, and the next connection must meet the new settings
+      run: `${RELOAD} && sleep 1 && mkdir -p /var/lib/caravan && ${state} >${stamp}`,
+      within: '20s',
+    }),
+  ]
+}
+
+/** Puts these paths back unless a new connection becomes root. */
+export const restoring = (name: string, paths: readonly string[]): DeadMan => ({
+  name,
+  save: paths.map((path, index) => `[ ! -e ${path} ] || cp -a ${path} ${index}`).join('\n'),
+  restore: [...paths.map((path, index) => `rm -rf ${path}; [ ! -e ${index} ] || cp -a ${index} ${path}`), RESTART].join(
+    '\n',
+  ),
+})

@@ -1,0 +1,108 @@
+import {
+  type DeadMan,
+  defineOptionalRole,
+  keptFiles,
+  leftovers,
+  precondition,
+  type Resource,
+  ready,
+  underDeadMan,
+  z,
+} from '../../core/index.ts'
+import { DROP_INS, dropIn, RELOAD, readsDropIns, restoring } from './drop-in.ts'
+
+// sshd takes the first value that it reads, so every foreign file comes before this one
+const NAME = 'zz-caravan.conf'
+const PATH = `${DROP_INS}/${NAME}`
+
+const keyword = z
+  .string()
+  .regex(/^[A-Za-z][A-Za-z0-9]*$/, 'must be a keyword of sshd_config')
+  .refine(
+    (word) =>
+      !/^(Match|Include|PermitRootLogin|(Password|KbdInteractive|ChallengeResponse)Authentication)$/i.test(word),
+    'cannot be set here: use ssh.root, or a file of your own with ssh.keep',
+  )
+
+export const SshVars = z.strictObject({
+  enabled: z.boolean().default(false).meta({ description: 'Reject passwords, and restrict root' }),
+  root: z.enum(['key', 'never']).default('key').meta({ description: 'How root may log in' }),
+  settings: z
+    .record(keyword, z.union([z.string().regex(/^\P{Cc}+$/u, 'must be one line'), z.number(), z.boolean()]))
+    .default({})
+    .meta({ description: 'Further keywords of sshd_config(5), such as { MaxAuthTries: 4 }' }),
+  keep: keptFiles.meta({ description: 'Foreign files in sshd_config.d that may override these settings' }),
+})
+type SshVars = z.infer<typeof SshVars>
+
+/** Logins with keys only. Source: sshd_config(5) */
+export default defineOptionalRole(
+  'ssh',
+  SshVars,
+  ({ vars }) => {
+    const lines = linesOf(vars)
+    return [
+      readsDropIns(),
+      notOverridden(lines, vars),
+      ...(vars.root === 'never' ? [notAsRoot()] : []),
+      ...underDeadMan(deadMan, ...dropIn(NAME, `# Written by Caravan.\n${lines.join('\n')}\n`)),
+      ...(vars.keep.length === 0 ? [ready('sshd accepts only keys', { check: onlyKeys(vars), within: '2s' })] : []),
+    ]
+  },
+  {
+    off: () => underDeadMan(undo, leftovers('of ssh', { marker: PATH, after: `${RELOAD}; sleep 1` })),
+    propose: () => ({ enabled: true }),
+  },
+)
+
+const linesOf = ({ root, settings }: SshVars): readonly string[] =>
+  Object.entries({
+    PasswordAuthentication: false,
+    KbdInteractiveAuthentication: false,
+    PermitRootLogin: root === 'key' ? 'prohibit-password' : false,
+    ...settings,
+  }).map(([key, value]) => `${key} ${value === true ? 'yes' : value === false ? 'no' : value}`)
+
+const undo = restoring('ssh', [PATH])
+
+// The switch does not survive a reboot, so a boot removes a file that was not confirmed. Source: tmpfiles.d(5)
+const AT_BOOT = '/etc/tmpfiles.d/caravan-unconfirmed-ssh.conf'
+const deadMan: DeadMan = {
+  ...undo,
+  save: `${undo.save}\necho 'r! ${PATH}' >${AT_BOOT}`,
+  restore: `${undo.restore}\nrm -f ${AT_BOOT}`,
+  keep: `rm -f ${AT_BOOT}`,
+}
+
+/** Foreign drop-ins must not override our file, and our file must not let root in where sshd_config does not. */
+const notOverridden = (lines: readonly string[], { keep, root }: SshVars): Resource =>
+  precondition('no file of sshd contradicts ours', {
+    check: `set --
+for path in ${DROP_INS}/*.conf /etc/ssh/sshd_config; do
+  case \${path##*/} in ${[NAME, ...keep].join(' | ')}) ;; *) [ ! -f "$path" ] || set -- "$@" "$path" ;; esac
+done
+awk '
+  { sub(/\\r$/, ""); line = $0; $0 = tolower($0); gsub(/[="]/, " "); sub(/#.*/, "")
+    sub(/challengeresponse/, "kbdinteractive"); sub(/without-password/, "prohibit-password"); $1 = $1 }
+  NR == FNR { ours[$1] = $0; next }
+  FNR == 1 { conditional = 0 }
+  $1 == "match" { conditional = $2 != "all" }
+  conditional || !($1 in ours) || seen[$1]++ || $0 == ours[$1] { next }
+  { stricter = ${root === 'key' ? '$1 == "permitrootlogin" && $2 != "yes"' : 0} }
+  (FILENAME ~ /sshd_config$/) == stricter { print FILENAME " sets " line; found = 1 }
+  END { exit found }' - "$@" <<'END-OF-OURS'
+${lines.join('\n')}
+END-OF-OURS`,
+    hint: 'remove that line, declare the same in vars.ssh, or accept the file: vars: { ssh: { keep: [NAME] } }',
+  })
+
+const notAsRoot = (): Resource =>
+  precondition('Caravan does not log in as root', {
+    check: `[ -n "$SUDO_USER" ] || { echo 'Caravan logs in as root, which ssh.root: never would lock out'; exit 1; }`,
+    hint: 'add yourself to people as an admin, run the site, and then log in with that user (docs/roles/ssh.md)',
+  })
+
+// Source: sshd(8), -T
+const onlyKeys = ({ root }: SshVars): string => `settings=$(/usr/sbin/sshd -T) || exit
+open=$(printf '%s\\n' "$settings" | grep -iE '^((password|kbdinteractive)authentication yes|permitrootlogin ${root === 'key' ? 'yes' : '[^n].*'})$')
+[ -z "$open" ] || { echo "sshd -T prints" $open "from a line that sshd reads before ${NAME}"; exit 1; }`

@@ -1,0 +1,63 @@
+import { defineOptionalRole, directory, file, leftovers, packages, service, template, z } from '../../core/index.ts'
+
+const UNIT = '/etc/systemd/system/caravan-updates'
+const NEEDRESTART = '/etc/needrestart/conf.d'
+
+/** Their upgrades restart a program, or reload a network setting, that a rollout changes host by host. */
+const GUARDED = [
+  ...['docker', 'containerd', 'runc', 'consul', 'nomad', 'haproxy', 'nftables', 'netplan', 'libnetplan'],
+  ...['systemd', 'libsystemd', 'libpam-systemd', 'libnss-systemd', 'libnss-resolve', 'udev', 'libudev'],
+]
+
+export const UpdatesVars = z.strictObject({
+  enabled: z.boolean().default(false).meta({ description: 'Install security updates every night' }),
+  at: z
+    .string()
+    .regex(/^([01]?\d|2[0-3]):[0-5]\d$/, 'must be a time such as "03:00"')
+    .default('03:00')
+    .meta({ description: "The earliest start, in the host's time zone. Hosts spread over the next hour" }),
+  except: z
+    .array(z.string().regex(/^[a-z0-9][a-z0-9.-]+$/, 'must be the start of the name of a package'))
+    .default([])
+    .meta({ description: 'Prefixes of further packages to leave out, such as [postgresql]' }),
+})
+
+/** Security updates at night. Source: unattended-upgrade(8), needrestart(1) */
+export default defineOptionalRole(
+  'updates',
+  UpdatesVars,
+  ({ vars }) => {
+    const timer = file(`${UNIT}.timer`, { content: template('updates/caravan-updates.timer.ejs', vars) })
+    return [
+      file('/etc/apt/apt.conf.d/90caravan-updates', {
+        content: template('updates/caravan-updates.conf.ejs', { except: [...GUARDED, ...vars.except] }),
+      }),
+      // on Ubuntu it restarts every service that uses an upgraded library
+      directory(NEEDRESTART, { parents: true }),
+      file(`${NEEDRESTART}/caravan.conf`, { content: "# Written by Caravan.\n$nrconf{restart} = 'l';\n" }),
+      ...packages([{ name: 'unattended-upgrades', minimal: true }]),
+      file(`${UNIT}.service`, { content: template('updates/caravan-updates.service.ejs') }),
+      timer,
+      service('caravan-updates.timer', { enabled: true, running: true, restartOn: [timer] }),
+    ]
+  },
+  {
+    off: () => [
+      leftovers('of updates', {
+        marker: `${UNIT}.timer`,
+        units: ['caravan-updates.timer', 'caravan-updates.service'],
+        files: [`${NEEDRESTART}/caravan.conf`],
+      }),
+    ],
+    health: () => [
+      {
+        name: 'last security updates',
+        ask: 'systemctl show -p Result --value caravan-updates.service',
+        expect: 'success',
+        problem: 'the nightly security updates failed',
+        remedy: ['exec', '--limit', 'HOSTS', '--timeout', '900', 'systemctl start caravan-updates'],
+        judge: (answer) => answer === 'success',
+      },
+    ],
+  },
+)

@@ -1,0 +1,158 @@
+import { spawn } from 'node:child_process'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { parseDocument } from 'yaml'
+import { quote } from '../../core/remote/shell.ts'
+import { labNodes } from '../../lab/config.ts'
+import { REGISTRY } from '../../lab/mirror/registry.ts'
+import { holdTimers, PLACE, provideKey, startStore } from './backups.ts'
+import { eventually, patiently, playbook } from './cluster.ts'
+import { saySkipped, slow } from './full.ts'
+import { purge, submit } from './jobs.ts'
+import { changedNothing, converged, inventoryText, labInventory, NODES, on, site } from './machines.ts'
+
+saySkipped('metrics, alerts and forwarded logs, which restart every program twice')
+
+const FIRST = labNodes(1)[0]?.privateIp
+const RECEIVER = `http://${FIRST}:7001`
+
+const declare = (vars: Readonly<Record<string, object | undefined>>): void => {
+  const document = parseDocument(inventoryText())
+  for (const [role, own] of Object.entries(vars))
+    if (own === undefined) document.deleteIn(['vars', role])
+    else document.setIn(['vars', role], own)
+  writeFileSync(labInventory(), document.toString({ lineWidth: 0 }))
+}
+
+const query = async (expr: string): Promise<readonly unknown[]> =>
+  JSON.parse(await on('node-1', `curl -fsS ${FIRST}:9090/api/v1/query --data-urlencode query=${quote(expr)}`)).data
+    .result
+
+const received = async (kind: string, word: string, seconds = 60) =>
+  eventually('node-1', `grep -aF ${quote(word)} /run/received/${kind}`, seconds)
+
+const fires = async (t: ExecutionContext, name: string, summary: RegExp): Promise<void> => {
+  const found = await patiently(async () => {
+    const alerts = (await received('alerts', name, 0)).split('\n').flatMap((line) => JSON.parse(line).alerts)
+    return alerts.find(({ status, annotations }) => status === 'firing' && summary.test(annotations.summary))
+      .annotations
+  }, 300)
+  t.log(name, found)
+  t.regex(found.fix, /^npx caravan /)
+}
+
+const ODD = 'say "hi" \\ $HOST ü'
+const jobOf = (name: string, script: string): string => `job "${name}" {
+  type = "system"
+  group "${name}" {
+    restart {
+      attempts = 100
+      delay    = "10s"
+    }
+    task "talks" {
+      driver = "docker"
+      config {
+        image = "${REGISTRY}/busybox:lab"
+        args  = ["sh", "-c", ${JSON.stringify(script)}]
+      }
+      resources {
+        cpu    = 20
+        memory = 32
+      }
+    }
+  }
+}`
+
+type Line = Readonly<{ time: string; host: string; message: string }>
+const linesIn = (text: string): readonly Line[] => text.match(/^\{.*\}$/gm)?.map((line) => JSON.parse(line)) ?? []
+
+test('logs follows a job on all hosts in the order of time, and loses no line', async (t) => {
+  await converged(t)
+  await submit(jobOf('counts', 'for n in $(seq 9999); do echo $n; sleep 0.2; done'))
+  t.teardown(() => purge('counts'))
+  await Promise.all(NODES.map((name) => eventually(name, 'docker ps | grep talks-', 90)))
+  const child = spawn(process.execPath, ['playbooks/logs.mjs', '--lab', '--json', '--follow', '--lines', '9', 'counts'])
+  t.teardown(() => void child.kill())
+  let text = ''
+  for await (const piece of child.stdout) {
+    text += piece
+    if (linesIn(text).length > 120) break
+  }
+  const times = linesIn(text).map(({ time }) => time)
+  t.deepEqual(times, times.toSorted())
+  for (const name of NODES) {
+    const numbers = linesIn(text).flatMap(({ host, message }) => (host === name ? [Number(message)] : []))
+    t.true(numbers.length > 10 && numbers.every((one, index) => one - index === numbers[0]), `${name}: ${numbers}`)
+  }
+  t.regex(await playbook('logs', 'nomad', '--limit', 'node-2', '--since', '1d'), /^\S+Z node-2 nomad: .*client/m)
+  await t.throwsAsync(playbook('logs', 'nomda'), { message: /no host has a unit "nomda"/ })
+})
+
+slow('collects metrics of all programs, and every panel of the dashboards has data', async (t) => {
+  const program = quote(readFileSync(join(import.meta.dirname, 'receiver.py'), 'utf8'))
+  await on('node-1', `systemctl is-active receiver || systemd-run -u receiver --collect python3 -c ${program} ${FIRST}`)
+  const mail = { to: 'team@example.com', from: 'lab@example.com', server: '127.0.0.1:7003' }
+  declare({
+    monitoring: { enabled: true, webhook: `${RECEIVER}/alerts`, mail, alertAfter: '10s', scrapeSeconds: 10 },
+    logs: { enabled: true, loki: `${RECEIVER}/loki`, otlp: `${RECEIVER}/otlp`, syslog: `tcp://${FIRST}:7002` },
+  })
+  await converged(t)
+  t.regex(await patiently(() => playbook('status'), 120), /all is well/)
+  changedNothing(t, await site(['--yes']))
+  const panels = globSync('docs/grafana/*.json').flatMap((path) => JSON.parse(readFileSync(path, 'utf8')).panels)
+  for (const { title, targets } of panels) t.not((await query(targets[0].expr)).length, 0, title)
+  // the machines share the disk of this computer
+  t.deepEqual(await query('ALERTS{alertname!="DiskFills"}'), [])
+})
+
+slow('alerts for a job that restarts, keeps its logs and forwards them', async (t) => {
+  await submit(jobOf('crashes', `printf '%s\\n' ${quote(ODD)}; sleep 2; exit 1`))
+  await fires(t, 'JobRestarts', /the job crashes restarted/).finally(() => purge('crashes'))
+  t.regex(await received('mail', 'JobRestarts'), /^Subject: \[FIRING/m)
+  t.is(linesIn(await playbook('logs', 'crashes', '--json'))[0]?.message, ODD)
+  t.regex(await received('syslog', ODD), / node-2 crashes /)
+  for (const kind of ['loki', 'otlp'])
+    t.true((await received(kind, '"crashes"')).includes(JSON.stringify(ODD).replace('ü', '\\u00fc')), kind)
+})
+
+slow('alerts for a full disk, a certificate that expires and old backups', async (t) => {
+  const store = await startStore()
+  t.teardown(store.end)
+  await provideKey(t)
+  await holdTimers()
+  await converged(t, '--roles', 'backup,monitoring', '--vars', PLACE)
+  t.teardown(async () => void (await on('node-2', 'umount /mnt; rm /etc/nomad.d/tls/soon.pem')))
+  await on(
+    'node-2',
+    `mount -t tmpfs -o size=10m small /mnt; head -c 9500k /dev/zero >/mnt/data
+openssl req -x509 -newkey ed25519 -nodes -keyout /dev/null -subj /CN=soon -days 3 -out /etc/nomad.d/tls/soon.pem`,
+  )
+  const aged = `touch -d '30 days ago' /etc/systemd/system/caravan-backup*.timer; systemctl restart caravan-metrics`
+  await Promise.all(NODES.map((name) => on(name, aged)))
+  await fires(t, 'DiskFills', /^\/mnt on node-2/)
+  await fires(t, 'CertificateExpires', /soon.pem on node-2 expires in 3 days/)
+  await fires(t, 'BackupTooOld', /12 hours/)
+  await fires(t, 'BackupNotVerified', /336 hours/)
+})
+
+slow('alerts for a node, CrateDB and the quorum, and the site fixes them', async (t) => {
+  await on('node-1', 'rm -f /run/received/alerts')
+  await on('node-3', 'systemctl stop nomad; docker ps -q --filter name=crate- | xargs docker kill')
+  await fires(t, 'NodeGone', /^node-3/)
+  await fires(t, 'QuorumAtRisk', /only 2 of 3 servers of nomad/)
+  await fires(t, 'CrateNotGreen', /CrateDB/)
+  await on('node-2', 'systemctl stop nomad')
+  await fires(t, 'QuorumLost', /nomad has no leader/)
+  await converged(t)
+  await eventually('node-1', `! curl -fsS ${FIRST}:9090/api/v1/alerts | grep -E 'Quorum|NodeGone|CrateNot'`, 180)
+})
+
+slow('leaves no listener and no unit when the roles are turned off', async (t) => {
+  declare({ monitoring: undefined, logs: undefined })
+  await converged(t)
+  await on('node-1', 'systemctl stop receiver')
+  const left = `{ ss -Hltn; systemctl -q --type service; } | grep -E ':(909.|9100|9153|9323|8405) |prometheus|syslog-ng|metrics' || :`
+  for (const name of NODES) t.is(await on(name, left), '', name)
+  t.regex(await patiently(() => playbook('status'), 60), /all is well/)
+})

@@ -1,0 +1,81 @@
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import test from 'ava'
+import { tokenNameOf } from '../../core/declare/people.ts'
+import { parseInventory } from '../../core/inventory/read.ts'
+import { makeIdentity } from '../../core/secrets/identity.ts'
+import { mergeStores } from '../../core/secrets/merge.ts'
+import { openSecrets } from '../../core/secrets/open.ts'
+import { type Recipients, withPeople } from '../../core/secrets/recipients.ts'
+import { accounts } from '../../roles/people/resource/accounts.ts'
+import { personalTokens } from '../../roles/people/resource/tokens.ts'
+import { differences, sandbox } from '../resources/law.ts'
+
+const KEY = `ssh-ed25519 ${Buffer.concat([Buffer.from('\0\0\0\vssh-ed25519\0\0\0 '), randomBytes(32)]).toString('base64')}`
+const anna = { access: 'admin', keys: [KEY] } as const
+const read = (people: unknown) =>
+  parseInventory(`hosts: { a: { address: a, privateIp: 10.33.0.2 } }\npeople: ${JSON.stringify(people)}`, 'i.yaml', {
+    roles: [],
+    roleNames: [],
+  }).cluster.people
+
+test('accepts a key with a comment, and a section without names', (t) => {
+  const people = { anna: { ...anna, keys: [`${KEY} Anna's laptop\r\n`] } }
+  t.deepEqual(read(people), people)
+  t.is(tokenNameOf('anna', people.anna), tokenNameOf('anna', anna))
+  t.is(read(null), undefined)
+})
+
+for (const [what, people, message] of [
+  ['a key that is cut off', { anna: { ...anna, keys: [KEY.slice(0, -4)] } }, /^i.yaml:2:\d+: .*whole line of a .pub/],
+  ['two keys in one text', { anna: { ...anna, keys: [`${KEY} a\n${KEY}`] } }, /whole line/],
+  ['a key with options', { anna: { ...anna, keys: [`no-pty ${KEY}`] } }, /whole line/],
+  ['a name that means everybody to sudo', { ALL: anna }, /login name/],
+  ['a damaged recipient', { anna: { ...anna, age: 'age1abc' } }, /secrets init/],
+  ['a reader with a recipient', { anna: { access: 'reader', age: 'age1abc' } }, /for admins only/],
+] as const)
+  test(`rejects ${what}`, (t) => void t.throws(() => read(people), { message }))
+
+test('rejects the name of a foreign account', async (t) => {
+  await t.throwsAsync(differences(accounts(['root'])), { message: /the account root exists/ })
+})
+
+test('replaces a token that was given more rights, removes a copy, and ignores foreign tokens', (t) => {
+  const ben = { ...anna, access: 'reader' } as const
+  const resource = personalTokens({ program: 'nomad', api: { url: 'http://127.0.0.1:1' }, people: { anna, ben } })
+  const own = { Name: tokenNameOf('anna', anna), Type: 'management' }
+  const all = [own, own, { Name: tokenNameOf('ben', ben), Policies: ['caravan-reader', 'deploy'] }, { Name: 'ci' }]
+  const [have] = resource.type.parse(`GET /v1/acl/tokens 200 ${JSON.stringify(all)}\0`, [resource])
+  t.deepEqual(
+    resource.type
+      .diff(resource.want, have, { triggersRestart: () => false })
+      .map(({ property, to }) => `${property} ${to}`),
+    ['anna revoked', 'ben revoked', 'ben new token (caravan-reader)'],
+  )
+})
+
+test('changes only the recipients of people, and never locks out the one who runs it', async (t) => {
+  const room = sandbox(t)
+  const [own, hers] = [await makeIdentity(join(room, 'own')), await makeIdentity(join(room, 'hers'))]
+  const roles = [{ name: 'people', secrets: { token: 'uuid' } }] as const
+  const run = async (identity: string, people?: Recipients) => {
+    const { file, recipients } = await openSecrets({
+      ...{ file: join(room, 'secrets.age'), identity: join(room, identity), cluster: 'c', makesIdentity: false },
+      ...{ roles, selected: roles, established: async () => undefined, askPassphrase: undefined, people },
+    })
+    await file?.save(new Map())
+    t.deepEqual(file?.recipientChanges(), [])
+    return recipients
+  }
+  await run('own', { anna: hers })
+  t.deepEqual(await run('hers'), [own, hers])
+  await t.throwsAsync(run('hers', {}), { message: /would lock you out/ })
+  t.deepEqual(await run('own', {}), [own])
+  await t.throwsAsync(run('hers'), { message: /cannot be opened/ })
+})
+
+test('keeps the owner of each recipient through a merge', (t) => {
+  const base = { recipients: ['age1own'], secrets: {} }
+  const merged = mergeStores(base, withPeople(base, { anna: 'age1a' }), withPeople(base, { ben: 'age1b' }))
+  t.deepEqual(withPeople(merged, { ben: 'age1b' }).recipients, ['age1own', 'age1b'])
+})
