@@ -20,7 +20,8 @@ export const releasesInput = (
   inventory,
   asked: plays.flatMap((play) => {
     const { role } = play
-    const own = hostsOfPlay(play, inventory).filter(({ name }) => hosts.some((host) => host.name === name))
+    const names = new Set(hosts.map(({ name }) => name))
+    const own = hostsOfPlay(play, inventory).filter(({ name }) => names.has(name))
     return own.map((host) => {
       const vars = ownVarsOf(role, host)
       return { role: role.name, pins: role.products(vars), images: role.images(vars) }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { HostWithFacts } from '../declare/host.ts'
-import { hostsOfPlay, type Play, portsIn } from '../declare/play.ts'
+import { type Play, playsOfHost, portsIn } from '../declare/play.ts'
 import { noProviders, type Providers } from '../declare/providers.ts'
 import { describe, identityOf, type Resource } from '../declare/resource.ts'
 import { ownVarsOf, type RoleInput } from '../declare/role.ts'
@@ -44,8 +44,9 @@ export const compile = (
   const parts = new Map<string, Entry>()
   const chosen = new Map<string, number>()
   const conflicts: ConflictError[] = []
+  const own = playsOfHost(plays, host, inventory)
   for (const [index, play] of plays.entries()) {
-    if (!hostsOfPlay(play, inventory).some(({ name }) => name === host.name)) continue
+    if (!own.includes(play)) continue
     const input = inputFor(plays, play, host, inventory, selected.has(index), providers)
     for (const resource of resourcesOf(play, input)) {
       const entry = { play: index, role: play.role.name, identity: identityOf(resource), resource }

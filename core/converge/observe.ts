@@ -1,5 +1,5 @@
 import type { Facts, Host } from '../declare/host.ts'
-import { hostsOfPlay, type Play } from '../declare/play.ts'
+import { type Play, playsOfHost } from '../declare/play.ts'
 import { noProviders } from '../declare/providers.ts'
 import { ProbeError } from '../errors.ts'
 import { openHosts } from '../remote/open-hosts.ts'
@@ -120,9 +120,10 @@ const settle = (hostRun: HostRun, { observed, vitals, haves }: Probe, input: Run
   hostRun.applied = observed.applied
   hostRun.connection = observed.connection
   const host = { ...hostRun.host, facts: observed.facts }
+  const own = playsOfHost(input.plays, host, input.inventory)
   for (const index of input.selected) {
     const play = input.plays[index] as Play
-    if (!hostsOfPlay(play, input.inventory).includes(hostRun.host)) continue
+    if (!own.includes(play)) continue
     const { acceptWarnings: accepted = [] } = input.inventory.cluster
     for (const { level, message, hint, name } of play.role.preflight({
       ...inputFor(input.plays, play, host, input.inventory, true, input.providers ?? noProviders),

@@ -51,17 +51,24 @@ export const hostsOfPlay = ({ on, except }: Play, inventory: WithHosts): readonl
   return hostsNamed(on, inventory).filter((host) => !left.includes(host))
 }
 
+/** The plays that include a host. The inventory is searched once, and not for each play. */
+export const playsOfHost = (plays: readonly Play[], host: Host, inventory: WithHosts): readonly Play[] => {
+  const isIt = ({ name }: Host) => name === host.name
+  const hosts = inventory.hosts.filter(isIt)
+  return plays.filter((play) => hostsOfPlay(play, { hosts }).some(isIt))
+}
+
 /** The hosts that a name stands for in a play: those of a group, one host, all, or this computer. */
 export const hostsNamed = (on: string, { hosts }: WithHosts): readonly Host[] =>
   on === CONTROLLER
     ? [controllerHost]
     : hosts.filter(({ name, groups }) => on === 'all' || name === on || groups.includes(on))
 
-/** What a host has listening for others, by the roles of these plays, whichever of them are selected. */
+/** The ports of a host, from the roles of these plays, whichever of them are selected. */
 export const portsIn =
   (plays: readonly Play[], inventory: WithHosts & Readonly<{ cluster: Cluster }>) =>
   (host: Host): readonly Port[] => {
-    const own = plays.filter((play) => hostsOfPlay(play, inventory).some(({ name }) => name === host.name))
+    const own = playsOfHost(plays, host, inventory)
     return [...new Set(own.map(({ role }) => role))].flatMap((role) =>
       role.ports({ host, cluster: inventory.cluster, vars: ownVarsOf(role, host) }),
     )
