@@ -21,8 +21,8 @@ export type Page = Readonly<{
   path: string
   /** True: the program listens on the host's private address. Default: on its loopback. */
   private?: boolean
-  /** True: many clusters do not have it, so its absence is not reported. */
-  optional?: boolean
+  /** An optional role. The page is left out unless the inventory enables it. */
+  role?: string
   /** For what is not a page: the command that uses the port, as `psql -p PORT`. Its word PORT is replaced. */
   command?: string
   /** Where the host keeps the certificate of the CA that its TLS is by; the browser here then needs to know none. */
@@ -41,11 +41,12 @@ const common = ['inventory', 'limit', 'lab', 'acceptNewHostKeys'] as const
 type Input = PlaybookInput<Pick<CommonOptions, (typeof common)[number]>>
 
 /** Opens web UIs through SSH, each on a port of this computer's loopback, until Ctrl-C. */
-export const tunnel = (about: Tunnel, pages: readonly Page[]): Promise<void> =>
+export const tunnel = (about: Tunnel, all: readonly Page[]): Promise<void> =>
   runPlaybook({ ...about, common }, [], async (input) => {
+    const pages = all.filter(({ role }) => role === undefined || input.hosts.some(({ vars }) => vars[role]?.enabled))
     const served = await findPages(input, pages)
     const open = await Promise.all(served.map((one) => serve(input, one)))
-    for (const { name } of pages.filter((page) => !page.optional && served.every((one) => one.page !== page)))
+    for (const { name } of pages.filter((page) => served.every((one) => one.page !== page)))
       input.ui.print(`${name.padEnd(8)}  on no host`)
     if (open.length === 0)
       throw new CaravanError('no host serves a web UI', {

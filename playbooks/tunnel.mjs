@@ -27,7 +27,7 @@ await tunnel(
     },
     { name: 'HAProxy', port: 8404, path: '/stats' },
     { name: 'CrateDB', port: 4200, path: '/', private: true, password: 'crate-admin-password' },
-    { name: 'Metrics', port: 9090, path: '/', private: true, optional: true },
+    { name: 'Metrics', port: 9090, path: '/', private: true, role: 'monitoring' },
     {
       name: 'psql',
       port: 5432,

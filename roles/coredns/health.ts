@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type HealthCheck, type HealthInput, type Host, onlyIfActive } from '../../core/index.ts'
+import { metricsAddress } from '../monitoring/vars.ts'
 import { addressesOf } from './ask.ts'
 
 /** What CoreDNS of this host must answer, to this host and to its containers. */
@@ -38,5 +39,7 @@ export const corednsHealth = ({ host, hosts, vars }: HealthInput<{ publicName: s
   ]
 }
 
-const listening = ({ privateIp }: Host): readonly string[] =>
-  [`tcp ${privateIp}:53`, `udp ${privateIp}:53`, 'tcp 127.0.0.1:8054', 'tcp 127.0.0.1:8055'].sort()
+const listening = (host: Host): readonly string[] => {
+  const tcp = [`${host.privateIp}:53`, '127.0.0.1:8054', '127.0.0.1:8055', metricsAddress(host, 'coredns') ?? []].flat()
+  return [`udp ${host.privateIp}:53`, ...tcp.map((address) => `tcp ${address}`)].sort()
+}

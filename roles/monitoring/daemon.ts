@@ -1,10 +1,13 @@
 import { file, packages, precondition, type Resource, template } from '../../core/index.ts'
 
 export const CONFIG = '/etc/caravan-monitoring'
+export const READABLE = { group: 'prometheus', mode: '0640' }
 
 type Daemon = Readonly<{
   /** Of the package, its program and its unit. */
   name: string
+  /** Default: /usr/bin/NAME. */
+  program?: string
   flags: readonly string[]
   /** The unit does not start without this file. */
   config: string
@@ -14,19 +17,24 @@ type Daemon = Readonly<{
   memory?: number
 }>
 
+export const unitOf = (options: Daemon): Resource =>
+  file(`/etc/systemd/system/${options.name}.service`, {
+    content: template('monitoring/caravan-daemon.service.ejs', options),
+  })
+
 /** A program of the distribution with our unit. The unit comes first, because that of the package listens publicly. */
 export const daemon = (
   options: Daemon,
 ): Readonly<{ check: Resource; unit: Resource; installed: readonly Resource[] }> => {
   const { name } = options
-  const path = `/etc/systemd/system/${name}.service`
+  const unit = unitOf(options)
   return {
     check: precondition(`no foreign ${name} runs`, {
-      check: `grep -qs '^# Written by Caravan' ${path} || ! systemctl -q is-active ${name} ||
+      check: `grep -qs '^# Written by Caravan' ${unit.id} || ! systemctl -q is-active ${name} ||
   { echo '${name} runs already, and Caravan did not set it up'; exit 1; }`,
       hint: `systemctl disable --now ${name} hands it over. Its configuration and data stay, unused`,
     }),
-    unit: file(path, { content: template('monitoring/caravan-daemon.service.ejs', options) }),
+    unit,
     installed: packages([{ name, minimal: true }]),
   }
 }

@@ -4,8 +4,8 @@ import { CrateVars } from '../crate/vars.ts'
 import { StorageVars } from '../storage/index.ts'
 import { curl } from './daemon.ts'
 import { exporter, noExporter } from './exporter.ts'
-import { ALERTMANAGER, noPrometheus, prometheus, scrapes, TOKEN } from './prometheus.ts'
-import { noScrapeToken, scrapeToken } from './token.ts'
+import { ALERTMANAGER, noPrometheus, prometheus, scrapes } from './prometheus.ts'
+import { noScrapeToken, scrapeToken, TOKEN } from './token.ts'
 import { MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
 
 const runsPrometheus = (host: Host, hosts: readonly Host[]): boolean =>

@@ -13,21 +13,18 @@ import {
 } from '../../core/index.ts'
 import { httpsPort } from '../consul/vars.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
-import { CONFIG, curl, daemon } from './daemon.ts'
+import { CONFIG, curl, daemon, READABLE } from './daemon.ts'
 import { rulesOf } from './rules.ts'
-import { METRICS_SERVICE, type MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
+import { FINDER, TOKEN_FILE, targetFinder } from './targets.ts'
+import { type MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
 
 type Input = RoleInput<MonitoringVars>
 
-export const TOKEN = 'consul-monitoring-token'
 export const ALERTMANAGER = '127.0.0.1:9093'
-const [PROMETHEUS_YML, ALERTMANAGER_YML, RULES, CA] = [
-  `${CONFIG}/prometheus.yml`,
-  `${CONFIG}/alertmanager.yml`,
-  `${CONFIG}/rules.yml`,
-  `${CONFIG}/ca.pem`,
-]
-const READABLE = { group: 'prometheus', mode: '0640' }
+const PROMETHEUS_YML = `${CONFIG}/prometheus.yml`
+const ALERTMANAGER_YML = `${CONFIG}/alertmanager.yml`
+const RULES = `${CONFIG}/rules.yml`
+const CA = `${CONFIG}/ca.pem`
 const PROGRAMS = ['node', 'consul', 'nomad', 'coredns', 'haproxy', 'docker'] as const
 
 /** Prometheus and Alertmanager. Each Prometheus scrapes all hosts, and the Alertmanagers send each alert once. */
@@ -35,18 +32,24 @@ export const prometheus = (input: Input): readonly Resource[] => {
   const { host } = input
   const data = dataDirectory(input)
   const [server, alerts] = [serverOf(input, `${data}/prometheus`), alertmanagerOf(input, `${data}/alertmanager`)]
-  const [scraping, routing] = [scrapeFiles(input), routeFile(input)]
+  const [scraping, routing] = [scrapeFiles(input, `${data}/targets`), routeFile(input)]
   return [
     ...[server.check, alerts.check, server.unit, alerts.unit, ...server.installed, ...alerts.installed],
     ...(input.vars.volume === undefined ? [directory(data)] : []),
-    ...['prometheus', 'alertmanager'].map((name) =>
+    ...['prometheus', 'alertmanager', 'targets'].map((name) =>
       directory(`${data}/${name}`, { owner: 'prometheus', group: 'prometheus', mode: '0750', purge: true }),
     ),
     directory(CONFIG),
     ...scraping,
+    ...targetFinder(input, `${data}/targets`),
     routing,
     service('prometheus-alertmanager', { enabled: true, running: true, restartOn: [alerts.unit, routing] }),
-    service('prometheus', { enabled: true, running: true, restartOn: [server.unit, ...scraping] }),
+    service('prometheus', {
+      enabled: true,
+      running: true,
+      restartOn: [server.unit, ...scraping],
+      validate: `promtool check config ${PROMETHEUS_YML}`,
+    }),
     ready('alertmanager answers', {
       check: curl(`http://${ALERTMANAGER}/-/ready`),
       within: '30s',
@@ -64,8 +67,8 @@ export const prometheus = (input: Input): readonly Resource[] => {
 export const noPrometheus = (): Resource =>
   leftovers('of prometheus', {
     marker: CA,
-    units: ['prometheus.service', 'prometheus-alertmanager.service'],
-    files: [PROMETHEUS_YML, ALERTMANAGER_YML, RULES],
+    units: ['prometheus.service', 'prometheus-alertmanager.service', 'caravan-targets.service'],
+    files: [PROMETHEUS_YML, ALERTMANAGER_YML, RULES, FINDER, TOKEN_FILE],
   })
 
 /** Fails with the programs of `host` that the Prometheus of `server` has no metrics of. */
@@ -112,12 +115,12 @@ const alertmanagerOf = ({ host, hosts }: Input, data: string) => {
   })
 }
 
-const scrapeFiles = (input: Input): readonly Resource[] => {
+const scrapeFiles = (input: Input, targets: string): readonly Resource[] => {
   const { cluster, secrets, vars } = input
   const ports = { ...PORTS, consul: httpsPort(cluster), nomad: 4646 }
   const content = template('monitoring/caravan-prometheus.yml.ejs', {
-    ...{ cluster: cluster.name, interval: `${vars.scrapeSeconds}s`, token: secrets.value(TOKEN) },
-    ...{ service: METRICS_SERVICE, alertmanager: ALERTMANAGER, rules: RULES, ca: CA },
+    ...{ cluster: cluster.name, interval: `${vars.scrapeSeconds}s`, tokenFile: TOKEN_FILE },
+    ...{ targets, alertmanager: ALERTMANAGER, rules: RULES, ca: CA },
     jobs: PROGRAMS.map((name) => ({ name, port: ports[name] })),
   })
   return [

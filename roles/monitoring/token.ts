@@ -8,11 +8,11 @@ import {
   type RoleInput,
 } from '../../core/index.ts'
 import { managed } from '../consul/cluster.ts'
-import { TOKEN } from './prometheus.ts'
 import { isMonitored } from './vars.ts'
 
 type Input = Pick<RoleInput<unknown>, 'host' | 'hosts' | 'secrets'>
 
+export const TOKEN = 'consul-monitoring-token'
 const POLICY = 'caravan-monitoring'
 const description = 'Prometheus finds and scrapes hosts'
 const rules = ['agent', 'node', 'service'].map((kind) => `${kind}_prefix "" { policy = "read" }\n`).join('')

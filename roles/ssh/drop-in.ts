@@ -34,7 +34,8 @@ export const dropIn = (name: string, content: string): readonly Resource[] => {
 export const restoring = (name: string, paths: readonly string[]): DeadMan => ({
   name,
   save: paths.map((path, index) => `[ ! -e ${path} ] || cp -a ${path} ${index}`).join('\n'),
-  restore: [...paths.map((path, index) => `rm -rf ${path}; [ ! -e ${index} ] || cp -a ${index} ${path}`), RESTART].join(
-    '\n',
-  ),
+  restore: [
+    ...paths.map((path, index) => `to=${path}; rm -rf $to; [ ! -e ${index} ] || cp -a ${index} $to`),
+    RESTART,
+  ].join('\n'),
 })

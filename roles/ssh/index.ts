@@ -71,7 +71,7 @@ const deadMan: DeadMan = {
   ...undo,
   save: `${undo.save}\necho 'r! ${PATH}' >${AT_BOOT}`,
   restore: `${undo.restore}\nrm -f ${AT_BOOT}`,
-  keep: `rm -f ${AT_BOOT}`,
+  keep: `unlink ${AT_BOOT}`,
 }
 
 /** Foreign drop-ins must not override our file, and our file must not let root in where sshd_config does not. */

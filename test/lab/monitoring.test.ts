@@ -50,6 +50,10 @@ const jobOf = (name: string, script: string): string => `job "${name}" {
       attempts = 100
       delay    = "10s"
     }
+    service {
+      name = "${name}"
+      tags = ["metrics"]
+    }
     task "talks" {
       driver = "docker"
       config {
@@ -102,13 +106,15 @@ slow('collects metrics of all programs, and every panel of the dashboards has da
   changedNothing(t, await site(['--yes']))
   const panels = globSync('docs/grafana/*.json').flatMap((path) => JSON.parse(readFileSync(path, 'utf8')).panels)
   for (const { title, targets } of panels) t.not((await query(targets[0].expr)).length, 0, title)
-  // the machines share the disk of this computer
-  t.deepEqual(await query('ALERTS{alertname!="DiskFills"}'), [])
+  // the machines share the disk of this computer, and earlier tests restart jobs
+  t.deepEqual(await query('ALERTS{alertname!~"DiskFills|JobRestarts"}'), [])
 })
 
 slow('alerts for a job that restarts, keeps its logs and forwards them', async (t) => {
   await submit(jobOf('crashes', `printf '%s\\n' ${quote(ODD)}; sleep 2; exit 1`))
-  await fires(t, 'JobRestarts', /the job crashes restarted/).finally(() => purge('crashes'))
+  await fires(t, 'JobRestarts', /the job crashes restarted/)
+  await eventually('node-1', `curl -fsS ${FIRST}:9090/api/v1/targets | grep '"service":"crashes"'`, 60)
+  await purge('crashes')
   t.regex(await received('mail', 'JobRestarts'), /^Subject: \[FIRING/m)
   t.is(linesIn(await playbook('logs', 'crashes', '--json'))[0]?.message, ODD)
   t.regex(await received('syslog', ODD), / node-2 crashes /)

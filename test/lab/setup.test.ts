@@ -142,7 +142,10 @@ test('the servers of a project at Hetzner become the same inventory', async (t) 
   const [written, lab] = [file, labInventory()].map((path) =>
     parse(readFileSync(path, 'utf8').replaceAll(`identityFile: ${key}`, 'identityFile: id_ed25519')),
   )
-  t.deepEqual([written.hosts, written.groups, written.vars], [lab.hosts, lab.groups, lab.vars])
+  t.deepEqual(
+    [written.hosts, written.groups, written.vars],
+    [lab.hosts, lab.groups, { ...lab.vars, ssh: { enabled: true } }],
+  )
 })
 
 saySkipped('set-up to a whole cluster, by each of its ways')

@@ -1,7 +1,6 @@
 import test from 'ava'
 import { askVars } from '../../commands/setup/role-vars.ts'
 import type { Facts } from '../../core/declare/host.ts'
-import { plays } from '../../playbooks/plays.mjs'
 import crate from '../../roles/crate/index.ts'
 import { dialogWith, person, silently } from '../commands/setup/dialogs.ts'
 import { facts, found, hosts, input } from './fixtures.ts'
@@ -71,7 +70,7 @@ const proposals: readonly [title: string, machines: readonly Facts[], vars: unkn
   ['fewer machines than nodes', [usual], { crate: { nodes: 1 } }],
   ['three of 32 GiB', [large, large, large], { crate: { memory: 15_360, heap: '3840m' } }],
 ]
-const roles = plays.map(({ role }) => role)
+const roles = [crate]
 for (const [title, machines, vars] of proposals) {
   test(`a new inventory: ${title}`, async (t) => {
     t.deepEqual(await askVars(silently('proposals'), roles, machines, {}, []), vars as never)

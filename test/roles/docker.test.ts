@@ -26,7 +26,13 @@ const packages: Record<keyof typeof facts, readonly string[]> = {
 for (const [machine, own] of Object.entries(packages)) {
   test(`docker on ${machine}`, (t) => {
     for (const host of hosts) {
-      t.deepEqual(names(declared(docker, host, facts[machine as keyof typeof facts])), [...before, ...own, ...common])
+      t.deepEqual(names(declared(docker, host, facts[machine as keyof typeof facts])), [
+        ...before,
+        'package apparmor',
+        'package xz-utils',
+        ...own,
+        ...common,
+      ])
     }
   })
 }
@@ -79,10 +85,12 @@ test('docker-ce comes from its own repository, whose key it needs', (t) => {
   writeFileSync(aptKey, 'xjMEU/NfCxYJKwYBBAHaRw8BAQdAPwmJlL3ZFu1AUxl5NOSofIBzOhKA1i+AEJkuQ+47JAY=', 'base64')
   t.throws(() => ce({ aptKey }), { message: /its key has the fingerprint C959BDBA.*, and not 9DC85822/ })
   const resources = ce({ aptKey, aptFingerprints: ['C959BDBAFA32A2F89A153B678CFDE12197965A9A'] })
-  t.deepEqual(names(resources).slice(0, 6), [
+  t.deepEqual(names(resources).slice(0, 8), [
     'precondition no Docker but docker-ce',
     'aptRepository docker',
     'precondition dockerd is told nothing twice',
+    'package apparmor',
+    'package xz-utils',
     'package containerd.io',
     'package docker-ce',
     'package docker-ce-cli',

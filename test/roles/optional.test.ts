@@ -58,7 +58,7 @@ test('writes receivers as text, in files that other users cannot read', (t) => {
     webhook_configs: [{ url: webhook }],
     email_configs: [{ auth_username: mail.user, require_tls: true }],
   })
-  for (const path of [`${ETC}/alertmanager.yml`, `${ETC}/prometheus.yml`, '/etc/syslog-ng/caravan.conf'])
+  for (const path of [`${ETC}/alertmanager.yml`, `${ETC}/consul-token`, '/etc/syslog-ng/caravan.conf'])
     t.regex(byId(a, path).want.mode, /0$/)
 })
 
