@@ -13,7 +13,7 @@ export const claimDir = (dir: string, cluster: string): void => {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     writeFileSync(join(dir, OWNER), `${cluster}\n`, { flag: 'wx' })
   } catch {
-    // it is somebody's already; or nothing can be written there, which is told by who has to
+    // a cluster owns it already, or it is not writable, which the next write reports
   }
 }
 

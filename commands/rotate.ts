@@ -15,7 +15,7 @@ import { approval, runSite, stopOnInterrupt } from './site.ts'
 export type Asked = Readonly<{ names: readonly string[]; all: boolean }>
 
 /** What hosts are brought to at each stage. */
-const TELLS: Readonly<Record<(typeof STAGES)[number], string>> = {
+const STAGE_TEXTS: Readonly<Record<(typeof STAGES)[number], string>> = {
   add: 'the next value works beside the one in use',
   use: 'the next value is in use, and the one before still works',
   end: 'the value before works no more',
@@ -87,7 +87,7 @@ const namesFor = (
   plays: readonly Play[],
 ): readonly string[] => {
   const kinds = kindsOf(plays.map(({ role }) => role))
-  // what only others can change is given by a person
+  // Caravan cannot rotate a secret that a person provides
   const used = [...kinds].flatMap(([name, kind]) => (isGiven(kind) || secrets[name] === undefined ? [] : [name]))
   for (const name of names) {
     if (secrets[name] === undefined) throw new UsageError(`no secret "${name}"${didYouMean(name, used)}`)
@@ -120,7 +120,7 @@ const newValues = async (names: readonly string[], plays: readonly Play[]): Prom
 const stageLines = (rotating: NonNullable<Values['rotating']>): readonly string[] =>
   STAGES.flatMap((stage, index) => {
     const names = Object.keys(rotating).filter((name) => rotating[name]?.stage === stage)
-    return names.length === 0 ? [] : [`${index + 1} of ${STAGES.length}: ${TELLS[stage]}: ${names.join(', ')}`]
+    return names.length === 0 ? [] : [`${index + 1} of ${STAGES.length}: ${STAGE_TEXTS[stage]}: ${names.join(', ')}`]
   })
 
 const cutOff = (rotating: NonNullable<Values['rotating']>, { options }: PlaybookInput): CaravanError =>

@@ -27,7 +27,7 @@ import { hostsAtHetzner } from './hetzner-hosts.ts'
 
 export type InventoryPaths = Readonly<{ inventory: string; dir: string }>
 
-/** Loads what tells where everything of `--lab` is. */
+/** Loads the function that returns the lab's directory. */
 export type FindLab = () => Promise<{ labDir: () => string }>
 
 /** Loads what boots the lab where it is not up. */

@@ -17,7 +17,7 @@ export type Cause = Readonly<{
   problem: string
   /** Roles that fail because of it, on any host. */
   followers: readonly string[]
-  /** A command that mends it, to be pasted into a shell. */
+  /** A command that fixes it, to be pasted into a shell. */
   command: string | undefined
   /** What to do where no command does it. */
   hint: string | undefined
@@ -50,7 +50,7 @@ export type Seen = Readonly<{
   commands: Commands
 }>
 
-/** The commands that mend things, for the inventory that was asked about. */
+/** The commands that fix problems, for the inventory that was asked about. */
 export type Commands = Readonly<{
   site: string
   /** A playbook with its arguments. */

@@ -9,7 +9,7 @@ import type { Cause, Cell, Overview } from './status-model.ts'
 
 export type StatusOptions = Readonly<{ columns: number; style: Style; details: string }>
 
-/** For people: the hosts and their roles as a table, then what is wrong and the commands that mend it. */
+/** For people: the hosts and their roles as a table, then what is wrong and the commands that fix it. */
 export const statusLines = (overview: Overview, options: StatusOptions): readonly string[] => [
   ...matrixLines(overview, options),
   '',
@@ -97,7 +97,7 @@ const bandsOf = (all: readonly Column[], room: number): readonly (readonly Colum
   return bands
 }
 
-/** The causes, and below those that one command mends, that command. */
+/** The causes, and below those that one command fixes, that command. */
 const causeLines = ({ causes }: Overview, { columns, style }: StatusOptions): readonly string[] => {
   const remedies = Map.groupBy(causes, ({ command, hint }) => command ?? `: ${hint}`)
   return [...remedies.values()].flatMap((group) => [

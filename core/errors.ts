@@ -56,7 +56,7 @@ export class AskableError extends ConnectError {
 export class UnfinishedError extends ConnectError {}
 /** What a host answered to a probe could not be understood, or something could not be observed. */
 export class ProbeError extends CaravanError {}
-/** What others set up stands in the way. It ends the run before anything is changed on any host. */
+/** A foreign set-up stands in the way. It ends the run before anything is changed on any host. */
 export class ForeignError extends ProbeError {}
 /** A change could not be made. */
 export class ApplyError extends CaravanError {}

@@ -68,7 +68,7 @@ export const ownProject = (fetch: Connection['fetch'] = proxiedFetch): Hetzner =
 
 type Ask = <T>(schema: z.ZodType<T>, method: Method, path: string) => Promise<T>
 
-/** More than any project has: who is sent from page to page for ever is told. */
+/** More than any project has, so that endless paging fails. */
 const PAGES = 1000
 
 const metaSchema = z.object({ pagination: z.object({ next_page: z.int().nullable() }) })

@@ -158,7 +158,7 @@ const keysOf = async (project: Hetzner, keys: readonly string[]): Promise<readon
 /** Seconds that the system has to shut down. */
 const SHUTDOWN = 120
 
-/** Waits until it is off, which the host itself was told, and turns it on as another type. */
+/** Waits until the host has shut down, and turns it on as another type. */
 const changeType = async (project: Hetzner, { id, name }: Thing<'servers'>, server_type: string): Promise<void> => {
   const isOff = await poll(Date.now() + SHUTDOWN * 1000, async () =>
     (await serverNamed(project, name)).status === 'off' ? true : undefined,

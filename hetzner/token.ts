@@ -47,7 +47,7 @@ const readConfig = (file: string): z.infer<typeof configSchema> => {
   try {
     return configSchema.parse(parse(text))
   } catch {
-    // what is wrong is not told: its words may quote a line with a token
+    // the error is hidden, because it may quote a line with a token
     throw new CaravanError(`${file} is not a configuration of hcloud`, { hint: 'hcloud context list' })
   }
 }

@@ -36,7 +36,7 @@ flags:
   --nodes N                how many machines, 1 to ${MAX_NODES} (up, reset; default: as many as there are, or 3)
   --system NAME            what new disks have on them (up, reset; default: ${DEFAULT_SYSTEM}):
                            ${SYSTEMS.map(({ name, title }) => `${name} (${title})`).join(', ')}
-  --lived-in               new disks are as others leave them: a firewall, a Consul, settings of their own (up, reset)
+  --lived-in               new disks have foreign software: a firewall, a Consul, settings of their own (up, reset)
   --programs DIRECTORY     archives with their publishers' names and tars of images that the machines get (up, reset)
   --help                   show this
 

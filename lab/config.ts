@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { projectRoot } from '../core/local/project.ts'
 import { LabError } from './errors.ts'
 
-/** As many machines as one router namespace is told about. */
+/** The number of machines that the router is configured for. */
 export const MAX_NODES = 10
 export const DEFAULT_NODES = 3
 

@@ -9,7 +9,7 @@ import { labPath } from './config.ts'
 import { LabError } from './errors.ts'
 import { SYSTEM } from './shell.ts'
 
-/** A process as a pid file names it: the start time tells it from a later process with the same pid. */
+/** A process as a pid file names it: the start time distinguishes it from a later process with the same pid. */
 type Known = Readonly<{ pid: number; started: string }>
 
 /** When a process started, in clock ticks since boot, or undefined when it is gone. Source: proc(5), stat field 22. */

@@ -98,7 +98,7 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
     ['commands/secrets-in-a-run.test.ts', 'no secrets are made where it is not known whether there is a cluster: '],
   ],
   [
-    'The age identity is for you alone; one that others may read is refused.',
+    'The age identity is for you alone; one that other users may read is refused.',
     ['secrets/store.test.ts', 'an identity is made once, for its owner alone, where the environment says'],
     ['secrets/store.test.ts', 'an identity that others may read, or that is none, is refused'],
   ],

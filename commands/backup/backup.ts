@@ -55,6 +55,6 @@ const list = async ({ ui, inventory }: Input, keeper: Keeper): Promise<void> => 
 
 const verify = async (input: Input, keeper: Keeper, wanted?: string): Promise<void> => {
   const { name, content } = await fetchArchive(input, keeper, wanted)
-  const told = (await keeper.call(`verify tables ${name}`, content)).toString().trim()
-  input.ui.print(`${name} can be restored`, ...told.split('\n').map((line) => `  ${line}`))
+  const reported = (await keeper.call(`verify tables ${name}`, content)).toString().trim()
+  input.ui.print(`${name} can be restored`, ...reported.split('\n').map((line) => `  ${line}`))
 }

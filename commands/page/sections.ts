@@ -68,7 +68,7 @@ export const gridOfRun = (
   mark: (host, role) => (outcomes[host] === undefined ? MARKS.silent : markOf(outcomes[host][role])),
 })
 
-/** What is wrong in a cluster, and what mends it. */
+/** The problems of a cluster, with their fixes. */
 export const cause = ({ hosts, problem, followers, command, hint }: Cause): Markup =>
   html`<div class="problem"><strong>${hostNames(hosts)}: ${problem}</strong>${
     followers.length > 0 ? html`<p class="quiet">fails because of it: ${followers.join(', ')}</p>` : undefined

@@ -68,7 +68,7 @@ export const rebootHosts = async (
 
 export const TIMEOUTS: Timeouts = { spared: 180, back: 600, whole: 600 }
 
-/** A run that reboots its hosts: all of them, or those that wait for it. Like any run it tells all by its events. */
+/** A run that reboots its hosts: all of them, or those that wait for it. It reports through events. */
 export const rebootAll = async (run: RunInput, which: Due, timeouts = TIMEOUTS): Promise<Exit> => {
   const began = Date.now()
   const { emit, check } = run

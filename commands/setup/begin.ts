@@ -54,7 +54,7 @@ export const begin = async ({ lab }: Setup, options: Pick<CommonOptions, 'lab' |
     if (text !== undefined)
       return { isLab: false, place, ...saidBy(parseInventory(text, place.inventory, known), text) }
   } catch (error) {
-    // one that cannot be read proposes nothing; it is told when another takes its place
+    // an unreadable file proposes nothing, and the set-up reports when it replaces one
     if (!(error instanceof InventoryError)) throw error
   }
   return { isLab: false, place, ...NOTHING, known: new Map(), hostKeys: new Map() }

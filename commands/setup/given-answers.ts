@@ -21,7 +21,7 @@ export type AnswersInput = Readonly<{
   given: Texts
   answered: Answered
   proposed: Texts
-  /** Is told what the person answered, after each answer. */
+  /** Called after each answer. */
   keep: (answered: Answered) => void
 }>
 

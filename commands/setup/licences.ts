@@ -18,9 +18,9 @@ export const setLines = (catalogue: Catalogue, plays: readonly Play[]): readonly
   SETS.map((set) => {
     const used = usedBy(catalogue, plays, { set })
     const licences = used.map(({ product, version }) => licenceOf(catalogue, product, version).replace(/;.*/, ''))
-    const holes = used.flatMap((one) => vulnerabilitiesOf(catalogue, one)).length
+    const known = used.flatMap((one) => vulnerabilitiesOf(catalogue, one)).length
     const proved = used.filter(({ product, version }) => version in catalogue.proved[product]).length
-    return `  ${set.padEnd(11)}  ${[...new Set(licences)].join(', ')}; ${holes === 0 ? 'no known vulnerabilities' : `${holes} known ${holes === 1 ? 'vulnerability' : 'vulnerabilities'}`}; ${SUPPORT[set]}; ${proved} of ${used.length} proved in the lab`
+    return `  ${set.padEnd(11)}  ${[...new Set(licences)].join(', ')}; ${known === 0 ? 'no known vulnerabilities' : `${known} known ${known === 1 ? 'vulnerability' : 'vulnerabilities'}`}; ${SUPPORT[set]}; ${proved} of ${used.length} proved in the lab`
   })
 
 /** What the plays install, in which version, under which licence and how unsafe; no lines when that is nothing. */
@@ -31,11 +31,11 @@ export const licenceLines = (catalogue: Catalogue, plays: readonly Play[], versi
     ({ product, version }) =>
       `  ${`${product} ${version}`.padEnd(width)}  ${licenceOf(catalogue, product, version)}; ${proofOf(catalogue, product, version)}`,
   )
-  const holes = found.flatMap((used) => vulnerabilitiesOf(catalogue, used)).length
-  const note = `They have ${holes} known vulnerabilities, which versions.yaml lists and the inventory accepts.`
+  const known = found.flatMap((used) => vulnerabilitiesOf(catalogue, used)).length
+  const note = `They have ${known} known vulnerabilities, which versions.yaml lists and the inventory accepts.`
   return lines.length === 0
     ? []
-    : ['The site installs, under these licences:', ...lines, ...(holes === 0 ? [] : [note]), '']
+    : ['The site installs, under these licences:', ...lines, ...(known === 0 ? [] : [note]), '']
 }
 
 /** What a new inventory says of versions: the set, and the known vulnerabilities that it has. */

@@ -15,7 +15,7 @@ export const installedOn = async ({
 }: PlaybookInput<Pick<CommonOptions, 'forks'>>): Promise<ReadonlyMap<Program, Installed>> => {
   const failed = ({ name: host }: { name: string }, error: unknown) =>
     ui.emit({ event: 'warning', host, message: `its installed versions are unknown: ${asCaravanError(error).message}` })
-  const told = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
+  const reported = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
     const { code, stdout } = await fleet.transport(host).run(`${releasesThere(PRODUCTS)}\n${imagesThere}`)
     if (code !== 0) throw new ProbeError(`its stamps cannot be read (exit ${code})`)
     return [host.name, releasesToldBy(stdout.toString())] as const
@@ -23,7 +23,7 @@ export const installedOn = async ({
   return new Map(
     PROGRAMS.map((name) => [
       name,
-      new Map(told.flatMap(([host, all]) => (all.has(name) ? [[host, all.get(name) ?? '']] : []))),
+      new Map(reported.flatMap(([host, all]) => (all.has(name) ? [[host, all.get(name) ?? '']] : []))),
     ]),
   )
 }

@@ -73,7 +73,7 @@ const productSchema = z
     error: 'signature and signer belong together',
   })
 
-const hole = z.strictObject({
+const vulnerability = z.strictObject({
   /** The first release that has it; default: the first of all. */
   since: versionSchema.default('0.0.0'),
   /** The first release without it of each series that has one. */
@@ -83,7 +83,7 @@ const hole = z.strictObject({
 
 const catalogueSchema = z.strictObject({
   sets: z.strictObject(forEach(SETS, z.strictObject(forEach(PROGRAMS, versionSchema)))),
-  holes: z.strictObject(forEach(PROGRAMS, z.record(vulnerabilitySchema, hole).default({}))),
+  holes: z.strictObject(forEach(PROGRAMS, z.record(vulnerabilitySchema, vulnerability).default({}))),
   signers: z.strictObject(forEach(SIGNERS, z.strictObject({ key: url, fingerprint: fingerprintsSchema }))),
   products: z.strictObject(forEach(PRODUCTS, productSchema)),
   images: z.strictObject(forEach(IMAGES, z.strictObject(program))),

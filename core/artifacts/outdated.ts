@@ -67,6 +67,8 @@ export const aboutRelease = (
     `${product} ${version}: ${published === undefined ? 'what is newer is not known' : newer.join('; ') || 'nothing is newer'}`,
     `  ${proofOf(catalogue, product, version)}`,
     ...(way.length > 1 ? [`  install one after the other: ${way.join(', ')}`] : []),
-    ...vulnerabilitiesOf(catalogue, used).map((hole) => `  known vulnerability: ${vulnerabilityText(hole)}`),
+    ...vulnerabilitiesOf(catalogue, used).map(
+      (vulnerability) => `  known vulnerability: ${vulnerabilityText(vulnerability)}`,
+    ),
   ]
 }

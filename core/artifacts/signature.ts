@@ -2,7 +2,7 @@ import type { PublicKey, Signature } from 'openpgp'
 import { CaravanError } from '../errors.ts'
 import type { Published } from './published.ts'
 
-/** What must be signed, by which keys, and what that can be told by. */
+/** The signed data, the trusted keys and the signature. */
 export type Signed = Readonly<{
   sums: Published
   signature: Published

@@ -14,7 +14,7 @@ export type Vulnerability = Readonly<{
 
 export type Used = Readonly<{ product: Program; version: string }>
 
-/** What an image is, where name and tag tell it: `docker.io/crate:5.10.16` is crate 5.10.16. */
+/** The product and version of an image: `docker.io/crate:5.10.16` is crate 5.10.16. */
 export const ofImage = (image: string): readonly Used[] => {
   const [, name, version = ''] = /(?:^|\/)([^/:@]+):(\d+\.\d+\.\d+)(?![\w.])/.exec(image) ?? []
   return IMAGES.flatMap((product) => (product === name ? [{ product, version }] : []))
@@ -45,7 +45,7 @@ export const checkVulnerabilities = (
     .map((one) => ({ ...one, holes: vulnerabilitiesOf(catalogue, one) }))
     .filter(({ holes }) => holes.length > 0)
   const unaccepted = found.flatMap(({ holes, ...one }) =>
-    holes.filter(({ id }) => !accept.includes(id)).map((hole) => ({ ...one, ...hole })),
+    holes.filter(({ id }) => !accept.includes(id)).map((vulnerability) => ({ ...one, ...vulnerability })),
   )
   const open = unaccepted.filter(({ product, version }) => kept[product] !== version)
   const all = new Set([...accept, ...open.map(({ id }) => id)])

@@ -38,9 +38,9 @@ export const frameReader = (
     const frame = known ?? { output: byteStore(), code: undefined }
     if (known === undefined) frames.set(index, frame)
     current = status === undefined ? frame.output : undefined
-    const told = status === undefined ? known !== undefined : frame.code !== undefined
+    const reported = status === undefined ? known !== undefined : frame.code !== undefined
     if (status !== undefined) frame.code ??= Number(status)
-    if (!told) onFrame(index, frame.code)
+    if (!reported) onFrame(index, frame.code)
     return true
   }
   const cut = lineCutter(nonce, take, (bytes) => current?.add(bytes))

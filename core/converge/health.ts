@@ -31,13 +31,13 @@ const asked = (check: HealthCheck): string => `
 ask() { timeout ${timeoutOf(check)} ${shellFor(check)}
 }
 answer=$(ask 2>&1) && status=0 || status=$?
-tell`
+report`
 
 const scriptOf = (questions: readonly Question[], nonce: string): string => {
   const share = Math.floor(MOST / Math.max(1, questions.length))
   // a shell cannot hold the byte that ends an answer
-  const tell = `tell() { printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
-  return [`printf '${nonce}\\0'`, tell, ...questions.map(({ check }) => asked(check))].join('\n')
+  const report = `report() { printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
+  return [`printf '${nonce}\\0'`, report, ...questions.map(({ check }) => asked(check))].join('\n')
 }
 
 const secondsFor = (questions: readonly Question[]): number =>

@@ -35,7 +35,7 @@ export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, inp
 
 /**
  * What can be judged now. What an earlier change of the same host creates, installs or puts beside it may be needed for it: then
- * the apply alone can tell.
+ * only the apply shows.
  */
 const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
   const questions: Question[] = []
@@ -62,7 +62,7 @@ const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
 }
 
 // In a mount namespace of its own: nobody else sees what is written there, and nothing is left. Where the host allows none, the
-// apply tells. Exit 124 to 127: no program judged it. Source: unshare(1), timeout(1), POSIX sh
+// apply decides. Exit 124 to 127: no program judged it. Source: unshare(1), timeout(1), POSIX sh
 const judging = (questions: readonly Question[]): string => `unshare -m sh -s <<'CARAVAN_JUDGE'
 { (
 mount -t tmpfs -o mode=0700 tmpfs /tmp || exit 0

@@ -15,7 +15,7 @@ export type Planned = Entry &
     mayAppear?: true
   }>
 
-/** What others did to a resource, and what stays as it is. */
+/** Foreign changes of a resource, which stay. */
 export type Foreign = Entry & Readonly<{ changes: readonly Change[] }>
 
 /** One host as the planner knows it. */
@@ -25,7 +25,7 @@ export type HostPlan = Readonly<{
   /** In the order of apply; resources that are right are not in it. */
   planned: readonly Planned[]
   unchanged: number
-  /** Resources that others changed, where that stays; they are counted above all the same. */
+  /** Resources with foreign changes, where that stays; they are counted above all the same. */
   foreign: readonly Foreign[]
   /** Resources without changes, by the answer of a program that an earlier change replaces. */
   unconfirmed: readonly Entry[]
@@ -133,7 +133,7 @@ const planEntry = (
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }
   } catch (error) {
-    // what others set up stays theirs, whichever program is asked
+    // a foreign set-up stays foreign, whichever program is asked
     if (!replaced || !(error instanceof ProbeError) || error instanceof ForeignError) throw error
     return notYet(
       entry,

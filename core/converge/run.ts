@@ -80,7 +80,7 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   const failed = () => active(hostRuns).length < hostRuns.length
   const drift = hasChanges(plan) || hasWaits(plan) || closedGates(hostRuns, input).length > 0
   if (input.check) return failed() ? 1 : drift ? 2 : 0
-  // what others set up is answered by a person before anything is changed, also on other hosts
+  // a person must settle a foreign set-up before anything is changed, also on other hosts
   if (hostRuns.some(({ failures }) => failures.some((error) => error instanceof ForeignError))) return 1
   if (input.together && failed()) return 1
   if (!drift && clustersOf(hostRuns, input).every((cluster) => unmarked(cluster).length === 0)) return failed() ? 1 : 0

@@ -44,7 +44,7 @@ export type HealthInput<Vars> = Readonly<{
   hosts: readonly Host[]
   cluster: Cluster
   vars: Vars
-  /** What a host of the inventory has listening for others, by all roles of the playbook. */
+  /** The ports of a host, from all roles of the playbook. */
   portsOf: (host: Host) => readonly Port[]
   /** Of those that the role declared. */
   secrets: Secrets

@@ -1,4 +1,4 @@
-/** Something that a role has listening on its host for others. Roles declare it once, and firewalls are made from it. */
+/** A port on which a role listens for other machines. Roles declare it once, and firewalls are made from it. */
 export type Port = Readonly<{
   /** A number, or a range such as `20000-32000`. */
   port: number | `${number}-${number}`

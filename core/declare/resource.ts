@@ -29,7 +29,7 @@ export type Resource<Want = any> = Readonly<{
 export class Unknown {
   /** Why, as it goes on after `cannot be observed: `; it may be the host's own words. */
   readonly why: string
-  /** The path of a directory that others than root can change, where that is the reason. */
+  /** The path of a directory that users other than root can change, where that is the reason. */
   readonly directory: string | undefined
   // so that nothing else looks like one
   readonly #unknown = true
@@ -117,7 +117,7 @@ export type ResourceType<Want, Have> = Readonly<{
    * Undefined: no program judges it.
    */
   judge?: (input: Omit<ApplyInput<Want, Have>, 'upload'>) => string | undefined
-  /** What others did to it that stays as it is: `from` as declared, `to` as it is. It is shown, and is not a change. */
+  /** Foreign changes that stay: `from` as declared, `to` as it is. It is shown, and is not a change. */
   foreign?: (want: Want, have: Have) => readonly Change[]
   /** A convergent fragment under `set -e`: safe when the thing is already right. Shows its output on failure. */
   apply: (input: ApplyInput<Want, Have>) => string | Promise<string>
@@ -129,7 +129,7 @@ export type ResourceType<Want, Have> = Readonly<{
   merge?: (one: Want, other: Want) => Want | undefined
   /** What `apply` writes as root. Refused where others control the path. Default: a file at its identity's path. */
   writes?: (id: string, want: Want) => readonly Written[]
-  /** The path of a directory that others than root can change once this is applied: root writes nothing below it. */
+  /** The path of a directory that users other than root can change once this is applied: root writes nothing below it. */
   opens?: (id: string, want: Want) => string | undefined
   /** The paths that it deletes with all that is in them. A run reports them with size and age before it asks. */
   loses?: (id: string, want: Want) => readonly string[]

@@ -21,7 +21,7 @@ export type RoleInput<Vars> = Readonly<{
   secrets: Secrets
   /** The releases of the products that the role declared. */
   releases: Releases
-  /** What a host of the inventory has listening for others, by all roles of the playbook. */
+  /** The ports of a host, from all roles of the playbook. */
   portsOf: (host: Host) => readonly Port[]
   /** The images that the role declared. */
   image: ImageOf
@@ -44,7 +44,7 @@ export type Finding = Readonly<{
   name?: string
 }>
 
-/** A number that no machine can tell, such as how much memory a database gets beside other jobs: the set-up asks for it. */
+/** A number that a person must choose, such as how much memory a database gets beside other jobs: the set-up asks for it. */
 export type Sizing = Readonly<{
   /** The var that holds it. */
   name: string
@@ -91,7 +91,7 @@ export type Role<Vars = any> = Readonly<{
   handsOver: (input: HealthInput<Vars>) => HealthCheck['ask'] | undefined
   /** What a person can use once it is set up: the run that sets it up ends with it. Default: nothing. */
   access: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => readonly Access[]
-  /** What it has listening on a host for others. Default: nothing. */
+  /** The ports that it opens on a host. Default: none. */
   ports: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => readonly Port[]
   /** The secrets that it uses, by name, such as `consul-gossip-key`. Roles that name the same one share it. */
   secrets: Readonly<Record<string, SecretKind>>
@@ -123,7 +123,12 @@ export type RoleOptions<Vars> = Partial<
     | 'images'
     | 'reads'
     | 'yieldsName'
-  >
+  > & {
+    /** A script that fails while the role cannot lose this host. `spares` is its former name. */
+    canStop: Role<Vars>['spares']
+    /** A script that runs before the host stops. `handsOver` is its former name. */
+    beforeStop: Role<Vars>['handsOver']
+  }
 >
 
 /** Declares a role: its name, the schema of its vars (a strict object in which every key has a default), its resources. */
@@ -139,6 +144,8 @@ export const defineRole = <Schema extends z.ZodType>(
     builtOn = [],
     spares = () => undefined,
     handsOver = () => undefined,
+    canStop = spares,
+    beforeStop = handsOver,
     access = () => [],
     ports = () => [],
     secrets = {},
@@ -157,8 +164,8 @@ export const defineRole = <Schema extends z.ZodType>(
     sizing,
     health,
     builtOn,
-    spares,
-    handsOver,
+    spares: canStop,
+    handsOver: beforeStop,
     access,
     ports,
     secrets,

@@ -151,7 +151,7 @@ export type RunLine = Frozen<z.infer<typeof runLine>>
 export type ChangeEvent = Frozen<z.infer<typeof change>>
 /** What the plan says of one resource on one host. Resources with nothing to do are only counted. */
 export type PlannedEvent = Frozen<z.infer<typeof planned>>
-/** What others did to one resource on one host, which stays. */
+/** A foreign change of one resource on one host, which stays. */
 export type ForeignEvent = Frozen<z.infer<typeof foreign>>
 export type HostSummary = Frozen<z.infer<typeof hostSummary>>
 export type ErrorEvent = Frozen<z.infer<typeof error>>

@@ -1,4 +1,4 @@
 import { hostname, userInfo } from 'node:os'
 
-/** Who works here, as others read it: `anna@laptop`, without white space. */
+/** The name of this user in leases: `anna@laptop`, without white space. */
 export const ownName = (): string => `${userInfo().username}@${hostname()}`.replaceAll(/\s/g, '')

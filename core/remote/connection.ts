@@ -106,7 +106,7 @@ const askUntilOpen = async (
 }
 
 /**
- * Lets ssh ask what it has to, on the terminal itself. Whether it helped, the next attempt tells. Nothing is run on the
+ * Lets ssh ask what it has to, on the terminal itself. The next attempt shows whether it helped. Nothing is run on the
  * host, so that no program there can write to the terminal; of a banner, ssh shows plain characters alone in the locale C.
  * Its own errors are left out, because ours follow. Prompts are shown at any LogLevel. Source: ssh_config(5)
  */

@@ -17,7 +17,7 @@ export const dial = (route: Route, port: number, address = '127.0.0.1'): Duplex 
   ssh.stderr.setEncoding('utf8').on('data', (piece: string) => {
     said = (said + piece).slice(-4096)
   })
-  // ssh may end before it has read everything; its exit status tells
+  // ssh may end before it has read everything; its exit status reports that
   ssh.stdin.on('error', () => {})
   const line = new Duplex({
     read: () => ssh.stdout.resume(),
@@ -40,7 +40,7 @@ const notThere = ({ host }: Route, port: number, address: string, said: string):
     {
       host: host.name,
       detail: said.trim(),
-      // through an open connection ssh tells the two apart no more
+      // through an open connection ssh reports both causes alike
       hint: 'ss -Hltn on the host: does it listen? and sshd -T there: AllowTcpForwarding must be yes or local',
     },
   )

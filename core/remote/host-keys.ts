@@ -70,10 +70,10 @@ const trustedKey = async (
   port?: number,
   own?: readonly string[],
 ): Promise<Pick<HostKey, 'type' | 'fingerprint'> | undefined> => {
-  const told = await knock(['StrictHostKeyChecking=yes', 'LogLevel=DEBUG1'], address, port, own)
-  const stderr = told.replaceAll(/^debug1: .*\r?\n/gm, '')
+  const reported = await knock(['StrictHostKeyChecking=yes', 'LogLevel=DEBUG1'], address, port, own)
+  const stderr = reported.replaceAll(/^debug1: .*\r?\n/gm, '')
   // The first: what follows it may be the host's own words.
-  const shown = /^debug1: Server host key: (\S+) (SHA256:\S+)/m.exec(told)
+  const shown = /^debug1: Server host key: (\S+) (SHA256:\S+)/m.exec(reported)
   const changed = /REMOTE HOST IDENTIFICATION HAS CHANGED|has been revoked/i.test(stderr)
   if (shown === null || changed) throw notConnected(stderr, peer(address))
   if (/No \S+ host key is known for|Host key verification failed/.test(stderr)) return undefined

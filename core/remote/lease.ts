@@ -12,7 +12,7 @@ export const leaseLost = (): ApplyError =>
     hint: 'run again to get a new plan',
   })
 
-/** Who wants to change a host, as the lease says it to others. */
+/** The holder of a lease. */
 export type Claim = Readonly<{
   /** The name of the run. */
   run: string
@@ -70,11 +70,11 @@ write() { printf '%s\\n%s\\n%s\\n%s\\n%s\\n' "$1" "$((now + ${LEASE_SECONDS}))" 
 /** Takes a host's lease. A foreign one must have expired or lost its process, and be idle. @throws LeaseError */
 export const takeLease = async (host: string, transport: Transport, claim: Claim): Promise<Taken> => {
   const first = await askForLease(host, transport, claim, '')
-  const process = first.told[3] ?? ''
+  const process = first.reported[3] ?? ''
   const dead = first.answer === 'held' && hasEnded(process)
-  const { answer, told } = dead ? await askForLease(host, transport, claim, process) : first
-  if (answer === 'taken') return { over: told[0] || undefined, applied: told[1] ?? '' }
-  const [holder, since, left] = told
+  const { answer, reported } = dead ? await askForLease(host, transport, claim, process) : first
+  if (answer === 'taken') return { over: reported[0] || undefined, applied: reported[1] ?? '' }
+  const [holder, since, left] = reported
   const rest =
     Number(left) >= 0 && !dead
       ? `that lease ends in ${left} s unless it is renewed`
@@ -107,7 +107,7 @@ ${LAST_APPLIED}`
   const index = lines.findIndex((line) => line === 'taken' || line === 'held')
   if (code !== 0 || index < 0)
     throw new ApplyError(`the lease could not be taken: ${stderr.trim().slice(-500) || `exit ${code}`}`, { host })
-  return { answer: lines[index], told: lines.slice(index + 1).map((line) => line.slice(0, 200)) }
+  return { answer: lines[index], reported: lines.slice(index + 1).map((line) => line.slice(0, 200)) }
 }
 
 /** Extends this run's lease. False: another run had it meanwhile, so it is lost. */

@@ -49,7 +49,7 @@ export const runProcess = async (program: Process, options: RunOptions = {}): Pr
   const { command, args, env, cwd } = program
   // Without a controlling terminal nothing can ask there, and Ctrl-C reaches us alone.
   const child = spawn(command, args, { env, cwd, detached: true, stdio: 'pipe' })
-  // The other side may end before it has read everything: its exit status tells.
+  // The other side may end before it has read everything: its exit status reports that.
   child.stdin.on('error', () => undefined)
   const given = Promise.withResolvers<Ending>()
   const giveUp = (kind: 'timeout' | 'overflow' | 'aborted' | 'stopped') => () => given.resolve({ kind })

@@ -32,7 +32,7 @@ const knownTo = (settings: readonly Setting[], version: number): readonly string
   settings.flatMap(([line, since = 0]) => (version < since ? [] : [line]))
 
 /**
- * What every call of ssh is told before the person's own configuration (see own-config.ts), of which the first value wins:
+ * Settings for every call of ssh, before the person's own configuration (see own-config.ts), of which the first value wins:
  * nothing in there may change what ssh runs, reads or prints. An unknown line would end ssh; `IgnoreUnknown` is the person's to set.
  * Source: ssh_config(5), openssh.com/releasenotes.html
  */
@@ -41,7 +41,7 @@ export const sshSettings = (version: number): readonly string[] => knownTo(ALWAY
 /** Lets the files of known hosts alone vouch for a host. */
 export const knownHostsFilesAlone = (version: number): readonly string[] => knownTo(FILES_ALONE, version)
 
-/** The OpenSSH of this computer, such as 9.2; 0 where that cannot be told. */
+/** The OpenSSH of this computer, such as 9.2; 0 where it is unknown. */
 export const sshVersion = (): number => {
   const { stderr } = spawnSync('ssh', ['-V'], { encoding: 'utf8', timeout: 10_000 })
   return Number(/OpenSSH_\D*(\d+\.\d+)/.exec(stderr ?? '')?.[1] ?? 0)

@@ -14,7 +14,7 @@ export const sudoPasswordOf = async ({ name, ssh }: Host): Promise<string | unde
   })
   try {
     const { mode } = await file.stat()
-    if ((mode & 0o077) !== 0) throw refused('others may read it', `chmod 600 ${quote(path)}`)
+    if ((mode & 0o077) !== 0) throw refused('other users may read it', `chmod 600 ${quote(path)}`)
     const text = await file.readFile('utf8').catch((error: Error) => {
       throw refused(error.message, 'make it a file with mode 0600')
     })

@@ -21,7 +21,7 @@ export const readIdentities = async (path: string): Promise<readonly string[] | 
   if (text === undefined) return undefined
   const { mode } = await stat(path)
   if ((mode & 0o077) !== 0)
-    throw new CaravanError(`the age identity ${path} can be read by others`, { hint: `chmod 600 ${quote(path)}` })
+    throw new CaravanError(`the age identity ${path} can be read by other users`, { hint: `chmod 600 ${quote(path)}` })
   const identities = text.split('\n').flatMap((line) => {
     const word = line.trim()
     return word === '' || word.startsWith('#') ? [] : [word]

@@ -49,7 +49,7 @@ const schema = z.strictObject({
   history: z.array(z.string().regex(/^[0-9a-f]{32}$/)).optional(),
 })
 
-/** What an age file is encrypted for, as far as can be told without opening it; undefined: it is not an age file. */
+/** The kind of key that opens an age file, from its header; undefined: it is not an age file. */
 export const keyKindOf = (content: Uint8Array): FileKey['kind'] | undefined => {
   try {
     const header = Buffer.from(binary(content)).toString('latin1', 0, 4096)

@@ -116,7 +116,7 @@ const written = (value: unknown, place: Place, write: Escaper, secrets: Readonly
     return write(revealed(value), place)
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
-    // what is made from a secret is as secret, and cannot be told from the rest
+    // any value may be derived from a secret
     const shown =
       secrets.size === 0 || isSecret(value) ? inspect(value, { breakLength: Number.POSITIVE_INFINITY }) : 'a value'
     throw new DeclarationError(`cannot write ${shown.length > 80 ? `${shown.slice(0, 80)}…` : shown} ${error.message}`)

@@ -1,13 +1,13 @@
 import type { ChangeEvent, ForeignEvent, PlannedEvent, RunEvent } from '../events/schema.ts'
 
 export type PlanEvent = Extract<RunEvent, { event: 'plan' }>
-type Told = Pick<PlanEvent, 'hosts' | 'foreign'>
+type Reported = Pick<PlanEvent, 'hosts' | 'foreign'>
 
 /** What is shown of one resource on one host: what is to be done, or what others did. */
 export type ShownEvent = ForeignEvent & Readonly<{ kind: PlannedEvent['kind'] | 'foreign' }>
 
 /** All that a plan shows, by host. */
-export const shownOf = ({ hosts, foreign = {} }: Told): Readonly<Record<string, readonly ShownEvent[]>> =>
+export const shownOf = ({ hosts, foreign = {} }: Reported): Readonly<Record<string, readonly ShownEvent[]>> =>
   Object.fromEntries(
     Object.keys({ ...hosts, ...foreign }).map((host) => [
       host,
@@ -45,14 +45,14 @@ export const groupPlan = (
 }
 
 /** How much there is to do; a change is one resource on one host. */
-export const countPlan = (plan: Told) => {
+export const countPlan = (plan: Reported) => {
   const shown = Object.values(shownOf(plan)).flat()
   const all = shown.filter(({ kind }) => kind !== 'foreign')
   const changes = all.filter(({ kind }) => kind !== 'wait').length
   return {
     /** Resources that are changed or waited for. */
     all: all.length,
-    /** Resources that others changed. */
+    /** Resources with foreign changes. */
     foreign: shown.length - all.length,
     changes,
     provisional: all.filter(({ kind }) => kind === 'provisional').length,
@@ -89,7 +89,7 @@ const MANY = 30
 const MOSTLY = 0.8
 
 /** Hosts that are set up from nothing. */
-export const newHosts = ({ hosts }: Told): readonly string[] =>
+export const newHosts = ({ hosts }: Reported): readonly string[] =>
   Object.entries(hosts).flatMap(([name, planned]) => {
     const changes = planned.filter(({ kind }) => kind !== 'wait')
     return changes.length >= MANY && changes.filter(isCreated).length >= changes.length * MOSTLY ? [name] : []

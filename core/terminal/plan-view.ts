@@ -112,11 +112,11 @@ const heading = (hosts: readonly string[], { hosts: all, columns, style }: PlanS
 const plannedLines = (planned: ShownEvent, { style, columns, diff, verbose }: PlanSoFarOptions): readonly string[] => {
   const resource = safeLine(planned.resource)
   const isShown = (change: ChangeEvent) => changedLines(change) !== undefined
-  const told = planned.changes.some(({ property }) => !HASH.test(property))
+  const reported = planned.changes.some(({ property }) => !HASH.test(property))
     ? planned.changes.filter(({ property }) => diff || !HASH.test(property))
     : planned.changes
-  const changes = planned.kind === 'wait' ? [] : told.filter((change) => !isShown(change)).map(changeText)
-  const diffs = told.flatMap((change) =>
+  const changes = planned.kind === 'wait' ? [] : reported.filter((change) => !isShown(change)).map(changeText)
+  const diffs = reported.flatMap((change) =>
     (diff ? diffLines(change.diff ?? '', style) : shortDiff(change, style)).map((line) => `        ${line}`),
   )
   const at = verbose ? [`        ${style.dim(`at ${safeLine(planned.at)}`)}`] : []

@@ -40,7 +40,7 @@ const askWithKeys = async (
     footer: back ? '  Esc: back' : '',
     styles: { enabled: wantsColours(true, env) },
   }
-  const options = { ...prompt, ...mended[prompt.type], ...around, name: 'answer', message: question, stdin, stdout }
+  const options = { ...prompt, ...overrides[prompt.type], ...around, name: 'answer', message: question, stdin, stdout }
   try {
     return { answer: (await enquirer.prompt(options as Parameters<typeof enquirer.prompt>[0])).answer }
   } catch (error) {
@@ -54,7 +54,7 @@ type Shown = Readonly<{ state: Readonly<{ submitted: boolean }> }>
 type Line = { input: string; cursor: number; render: () => unknown; reset: () => unknown }
 
 /** What enquirer 2.4.1 lacks: Ctrl-U; Ctrl-E to the very end; marks that differ by more than a colour; a yes in words. */
-const mended: Partial<Record<Prompt['type'], object>> = {
+const overrides: Partial<Record<Prompt['type'], object>> = {
   confirm: {
     format(this: Shown, value: unknown) {
       return this.state.submitted ? (value ? 'yes' : 'no') : ''

@@ -3,7 +3,7 @@ import { caravanRoot, projectRoot } from '../local/project.ts'
 /** `file:line` of the first caller that is neither the engine nor a resource type. */
 export const callSite = (): string => callSiteLater()()
 
-/** The same, put into words when it is asked for: that takes long, and of most that is declared nothing is ever told. */
+/** Formats the stack lazily, because that is slow. */
 export const callSiteLater = (): (() => string) => {
   const limit = Error.stackTraceLimit
   Error.stackTraceLimit = 20

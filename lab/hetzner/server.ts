@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { type Answer, type Asked, answerTo } from './api.ts'
 import type { Project } from './project.ts'
 
-/** Told of each request and what it was answered. */
+/** Called with each request and its response. */
 export type Watch = (asked: Asked, answer: Answer) => void
 
 /** Serves a project on the loopback. `url` is what HCLOUD_ENDPOINT wants. */

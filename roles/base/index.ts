@@ -64,7 +64,7 @@ export default defineRole(
   },
 )
 
-/** Connections that leave by the private interface are told of its smaller MTU. Source: iptables-extensions(8), TCPMSS. */
+/** Clamps TCP segments to the smaller MTU of the private interface. Source: iptables-extensions(8), TCPMSS. */
 const clamp = (name: string | undefined) => {
   if (name === undefined) return []
   const rule = `-o ${name} -p tcp --tcp-flags SYN,RST SYN -j TCPMSS --clamp-mss-to-pmtu`

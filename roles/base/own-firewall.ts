@@ -9,7 +9,7 @@ import {
 import { containersOf, NomadVars } from '../nomad/vars.ts'
 
 /**
- * A firewall that others set up on the host, such as ufw, and that knows nothing of the cluster: other nodes would reach no
+ * A foreign firewall on the host, such as ufw, and that knows nothing of the cluster: other nodes would reach no
  * agent here, and containers no name server. What it lets in is not worked out: a rule that names the range, or else the
  * interface or the port, is trusted to be right, and `status.mjs` asks from the other side. Source: nft(8), iptables(8)
  */
@@ -20,7 +20,7 @@ export const letsNodesIn = (host: HostWithFacts, { network }: Cluster): Resource
 by=$(sed -n 's/^ENABLED=yes$/ufw/p' /etc/ufw/ufw.conf 2>/dev/null)
 { nft -s list ruleset || iptables -S; } 2>/dev/null | awk -v by="\${by:-nft list ruleset shows it}" '
   function names(pattern) { return $0 ~ "(^|[^0-9A-Za-z.])(" pattern ")([^0-9A-Za-z]|$)" }
-  function tell(open, who) { if (shut && !open) { print "a firewall (" by ") drops what comes from " who; failed = 1 } }
+  function report(open, who) { if (shut && !open) { print "a firewall (" by ") drops what comes from " who; failed = 1 } }
   # ours
   /^table inet caravan / { skip = 1 }
   /^}/ { skip = 0 }
@@ -36,8 +36,8 @@ by=$(sed -n 's/^ENABLED=yes$/ufw/p' /etc/ufw/ufw.conf 2>/dev/null)
     if (names("${['\\"?nomad\\"?', ...rangesAround(containers), '53'].join('|')}")) containers = 1
   }
   END {
-    tell(nodes, "the private network, ${network}")
-    tell(containers, "containers that ask for names, ${containers}")
+    report(nodes, "the private network, ${network}")
+    report(containers, "containers that ask for names, ${containers}")
     exit failed
   }'`,
     hint: `let both in, as by: ufw allow from ${network}; ufw allow from ${containers} to any port 53`,

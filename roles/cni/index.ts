@@ -23,7 +23,7 @@ export default defineRole(
     // without a version Nomad takes a plugin for missing, and places no allocation in bridge mode
     ready('the CNI plugins tell their versions', {
       check: `for plugin in ${PLUGINS.join(' ')}; do
-  /opt/cni/bin/$plugin </dev/null 2>&1 | grep -Eq "^CNI $plugin plugin v?[0-9]" || { echo "$plugin tells no version"; exit 1; }
+  /opt/cni/bin/$plugin </dev/null 2>&1 | grep -Eq "^CNI $plugin plugin v?[0-9]" || { echo "$plugin prints no version"; exit 1; }
 done`,
       within: '10s',
     }),

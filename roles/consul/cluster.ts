@@ -8,7 +8,7 @@ export const managed = (secrets: Secrets) => consulApi(secrets.value('consul-man
 export const PORT = 8300
 
 type RaftServer = Readonly<{ Address?: unknown; Leader?: unknown; Voter?: unknown }>
-type Told = Readonly<{ Name?: unknown; Addr?: unknown; Status?: unknown }>
+type Reported = Readonly<{ Name?: unknown; Addr?: unknown; Status?: unknown }>
 
 /**
  * The servers of Consul. Each reports on itself, not of what the leader says: before there is a leader nobody knows the
@@ -27,7 +27,7 @@ export const consulCluster: ClusterRole = {
       "seconds=5; api '/v1/operator/raft/configuration?stale' || exit 0; echo; api /v1/agent/members",
     ),
   parse: (output, { privateIp }) => {
-    const [raft, told] = output.split('\n').map(parsed)
+    const [raft, reported] = output.split('\n').map(parsed)
     const servers = listIn((raft as { Servers?: unknown } | null | undefined)?.Servers) as readonly RaftServer[]
     const own = servers.find(({ Address }) => Address === `${privateIp}:${PORT}`)
     return {
@@ -35,7 +35,7 @@ export const consulCluster: ClusterRole = {
       leader: own?.Leader === true,
       voter: own?.Voter === true,
       voters: own === undefined ? undefined : votersAmong(servers),
-      members: Array.isArray(told) ? (listIn(told) as readonly Told[]).map(memberOf) : undefined,
+      members: Array.isArray(reported) ? (listIn(reported) as readonly Reported[]).map(memberOf) : undefined,
     }
   },
   // Source: consul's API, "Snapshot"
@@ -58,7 +58,7 @@ const votersAmong = (servers: readonly RaftServer[]): readonly string[] =>
 // Source: hashicorp/serf, MemberStatus
 const STATES: Readonly<Record<number, Member['state']>> = { 1: 'alive', 4: 'failed' }
 
-const memberOf = ({ Name, Addr, Status }: Told): Member => ({
+const memberOf = ({ Name, Addr, Status }: Reported): Member => ({
   name: String(Name),
   address: String(Addr),
   state: STATES[Number(Status)] ?? 'left',

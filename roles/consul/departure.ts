@@ -43,13 +43,13 @@ export const removedFromConsul = ({ name, privateIp }: Host, { comesBack = false
         http(`consul counts no vote of ${name}`, {
           ...api,
           observe: '/v1/operator/raft/configuration',
-          want: (told: unknown) => !(told as Raft).Servers.some(({ Address }) => Address === vote),
+          want: (reported: unknown) => !(reported as Raft).Servers.some(({ Address }) => Address === vote),
           apply: { method: 'DELETE', path: `/v1/operator/raft/peer?address=${vote}`, still: `"${vote}"` },
         }),
         http(`consul has no member ${name}`, {
           ...api,
           observe: '/v1/agent/members',
-          want: (told: unknown) => !(told as Members).some(isGone),
+          want: (reported: unknown) => !(reported as Members).some(isGone),
           apply: (have) => ({
             method: 'PUT',
             path: `/v1/agent/force-leave/${(bodyOf(have) as Members | undefined)?.find(isGone)?.Name ?? name}?prune`,

@@ -71,7 +71,7 @@ export const agentFiles = (input: Input, { program }: Installation): AgentFiles 
   }
 }
 
-/** The paths of the files of others that stay: the agent reads them too, so ours are tried beside them. */
+/** The paths of the foreign files that stay: the agent reads them too, so ours are tried beside them. */
 export const keptBy = ({ keep }: ConsulVars): readonly string[] => keep.map((name) => `${CONFIG}/${name}`)
 
 /** Each is tried together with those before it, in the order in which the agent reads them. */

@@ -143,6 +143,6 @@ const hasVoters = (servers: readonly Host[], secrets: Secrets): HealthCheck => {
 }
 
 /** A member or a server, as Consul reports it. */
-type Told = Readonly<{ Name: string; Status?: number; Voter?: boolean; Healthy?: boolean }>
+type Reported = Readonly<{ Name: string; Status?: number; Voter?: boolean; Healthy?: boolean }>
 
-const listed = (all: readonly Told[], words: (one: Told) => string): string => all.map(words).sort().join(', ')
+const listed = (all: readonly Reported[], words: (one: Reported) => string): string => all.map(words).sort().join(', ')

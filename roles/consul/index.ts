@@ -72,7 +72,7 @@ const oddServers = (host: Host, servers: readonly Host[]): readonly Finding[] =>
     : [
         {
           level: 'warning',
-          message: `the group servers has ${servers.length} hosts, and an even number bears no more failures than one less`,
+          message: `the group servers has ${servers.length} hosts, and an even number tolerates no more failures than one server fewer`,
           hint: 'make it 1, 3 or 5; the others are clients',
         },
       ]

@@ -61,7 +61,7 @@ export default defineRole(
         ],
       }),
       tokensAreRead(generation),
-      // a client may remember for half a minute that it was told of no such token
+      // a client may cache an unknown token for half a minute
       ready('consul answers names', {
         check: `dig +short +time=2 +tries=1 @127.0.0.1 -p 8600 consul.service.consul A | grep -Eq '^[0-9.]+$'`,
         within: '90s',
@@ -73,14 +73,14 @@ export default defineRole(
   { secrets: consulSecrets, products: ({ from, version }) => (from === 'release' ? { consul: version } : {}) },
 )
 
-// 20 bits of a hash reveal nothing of what was hashed, and are enough to tell that it changed.
+// 20 bits of a hash reveal nothing of what was hashed, and are enough to detect a change.
 const generationOf = (inputs: readonly string[]): number =>
   600 + (createHash('sha256').update(inputs.join('\n')).digest().readUInt32BE() >>> 12)
 
 /**
  * A reload that fails leaves no trace but a line in the journal. With an answer that a name does not exist comes the SOA
  * record, also where there is no leader; to whom asks for the record itself a server without one is silent.
- * The signal is sent past systemd, which reloads no agent that still waits for others.
+ * The signal is sent past systemd, which reloads no agent that still waits for its peers.
  */
 const tokensAreRead = (generation: number): Resource => {
   const isRead = `dig +noall +authority +time=2 +tries=1 @127.0.0.1 -p 8600 caravan.consul A | grep -q ' ${generation} '`

@@ -26,7 +26,7 @@ export const upstreamsSchema = z
 export const OF_HETZNER = ['185.12.64.1', '185.12.64.2']
 const OF_HETZNER_BY_IPV6 = ['2a01:4ff:ff00::add:1', '2a01:4ff:ff00::add:2']
 
-/** What a new inventory says where a machine reaches others by IPv6 alone. */
+/** What a new inventory says where a machine has only IPv6. */
 export const upstreamsFor = (machines: readonly Facts[]): Readonly<{ upstreams?: readonly string[] }> =>
   machines.some(({ ipv6Only }) => ipv6Only) ? { upstreams: [...OF_HETZNER_BY_IPV6, ...OF_HETZNER] } : {}
 

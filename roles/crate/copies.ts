@@ -38,7 +38,7 @@ echo "$answer"
 exit 2`
 
 /**
- * A script for a host: whether a change may begin, by what these checks told Consul. A change of all nodes takes node 0
+ * A script for a host: whether a change may begin, from the results of these checks in Consul. A change of all nodes takes node 0
  * first; where that one is out, the change is what fixes it.
  * Source: https://developer.hashicorp.com/consul/api-docs/health, "List Checks for Service"
  */
@@ -51,9 +51,9 @@ const mayTake = (secrets: Secrets, slot: number, all: string): string | Secret =
   withApi(
     'a question to Consul',
     { url: 'http://127.0.0.1:8500', tokenHeader: 'X-Consul-Token', token: secrets.value('consul-dns-token') },
-    `told=$(api '/v1/health/checks/${COPIES}?filter=Status%20!=%20passing') || exit
-[ "$told" != '[]' ] || exit 0
-reasons=$(printf %s "$told" | grep -oE '"Output":"[^"]+"' | cut -d '"' -f 4 | sort -u | paste -sd '|')
+    `reported=$(api '/v1/health/checks/${COPIES}?filter=Status%20!=%20passing') || exit
+[ "$reported" != '[]' ] || exit 0
+reasons=$(printf %s "$reported" | grep -oE '"Output":"[^"]+"' | cut -d '"' -f 4 | sort -u | paste -sd '|')
 case "${all}$reasons " in
   *'there are only '*crate-${slot}[!0-9]*) ;;
   'yes'*'there are only '*) exit 0 ;;

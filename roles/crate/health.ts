@@ -24,7 +24,7 @@ export const crateHealth = (task: string, nodes: number, secrets: Secrets): read
   },
   {
     name: 'answers by the address that others use',
-    // Nomad tells the task where its port is on the host
+    // the task's environment has its port on the host
     ask: `${insideTask(task)}
 inside true || exit
 address=$(tr '\\0' '\\n' <"/proc/$task_pid/environ" | sed -n 's/^NOMAD_ADDR_http=//p')

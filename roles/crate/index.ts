@@ -67,11 +67,11 @@ export default defineRole(
           ],
     health: ({ host, vars, secrets }) =>
       host.slot === undefined || host.slot >= vars.nodes ? [] : crateHealth(TASK, vars.nodes, secrets),
-    spares: ({ host, vars, secrets }) =>
+    canStop: ({ host, vars, secrets }) =>
       host.slot === undefined || host.slot >= vars.nodes || !sparesCopies(vars)
         ? undefined
         : mayLeave(secrets, host.slot),
-    handsOver: ({ host, vars }) => (host.slot === undefined || host.slot >= vars.nodes ? undefined : handOver(TASK)),
+    beforeStop: ({ host, vars }) => (host.slot === undefined || host.slot >= vars.nodes ? undefined : handOver(TASK)),
   },
 )
 

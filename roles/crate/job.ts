@@ -42,7 +42,7 @@ export const crateJob = (vars: CrateSettings, { datacenter, nomad, program }: Ar
 export const isOurJob = ({ TaskGroups }: SubmittedJob): boolean =>
   (TaskGroups ?? []).some(({ Services }) => (Services ?? []).some(({ Meta }) => 'attempt' in (Meta ?? {})))
 
-/** The version of CrateDB that a job of ours runs; undefined: its image did not tell. */
+/** The version of CrateDB that a job of ours runs; undefined: its image has no version. */
 export const versionOf = ({ TaskGroups }: SubmittedJob): string | undefined =>
   (TaskGroups ?? []).flatMap(({ Services }) => (Services ?? []).flatMap(({ Meta }) => Meta?.version ?? [])).at(0)
 

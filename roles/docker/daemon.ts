@@ -34,7 +34,7 @@ else
   esac
 fi`
 
-/** daemon.json, in which keys of others stay, and what must hold for dockerd to start with it. */
+/** daemon.json, in which foreign keys stay, and what must hold for dockerd to start with it. */
 export const daemonFile = (host: HostWithFacts, vars: DockerVars) => {
   const settings = settingsOf(host, vars)
   const config = json(DAEMON, {

@@ -23,6 +23,6 @@ const rulesFor = ({ hosts, cluster: { management = [] }, portsOf }: Input): read
     })
   // all hosts have one and the same
   const each = new Map(opened.map((rule) => [JSON.stringify(rule), rule]))
-  // without it nobody is told that a packet was too large
+  // path MTU discovery needs it
   return [...each.values(), { protocol: 'icmp', from: EVERYBODY, what: 'ping and path MTU' }]
 }

@@ -23,7 +23,7 @@ export const SALT = 'dataplaneapi-salt'
 
 type Input = Readonly<{ host: Host; cluster: Cluster; vars: HaproxyVars; secrets: Secrets }>
 
-/** The text of haproxy.cfg, and by what a running HAProxy tells that it has loaded it. */
+/** The text of haproxy.cfg, and the revision that HAProxy reports once it has loaded it. */
 export type ConfigText = Readonly<{ content: string | Secret; revision: string }>
 
 export const configText = (input: Input): ConfigText => {

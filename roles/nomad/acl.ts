@@ -10,7 +10,7 @@ import { workloads } from './workloads.ts'
 /**
  * The second half of the role nomad, for when the servers are a cluster: its access control, that of its clients and
  * workloads in Consul, and nodes on which jobs can run. The management token is made by us, so that nothing has to be
- * brought home. Source: Nomad's "ACL" API.
+ * read back. Source: Nomad's "ACL" API.
  */
 export default defineRole(
   'nomad',

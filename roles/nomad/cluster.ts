@@ -32,7 +32,7 @@ echo
 api /v1/agent/members`,
     ),
   parse: (output, host) => {
-    const [leader, servers, told] = output
+    const [leader, servers, reported] = output
       .split('\n')
       .filter((line) => line !== '')
       .map(parsed)
@@ -43,7 +43,7 @@ api /v1/agent/members`,
       leader: leader === addressOf(host),
       voter: voters?.includes(host.privateIp) === true,
       voters,
-      members: membersIn(told),
+      members: membersIn(reported),
     }
   },
   // Source: Nomad's HTTP API, "Operator", "Save Snapshot"
@@ -85,21 +85,21 @@ const parsed = (line: string): unknown => {
 type RaftServer = Readonly<{ Address?: unknown; Voter?: unknown }>
 
 /** The private addresses of the voters: of the servers in Raft's configuration, or of all peers. */
-const votersAmong = (told: unknown): readonly string[] | undefined => {
-  const { Servers: servers } = (told ?? {}) as { Servers?: unknown }
-  if (!Array.isArray(told) && !Array.isArray(servers)) return undefined
-  const addresses = Array.isArray(told)
-    ? told
+const votersAmong = (reported: unknown): readonly string[] | undefined => {
+  const { Servers: servers } = (reported ?? {}) as { Servers?: unknown }
+  if (!Array.isArray(reported) && !Array.isArray(servers)) return undefined
+  const addresses = Array.isArray(reported)
+    ? reported
     : (servers as readonly (RaftServer | null)[]).flatMap((one) => (one?.Voter === true ? [one.Address] : []))
   return addresses.map((address) => String(address).replace(/:\d+$/, ''))
 }
 
-type Told = Readonly<{ Name?: unknown; Addr?: unknown; Status?: unknown }>
+type Reported = Readonly<{ Name?: unknown; Addr?: unknown; Status?: unknown }>
 
-const membersIn = (told: unknown): readonly Member[] | undefined => {
-  const { Members: members } = (told ?? {}) as { Members?: unknown }
+const membersIn = (reported: unknown): readonly Member[] | undefined => {
+  const { Members: members } = (reported ?? {}) as { Members?: unknown }
   if (!Array.isArray(members)) return undefined
-  return (members as readonly (Told | null)[]).map((one) => ({
+  return (members as readonly (Reported | null)[]).map((one) => ({
     name: String(one?.Name),
     address: String(one?.Addr),
     state: one?.Status === 'alive' || one?.Status === 'failed' ? one.Status : 'left',

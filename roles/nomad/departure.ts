@@ -98,21 +98,24 @@ export const removedFromNomad = ({ name, privateIp }: Host, { keepsNode = false 
         http(`nomad counts no vote of ${name}`, {
           ...api,
           observe: '/v1/operator/raft/configuration',
-          want: (told: unknown) => !(told as Raft).Servers.some(({ Address }) => Address === vote),
+          want: (reported: unknown) => !(reported as Raft).Servers.some(({ Address }) => Address === vote),
           // by its address only in Raft's older protocol. Source: hashicorp/raft, api.go, RemovePeer
           apply: (have) => {
-            const told = have?.kind === 'present' ? (have.body as unknown as Raft).Servers : []
-            const id = told.find(({ Address }) => Address === vote)?.ID ?? ''
+            const reported = have?.kind === 'present' ? (have.body as unknown as Raft).Servers : []
+            const id = reported.find(({ Address }) => Address === vote)?.ID ?? ''
             return { method: 'DELETE', path: `/v1/operator/raft/peer?id=${id}`, still: `"${vote}"` }
           },
         }),
         http(`nomad has no member ${name}`, {
           ...api,
           observe: '/v1/agent/members',
-          want: (told: unknown) => !(told as Members).Members.some(isThere),
+          want: (reported: unknown) => !(reported as Members).Members.some(isThere),
           apply: (have) => {
-            const told = have?.kind === 'present' ? (have.body as unknown as Members).Members : []
-            return { method: 'PUT', path: `/v1/agent/force-leave?node=${told.find(isThere)?.Name ?? name}&prune=true` }
+            const reported = have?.kind === 'present' ? (have.body as unknown as Members).Members : []
+            return {
+              method: 'PUT',
+              path: `/v1/agent/force-leave?node=${reported.find(isThere)?.Name ?? name}&prune=true`,
+            }
           },
         }),
         ...(keepsNode
@@ -215,7 +218,7 @@ export const namelessNomad: Role = defineRole('nomad', NomadVars, () => [
 
 /**
  * That no server remembers one that has left: once a minute the leader removes any server with its address. From 1.7 on
- * they forget it when they are told to, before only by a restart. Source: nomad/leader.go (removeRaftPeer); GH-18463
+ * they forget it on request, before only by a restart. Source: nomad/leader.go (removeRaftPeer); GH-18463
  */
 export const clearedFromNomad = ({ name }: Host): Role =>
   defineRole(

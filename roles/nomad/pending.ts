@@ -5,18 +5,18 @@ import type { NomadVars } from './vars.ts'
 /** Seconds without a sign of progress after which an allocation hangs. While Docker pulls an image it says so every 2 minutes. */
 const HANGS = 180
 
-type Told = Readonly<{ DisplayMessage: string; Time: number }>
+type Reported = Readonly<{ DisplayMessage: string; Time: number }>
 type Allocation = Readonly<{
   Name: string
   NodeName: string
   /** Nanoseconds since 1970. */
   ModifyTime: number
-  TaskStates?: Readonly<Record<string, Readonly<{ Events?: readonly Told[] | null }>>> | null
+  TaskStates?: Readonly<Record<string, Readonly<{ Events?: readonly Reported[] | null }>>> | null
 }>
 
 /**
- * Allocations that do not start, with Nomad's reason: a deployment tells of them once, and a job of others has none. Only servers
- * may ask, so each tells of its own and of its share of the other hosts.
+ * Allocations that do not start, with Nomad's reason: a deployment reports them once, and a foreign job has none. Only servers
+ * may ask, so each reports its own and its share of the other hosts.
  * Source: Nomad's HTTP API, "Allocations" and "Filtering"
  */
 export const pendingAllocations = ({ host, hosts, secrets }: HealthInput<NomadVars>): HealthCheck => {

@@ -7,7 +7,7 @@ type Keyring = Readonly<{ Keys: Readonly<Record<string, number | undefined>>; Nu
 
 /**
  * While the gossip key is being changed: all servers have both keys, send by the one in use, and at last forget the other.
- * By which one a server sends no API tells; in its file that one is the first. `servers`: how many there must be.
+ * No API reports the key that a server sends with. It is the first in its file. `servers`: how many there must be.
  * Source: hashicorp/nomad, command/agent/agent_endpoint.go; hashicorp/serf, serf/keymanager.go
  */
 export const gossipKeys = (secrets: Secrets, servers: number): readonly Resource[] => {
@@ -86,7 +86,7 @@ exit 1`
 const REGISTERED = '/opt/consul/services /opt/consul/checks'
 
 /**
- * While the token by which Nomad speaks to Consul is being changed: Consul's agent goes on to tell of each service by the
+ * While the token by which Nomad speaks to Consul is being changed: Consul's agent keeps syncing each service with the
  * token that registered it, and Nomad registers none again for that. So the agent's own files get the token in use, which
  * it reads on a reload. The mark stays where a run was cut off in between.
  * Source: hashicorp/consul, agent/agent.go, reloadConfigInternal; hashicorp/nomad, command/agent/consul/service_client.go

@@ -6,7 +6,7 @@ export const resolves = (name: string): string =>
 
 const NOT_INSTALLED = 'systemd-resolved is not installed'
 
-/** What programs of the host must be told, where systemd-resolved tells them. */
+/** Names that systemd-resolved must resolve for programs of the host. */
 export const resolvedHealth = ({
   hosts,
   vars,

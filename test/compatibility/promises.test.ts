@@ -5,6 +5,7 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlin
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
+import { defineRole, z } from '../../core/index.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { runHere } from '../commands/in-process.ts'
 
@@ -37,6 +38,14 @@ test('every playbook still takes its flags', async (t) => {
       name,
     )
   }
+})
+
+test('a role still takes its options by their former names', (t) => {
+  const options = { spares: () => 'true', handsOver: () => 'sync' }
+  t.like(
+    defineRole('old', z.strictObject({}), () => [], options),
+    options,
+  )
 })
 
 type Schema = Readonly<{

@@ -45,7 +45,8 @@ test('the CoreDNS that is compiled has every plugin of the Corefile', (t) => {
   const used = Array.from(corefile.matchAll(/^ {4}([a-z]+)\b/gm), ([, name]) => name)
   for (const program of PROGRAMS.filter((one) => one.product === 'coredns')) {
     const main = readFileSync(join(moduleDirectory(program), 'main.go'), 'utf8')
-    for (const name of new Set(used)) t.true(main.includes(`coredns/plugin/${name}"`), name)
+    for (const name of new Set(used))
+      t.true(main.includes(`coredns/plugin/${name === 'prometheus' ? 'metrics' : name}"`), name)
   }
   t.true(used.includes('forward'))
 })

@@ -238,7 +238,9 @@ for (const [count, warns] of evenly) {
     t.deepEqual(
       findings.map(({ level, message }) => `${level}: ${message}`),
       warns
-        ? [`warning: the group servers has ${count} hosts, and an even number bears no more failures than one less`]
+        ? [
+            `warning: the group servers has ${count} hosts, and an even number tolerates no more failures than one server fewer`,
+          ]
         : [],
     )
   })

@@ -126,7 +126,7 @@ test('an identity that others may read, or that is none, is refused', async (t) 
   const path = fresh('id')
   await makeIdentity(path)
   chmodSync(path, 0o640)
-  await t.throwsAsync(readIdentities(path), { message: /can be read by others/ })
+  await t.throwsAsync(readIdentities(path), { message: /can be read by other users/ })
   for (const text of ['', '# comment\n', 'AGE-PLUGIN-X\n', 'secret words\n']) {
     writeFileSync(path, text)
     chmodSync(path, 0o600)

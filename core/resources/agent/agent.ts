@@ -22,7 +22,7 @@ export type AgentOptions = Readonly<{
   apis: readonly string[]
   /** Our servers as that API lists them, such as `10.33.0.2:8300`. */
   servers: readonly string[]
-  /** Whether a person wants to take over what others set up. */
+  /** Whether a person wants to adopt a foreign agent. */
   adopt: boolean
   /** A command line that removes the agent and its data. For people. */
   wipe: string

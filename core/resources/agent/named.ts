@@ -7,14 +7,14 @@ import { answersOf } from '../common/answers.ts'
 import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 
-/** By what a cluster tells an agent from others. */
+/** The names that identify an agent in its cluster. */
 export type AgentName = Readonly<{ name: string; datacenter: string }>
 
 export type NamedOptions = AgentName &
   Readonly<{
     /** A read-only script for `sh` that prints the name and the datacenter of the agent that runs; it has 10 s. */
     ask: string | Secret
-    /** The file of its configuration, which tells of a server that does not run. */
+    /** Its configuration file, which is read when the server does not run. */
     config: string
   }>
 
@@ -28,16 +28,18 @@ export const namedType: ResourceType<NamedWant, AgentName | undefined> = {
   probe: (all) => `
 written() { sed -nE "s/^($1) *= *\\"([^\\"]+)\\".*/\\2/p" "$2" 2>/dev/null | head -n 1; }
 named() {
-  told=$(ask$1 2>/dev/null) || told=
-  [ -n "$told" ] || [ ! -e "$2" ] || told="$(written 'node_name|name' "$3") $(written datacenter "$3")"
-  case $told in ' '* | *' ' | *' '*' '*) told= ;; esac
-  echo "$1\${told:+ $told}"
+  reported=$(ask$1 2>/dev/null) || reported=
+  [ -n "$reported" ] || [ ! -e "$2" ] || reported="$(written 'node_name|name' "$3") $(written datacenter "$3")"
+  case $reported in ' '* | *' ' | *' '*' '*) reported= ;; esac
+  echo "$1\${reported:+ $reported}"
 }
 ${all.map(({ want }, index) => `${asking(`ask${index}`, want)}named ${index} ${words([markPath(want.agent), want.config])} &`).join('\n')}
 wait`,
   parse: (output, all) => {
-    const told = new Map(answersOf('name of agent', output, all).map(parseLine))
-    return all.map((_, index) => (told.has(index) ? told.get(index) : unexpectedOutput('name of agent', `no ${index}`)))
+    const reported = new Map(answersOf('name of agent', output, all).map(parseLine))
+    return all.map((_, index) =>
+      reported.has(index) ? reported.get(index) : unexpectedOutput('name of agent', `no ${index}`),
+    )
   },
   diff: (want, have) => {
     if (have !== undefined) refuseOther(want, have)

@@ -1,5 +1,5 @@
 /**
- * A function of `sh`, `agent NAME SIGN DATA KEYRING URLS STATE`, that tells whose an agent is. Where Caravan set it up, only its
+ * A function of `sh`, `agent NAME SIGN DATA KEYRING URLS STATE`, that prints who owns an agent. Where Caravan set it up, only its
  * keys are looked at. Else what runs is asked for the files that it has open, and what does not run for its configuration.
  * Of keys only sums leave the host. Source: proc(5), "cgroup", "fd", "ns"; cgroups(7)
  */
@@ -12,16 +12,16 @@ agent() {
   echo end
 }
 others() {
-  told= own=$(readlink /proc/self/ns/net)
+  reported= own=$(readlink /proc/self/ns/net)
   for p in $(grep -lx "$1" /proc/[0-9]*/comm 2>/dev/null); do
     p=\${p%/comm}
     case "$(readlink "$p/ns/net") $(tr '\\0' ' ' <"$p/cmdline")" in "$own "*' agent '*) ;; *) continue ;; esac
     unit=$(sed -nE 's/^(0|[0-9]+:name=systemd):(.*:)?.*\\///p' "$p/cgroup" | head -n 1)
     echo "unit \${unit:-process \${p#/proc/}}"
     find "$p/fd" -lname '/*' -printf '%l\\n' 2>/dev/null | sed -nE "s#^(/.*)/($6)/.*#data \\1#p"
-    [ -n "$told" ] || told=$(peers "$5")
+    [ -n "$reported" ] || reported=$(peers "$5")
   done 2>/dev/null
-  [ -z "$told" ] || echo "peers $told"
+  [ -z "$reported" ] || echo "peers $reported"
   for d in "$3" $(configured "$1"); do
     ! ls "$d" 2>/dev/null | grep -qxE "$6" || echo "data \${d%/}"
   done

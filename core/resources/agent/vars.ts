@@ -8,7 +8,7 @@ export const raftMultiplier = z
   .default(1)
   .meta({ description: 'Raft timing multiplier; 5 for slow or busy machines' })
 
-/** The var `adopt` of Consul and of Nomad: whether a person wants to take over what others set up. */
+/** The var `adopt` of Consul and of Nomad: whether a person wants to adopt a foreign agent. */
 export const adopt = z
   .boolean()
   .default(false)

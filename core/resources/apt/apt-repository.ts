@@ -37,7 +37,7 @@ export type RepositoryWant = Readonly<{ sources: Content; keyring: Content }>
 export type RepositoryHave = Readonly<{
   sources: PathState
   keyring: PathState
-  /** A file of others that has the same repository. */
+  /** A foreign file that has the same repository. */
   twice?: string
 }>
 

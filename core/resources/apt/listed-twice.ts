@@ -3,7 +3,7 @@ import { quote } from '../../remote/shell.ts'
 export type Listed = Readonly<{ path: string; text: string }>
 
 /**
- * Prints `twice:INDEX:FILE` for each file of others that has one of these repositories too. apt refuses to read anything once
+ * Prints `twice:INDEX:FILE` for each foreign file that has one of these repositories too. apt refuses to read anything once
  * one repository has two keys, also where the other file names none. Source: sources.list(5)
  */
 export const listedTwice = (all: readonly Listed[]): string => `

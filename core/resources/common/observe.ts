@@ -22,10 +22,10 @@ export type Present = Readonly<{
   content?: Buffer
 }>
 
-/** One path to look at. `wanted`: content is brought home unless its sha256 is this one; undefined: never. */
+/** One path to look at. `wanted`: content is returned unless its sha256 is this one; undefined: never. */
 export type Look = Readonly<{ path: string; wanted?: string | undefined }>
 
-/** Matches no file: its content is always brought home. */
+/** Matches no file: its content is always returned. */
 export const ANY = 'any'
 
 /** What brings home no content: the type needs kind, owner and mode alone. */

@@ -12,7 +12,7 @@ export const consulApi = (token: Secret): HttpAccess => ({
   tokenHeader: 'X-Consul-Token',
 })
 
-/** What a token may do. It is told from others by its name. Source: consul's API, "ACL Policies" */
+/** A policy of Consul, identified by its name. Source: consul's API, "ACL Policies" */
 export const consulPolicy = (
   name: string,
   { api, description, rules }: Readonly<{ api: HttpAccess; description: string; rules: string }>,

@@ -59,7 +59,7 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
   sensitive: ({ content }) => isSecret(content),
 }
 
-/** Marked lines in a file of others, such as /etc/hosts. All else in it stays. @throws DeclarationError */
+/** Marked lines in a foreign file, such as /etc/hosts. All else in it stays. @throws DeclarationError */
 export const block = (path: string, { name, content: given }: BlockOptions): Resource<BlockWant> => {
   checkFilePath('block', path)
   const resource = `block ${path}#${name}`

@@ -33,7 +33,7 @@ export type FileWant = Ownership &
   Validation &
   Readonly<{ content: Uint8Array; sha256: string } | { content: Secret; sha256: undefined }>
 
-// Bytes up to which a file that differs is brought home with the probe, so that the plan can show a diff.
+// Bytes up to which a file that differs is returned with the probe, so that the plan can show a diff.
 const DIFF_LIMIT = 64 * 1024
 
 export const fileType: ResourceType<FileWant, PathState> = {

@@ -9,7 +9,7 @@ import { checkAccess, type HttpAccess } from './access.ts'
  *
  * - `ask PATH [METHOD [JSON]]` sets `answer` and `code`: the status, 000 where nothing came, or 127 without curl. An API
  *   that refuses or hangs, or takes 3 s to fail, is not asked again; a loop that waits for it sets `down=` first.
- * - `tell` gives it to `answersIn`; `said` prints the answer in one line, and `refused` the question too.
+ * - `report` gives it to `answersIn`; `said` prints the answer in one line, and `refused` the question too.
  * - `field NAME [COUNT]` prints the first text or number of that name, or so many: for what a script must know to go on.
  *   The products here write JSON without white space.
  *
@@ -48,7 +48,7 @@ CARAVAN_BODY
     0:5*) [ $took -lt 3 ] || down="$down $api " ;;
   esac
 }
-tell() { printf '%s %s %s\\0' "$asked" $code "$answer"; }
+report() { printf '%s %s %s\\0' "$asked" $code "$answer"; }
 said() { printf %s "$answer" | tr -s '[:cntrl:]' ' ' | head -c 500; }
 refused() {
   case $code in 000) set -- 'is not answered' ;; *) set -- "answers $code" ;; esac
@@ -64,7 +64,7 @@ export type Answer = Readonly<{
   text: string
 }>
 
-/** All that `tell` gave, in its order. @throws ProbeError */
+/** All that `report` gave, in its order. @throws ProbeError */
 export const answersIn = (type: string, output: string): readonly Answer[] => {
   const answers = output.split('\0')
   const rest = answers.pop() ?? ''

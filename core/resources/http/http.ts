@@ -24,7 +24,7 @@ export type HttpOptions = HttpAccess &
     find?: (body: Json) => unknown
     /**
      * The part of the answer that must be so: objects key by key, `null` where there must be no such key, all else
-     * equal; text may be a `Secret`. Keys that are not named belong to others. A predicate may stand for any value, or
+     * equal; text may be a `Secret`. Keys that are not named are ignored. A predicate may stand for any value, or
      * for the whole.
      */
     want: unknown | HttpPredicate
@@ -109,7 +109,7 @@ export const http = (name: string, options: HttpOptions): Resource<HttpWant> => 
 const wordsOf = ({ path, method = 'GET', body }: HttpRequest): string =>
   [path, method, ...(body === undefined ? [] : [JSON.stringify(revealed(body))])].map(quote).join(' ')
 
-const questionOf = (want: HttpWant): string => `${accessOf(want)}ask ${wordsOf(want.observe)}\ntell\n`
+const questionOf = (want: HttpWant): string => `${accessOf(want)}ask ${wordsOf(want.observe)}\nreport\n`
 
 /** Each request once, because several resources may read one list. */
 const questionsOf = (all: readonly Resource<HttpWant>[]): readonly string[] => [

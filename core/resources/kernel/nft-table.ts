@@ -19,7 +19,7 @@ export const NFT = '/usr/sbin/nft'
 const list = (id: string): string => `timeout 10 ${NFT} -s list table ${id}`
 
 /**
- * nft writes rules in its own words, which are others in each version. So what is wanted is loaded too, in a network of
+ * nft writes rules in its own words, which differ between versions. So what is wanted is loaded too, in a network of
  * its own that is gone at once, and the host's words are compared. Source: nft(8), unshare(1)
  */
 const observe = ({ id, want }: Resource<NftTableWant>): string => `

@@ -30,14 +30,14 @@ if [ -n "$name" ]; then
   done
 fi`
 
-/** Keeps what networkd was told, and the addresses and routes by which we came in. */
+/** Saves the configuration of networkd, and the addresses and routes by which we came in. */
 export const save = (networkInterface: string): string => `
 cp -p /run/systemd/network/10-netplan-*.network .
 ip -4 address save dev ${networkInterface} >addresses
 ip -4 route save dev ${networkInterface} >routes`
 
 /**
- * Only a restart helps where networkd (252) does not get ready any more. Where what it was told was wrong already, since
+ * Only a restart helps where networkd (252) does not get ready any more. Where its configuration was wrong already, since
  * somebody edited a file, the addresses of before let us in. Source: ip-address(8), ip-route(8)
  */
 export const RESTORE = `
@@ -105,7 +105,7 @@ cat $root$made >$made
 networkctl reload
 ${nameservers.length === 0 ? '' : waitFor(networkInterface, nameservers)}`
 
-// networkd configures the interface anew, and tells systemd-resolved once it has
+// networkd configures the interface anew, and then notifies systemd-resolved
 const waitFor = (networkInterface: string, nameservers: readonly string[]): string => `
 tries=0
 until case "$(live ${networkInterface}) " in ${quote(`${nameservers.join(' ')} `)}*) ;; *) false ;; esac; do

@@ -8,7 +8,7 @@ import type { Answer } from '../http/client.ts'
 export const EVIDENCE = `
 evidence() {
   ask "/v1/job/$1/evaluations"
-  tell
+  report
   [ -n "$2" ] || return 0
   ask "/v1/deployment/allocations/$2"
   shown=0
@@ -17,11 +17,11 @@ evidence() {
     case $answer in *'"Healthy":true'*) continue ;; esac
     [ $shown -lt 2 ] || break
     shown=$((shown + 1))
-    tell
+    report
     for task in $3; do
       for stream in stderr stdout; do
         ask "/v1/client/fs/logs/$id?task=$task&type=$stream&plain=true&origin=end&offset=20000"
-        tell
+        report
       done
     done
   done

@@ -52,31 +52,31 @@ export const ANSWERS = 4
  * Source: the same, "Read Job Submission", since 1.6; hashicorp/nomad, api/tasks.go, TaskGroup.Canonicalize, up to 1.9
  */
 export const askJob = (id: string, hcl: string): string => `ask ${quote(`/v1/job/${id}`)}
-tell
+report
 if [ "$code" = 200 ]; then
   job=$(printf %s "$answer" | sed -E 's/"Consul":[{]"Cluster":"(default)?","Namespace":""(,"Partition":"")?[}]/"Consul":null/g')
   version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+' | tail -n 1)
   ask ${quote(`/v1/job/${id}/submission?version=`)}"\${version#*:}"
-  tell
+  report
   if [ "$code" = 200 ]; then
     source=$(printf %s "$answer" | grep -oE '"Source":"([^"\\\\]|\\\\.)*"')
     ask /v1/jobs/parse POST "{\\"Canonicalize\\":true,\\"JobHCL\\":\${source#*:}}"
     [ "$code" != 200 ] || job=$answer
   fi
   ask ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
-  tell
+  report
 else
-  tell
-  tell
+  report
+  report
 fi
 ${planJob(id, hcl)}
-tell
+report
 `
 
 /** The job that runs, unless it was stopped. */
-export const runningIn = (told: Answer | undefined): SubmittedJob | undefined => {
-  if (told?.status !== 200) return undefined
-  const job: SubmittedJob = JSON.parse(told.text)
+export const runningIn = (reported: Answer | undefined): SubmittedJob | undefined => {
+  if (reported?.status !== 200) return undefined
+  const job: SubmittedJob = JSON.parse(reported.text)
   return job.Stop === true ? undefined : job
 }
 

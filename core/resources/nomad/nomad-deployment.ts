@@ -76,9 +76,9 @@ const look = ({
   job: { id },
   tasks,
 }: NomadDeploymentWant): string => `${accessOf(access)}ask ${quote(`/v1/job/${id}`)}
-tell
+report
 ask ${quote(`/v1/job/${id}/deployment`)}
-tell
+report
 [ "$(field Status)" = successful ] || evidence ${quote(id)} "$(field ID)" ${quote(tasks.join(' '))}`
 
 const haveOf = ({ job: { id } }: NomadDeploymentWant, answers: readonly Answer[]): NomadDeploymentHave | Unknown => {

@@ -22,7 +22,7 @@ export type ServiceHave = Readonly<{
   marker: Marker | undefined
   restart: Inputs
   reload: Inputs
-  /** What others put over it. */
+  /** Foreign drop-ins and masks. */
   overrides: readonly Override[]
 }>
 

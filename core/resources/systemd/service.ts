@@ -33,7 +33,7 @@ export type ServiceOptions = {
   reloadBeforeRestart?: ReloadFirst
   /** A command that fails where the unit would not start with its configuration. Then it is neither started nor restarted. */
   validate?: string
-  /** Names of drop-ins of others that say how it runs and are right, such as `override.conf`. Any other one is refused. */
+  /** Names of foreign drop-ins that say how it runs and are right, such as `override.conf`. Any other one is refused. */
   keep?: readonly string[]
   /** Units that it cannot run without, such as its socket. So a mask on one is found before the package is installed. */
   needs?: readonly string[]
@@ -101,7 +101,7 @@ export const service = (name: string, options: ServiceOptions): Resource<Service
 const withinOf = (name: string, { within = '600s' }: Pick<ServiceOptions, 'within'>): number =>
   checkSeconds(`service ${name}`, 'within', within)
 
-/** @throws ProbeError where others say how the unit runs: then it does not run as its role relies on. */
+/** @throws ProbeError where foreign settings change how the unit runs: then it does not run as its role relies on. */
 const refuseOverrides = ({ keep }: ServiceOptions, { overrides }: Have): void => {
   const refused = overrides.filter(({ path, matters }) => matters && !keep?.includes(nameOf(path)))
   if (refused.length === 0) return

@@ -95,7 +95,7 @@ const look = (id: string, want: CrateUserWant): string =>
     sql(PRIVILEGES, id),
     `${accessOf({ ...CRATE, user: id, token: want.password })}${sql('SELECT 1')}`,
     '',
-  ].join('tell\n')
+  ].join('report\n')
 
 const haveOf = (answers: readonly Answer[]): CrateUserHave | Unknown => {
   const [allocations, users, privileges, own] = answers as readonly [Answer, Answer, Answer, Answer]

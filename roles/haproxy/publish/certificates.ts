@@ -98,7 +98,7 @@ const program = ({ host, hosts, vars, secrets }: Input): Resource => {
   })
 }
 
-/** Then a new cluster may be one that is about to be restored, with its certificates; servers can tell. */
+/** Then a new cluster may be one that is about to be restored, with its certificates. Servers can detect that. */
 const hasBackups = (host: Host): boolean => place(varsOf(host, BackupVars)) !== undefined
 
 const settings = ({ vars, secrets }: Input): readonly Resource[] => {

@@ -116,7 +116,7 @@ ${await replaceFile({ owner: want.owner, group: want.group, mode: '0600', conten
   ],
 }
 
-/** HAProxy's configuration, merged with the changes of others, such as the Data Plane API. @throws DeclarationError */
+/** HAProxy's configuration, merged with foreign changes, such as the Data Plane API. @throws DeclarationError */
 export const haproxyConfig = (path: string, options: HaproxyConfigOptions): Resource<HaproxyConfigWant> => {
   const resource = `haproxyConfig ${path}`
   const { content, foreign = 'keep', own = [], formerly = {}, state = '/var/lib/caravan/haproxy' } = options

@@ -10,7 +10,7 @@ import {
 } from '../../../core/resources/common/observe.ts'
 import { type Refused, refusedIn } from './refused.ts'
 
-/** What was last written: the text of the role, and the sha256 of the file, where changes of others are in it too. */
+/** What was last written: the text of the role, and the sha256 of the file, where foreign changes are in it too. */
 type Base = Readonly<{ text: string; written: string }>
 
 /** HAProxy's configuration as it is on a host. */
@@ -46,7 +46,7 @@ packaged() {
 
 type Paths = readonly [file: string, stamp: string]
 
-/** Prints `-` for a valid file, or where nobody can tell; else what the validator says. */
+/** Prints `-` for a valid file, or without a validator. Else prints the validator's message. */
 const judged = (file: string, validate: string | undefined): string =>
   validate === undefined
     ? 'echo -'

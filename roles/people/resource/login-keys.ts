@@ -62,7 +62,7 @@ mv -f ${ROOT_KEYS}.caravan ${ROOT_KEYS}`,
       ...Object.entries(want).map(
         ([name, keys]) => `printf '%s\\n' ${words(keys)} >.next; chmod 0644 .next; mv -fT .next ${quote(name)}`,
       ),
-      `rm -f -- ${words(revoked.filter((name) => !Object.hasOwn(want, name)))}`,
+      ...revoked.filter((name) => !Object.hasOwn(want, name)).map((name) => `rm -f -- ${quote(name)}`),
       // not the session of this run
       ...revoked.map((name) => `[ "$SUDO_USER" = ${quote(name)} ] || sign_out ${quote(name)}`),
     ].join('\n')

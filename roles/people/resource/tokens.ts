@@ -57,7 +57,7 @@ const tokensIn = (text: string): readonly Token[] => {
 
 const tokensType: ResourceType<Want, readonly Token[]> = {
   name: 'tokens',
-  probe: (all) => `${ASK}${all.map(({ want }) => `${accessOf(want.api)}ask /v1/acl/tokens\ntell\n`).join('')}`,
+  probe: (all) => `${ASK}${all.map(({ want }) => `${accessOf(want.api)}ask /v1/acl/tokens\nreport\n`).join('')}`,
   parse: (output) =>
     answersIn('tokens', output).map(({ status, text }) => (status === 200 ? tokensIn(text) : noAnswer(status, text))),
   diff: (want, have) => {

@@ -263,7 +263,7 @@ const OTHERS: readonly [title: string, file: string, text: string, found: boolea
   ['ours', 'example.sources', 'URIs: https://apt.example.com\nSuites: bookworm', false],
 ]
 
-test('the same repository in a file of others is an error of the plan', async (t) => {
+test('the same repository in a foreign file is an error of the plan', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   for (const [title, name, text, found] of OTHERS) {
