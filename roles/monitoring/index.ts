@@ -53,8 +53,18 @@ const health = ({ host, hosts }: HealthInput<MonitoringVars>): readonly HealthCh
       judge: (answer) => answer === 'all',
     }),
   ),
-  ...(runsPrometheus(host, hosts) ? [alertmanagerAnswers] : []),
+  ...(runsPrometheus(host, hosts) ? [rulesWork(host), alertmanagerAnswers] : []),
 ]
+
+/** A rule that fails never fires. */
+const rulesWork = ({ privateIp }: Host): HealthCheck => ({
+  name: 'rules that fail',
+  ask: `${curl(`http://${privateIp}:${PORTS.prometheus}/api/v1/rules`)} |
+jq -r '[.data.groups[].rules[] | select(.health == "err") | .name + ": " + .lastError][0] // "none"'`,
+  expect: 'none',
+  problem: (answer) => `Prometheus cannot evaluate a rule: ${answer}`,
+  judge: (answer) => answer === 'none',
+})
 
 const alertmanagerAnswers: HealthCheck = {
   name: 'alertmanager answers',

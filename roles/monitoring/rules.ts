@@ -32,8 +32,9 @@ export const rulesOf = (input: Input) => {
 }
 
 // Nomad drops a counter that was idle for a minute, so `increase` would miss most restarts.
+// `+ 0` drops the name of the metric, so that both sides are one series.
 const RESTART = 'nomad_client_allocs_restart'
-const RESTARTS = `(${RESTART} - ${RESTART} offset 30s) > 0 or (${RESTART} unless ${RESTART} offset 30s)`
+const RESTARTS = `(${RESTART} - ${RESTART} offset 30s) > 0 or (${RESTART} + 0 unless ${RESTART} offset 30s)`
 
 const ofCluster = ({ host, hosts }: Input): readonly Alert[] => {
   const servers = serversOf(hosts).filter(isMonitored)

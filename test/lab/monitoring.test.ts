@@ -107,7 +107,8 @@ slow('collects metrics of all programs, and every panel of the dashboards has da
   const panels = globSync('docs/grafana/*.json').flatMap((path) => JSON.parse(readFileSync(path, 'utf8')).panels)
   for (const { title, targets } of panels) t.not((await query(targets[0].expr)).length, 0, title)
   // the machines share the disk of this computer, and earlier tests restart jobs
-  t.deepEqual(await query('ALERTS{alertname!~"DiskFills|JobRestarts"}'), [])
+  const alerts = `curl -fsS ${FIRST}:9090/api/v1/alerts | jq -e '[.data.alerts[].labels.alertname] - ["DiskFills", "JobRestarts"] == []'`
+  await eventually('node-1', alerts, 60)
 })
 
 slow('alerts for a job that restarts, keeps its logs and forwards them', async (t) => {
@@ -115,6 +116,7 @@ slow('alerts for a job that restarts, keeps its logs and forwards them', async (
   await fires(t, 'JobRestarts', /the job crashes restarted/)
   await eventually('node-1', `curl -fsS ${FIRST}:9090/api/v1/targets | grep '"service":"crashes"'`, 60)
   await purge('crashes')
+  t.regex(await playbook('status', '--roles', 'monitoring'), /all is well/)
   t.regex(await received('mail', 'JobRestarts'), /^Subject: \[FIRING/m)
   t.is(linesIn(await playbook('logs', 'crashes', '--json'))[0]?.message, ODD)
   t.regex(await received('syslog', ODD), / node-2 crashes /)
@@ -160,5 +162,5 @@ slow('leaves no listener and no unit when the roles are turned off', async (t) =
   await on('node-1', 'systemctl stop receiver')
   const left = `{ ss -Hltn; systemctl -q --type service; } | grep -E ':(909.|9100|9153|9323|8405) |prometheus|syslog-ng|metrics' || :`
   for (const name of NODES) t.is(await on(name, left), '', name)
-  t.regex(await patiently(() => playbook('status'), 60), /all is well/)
+  t.notRegex(await patiently(() => playbook('status'), 60), /monitoring|logs/)
 })

@@ -16,7 +16,7 @@ import { byId, declared, facts, hosts, names, releasesOf, secretsOf, textOf } fr
 const siteWith = (vars: object, all: readonly Play[] = plays) => {
   const roles = all.map(({ role }) => role)
   const text = JSON.stringify({
-    vars,
+    vars: { crate: { nodes: 1 }, ...vars },
     groups: { servers: ['a'] },
     hosts: { a: { address: 'a', privateIp: '10.33.0.2', slot: 0 }, b: { address: 'b', privateIp: '10.33.0.3' } },
   })
