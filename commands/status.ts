@@ -1,7 +1,9 @@
 import { readCatalogue } from '../core/artifacts/catalogue.ts'
 import { programsIn, type ReleasesInput } from '../core/artifacts/releases.ts'
 import { compared } from '../core/converge/health.ts'
+import type { Host } from '../core/declare/host.ts'
 import { hostsOfPlay, type Play } from '../core/declare/play.ts'
+import { ownVarsOf } from '../core/declare/role.ts'
 import { CaravanError } from '../core/errors.ts'
 import type { Emit } from '../core/events/schema.ts'
 import { quote } from '../core/local/quote.ts'
@@ -106,11 +108,18 @@ const askHetzner = async ({ inventory, hosts, options }: Input): Promise<Pick<Lo
 
 const seenBy = (looked: Looked, chosen: readonly Play[], { inventory, hosts, options }: Input): Seen => {
   const names = hosts.map(({ name }) => name)
-  const roles = [...Map.groupBy(chosen, ({ role }) => role.name)].map(([name, plays]) => ({
+  // a role that is off appears only where it has left something, such as a login
+  const isShown = ({ role }: Play, host: Host): boolean =>
+    !role.isOff?.({ cluster: inventory.cluster, vars: ownVarsOf(role, host) }) ||
+    (looked.planned[host.name] ?? []).some((one) => one.role === role.name && one.kind === 'firm')
+  const all = [...Map.groupBy(chosen, ({ role }) => role.name)].map(([name, plays]) => ({
     name,
     builtOn: [...new Set(plays.flatMap(({ role }) => role.builtOn))],
-    hosts: plays.flatMap((play) => hostsOfPlay(play, inventory).map((host) => host.name)),
+    hosts: plays.flatMap((play) =>
+      hostsOfPlay(play, inventory).flatMap((host) => (isShown(play, host) ? [host.name] : [])),
+    ),
   }))
+  const roles = all.filter((role) => role.hosts.length > 0 || options.roles.includes(role.name))
   return {
     ...{ ...looked, hosts: names, roles },
     commands: {

@@ -26,6 +26,7 @@ export const defineOptionalRole = <Schema extends z.ZodType>(
   defineRole(name, schema, (input) => (isEnabled(schema, input.vars) ? resources(input) : off(input)), {
     ...options,
     yieldsName: true,
+    isOff: ({ vars }) => !isEnabled(schema, vars),
     health: (input) => (health && isEnabled(schema, input.vars) ? health(input) : []),
     ports: (input) => (ports && isEnabled(schema, input.vars) ? ports(input) : []),
   })

@@ -103,6 +103,8 @@ export type Role<Vars = any> = Readonly<{
   reads: readonly z.ZodType[]
   /** True: where a project has its own role of this name, the vars under that name are the project's. */
   yieldsName?: boolean
+  /** Whether the inventory turns it off. `status` then does not show it as healthy. Default: never. */
+  isOff?: ((input: Pick<HealthInput<Vars>, 'cluster' | 'vars'>) => boolean) | undefined
 }>
 
 /** What a role may say of itself besides its resources. */
@@ -123,6 +125,7 @@ export type RoleOptions<Vars> = Partial<
     | 'images'
     | 'reads'
     | 'yieldsName'
+    | 'isOff'
   > & {
     /** A script that fails while the role cannot lose this host. `spares` is its former name. */
     canStop: Role<Vars>['spares']
@@ -153,6 +156,7 @@ export const defineRole = <Schema extends z.ZodType>(
     images = () => [],
     reads = [],
     yieldsName = false,
+    isOff,
   }: RoleOptions<z.infer<Schema>> = {},
 ): Role<z.infer<Schema>> =>
   Object.freeze({
@@ -173,6 +177,7 @@ export const defineRole = <Schema extends z.ZodType>(
     images,
     reads,
     yieldsName,
+    isOff,
   })
 
 /** For each name, the role whose schema checks its vars. */

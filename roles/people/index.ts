@@ -6,6 +6,7 @@ import {
   type People,
   packages,
   type Resource,
+  type RoleOptions,
   underDeadMan,
   z,
 } from '../../core/index.ts'
@@ -27,6 +28,8 @@ const deadMan = restoring('people', [KEYS, ROOT_KEYS, SUDOERS, `${DROP_INS}/${DR
 
 export const PeopleVars = z.strictObject({})
 
+export const optional: RoleOptions<unknown> = { yieldsName: true, isOff: ({ cluster }) => cluster.people === undefined }
+
 /** Logins for the `people` of the inventory. Accounts come last, because the switch cannot restore a deleted one. */
 export default defineRole(
   'people',
@@ -45,7 +48,7 @@ export default defineRole(
       accounts(names),
     ]
   },
-  { yieldsName: true },
+  optional,
 )
 
 // The accounts have no password. Source: sudoers(5)

@@ -1,7 +1,7 @@
 import { consulPolicy, defineRole, http, onOne, type Resource, type Secrets } from '../../core/index.ts'
 import { managed } from '../consul/cluster.ts'
 import { asManager } from '../nomad/api.ts'
-import { PeopleVars } from './index.ts'
+import { optional, PeopleVars } from './index.ts'
 import { personalTokens, READER } from './resource/tokens.ts'
 
 /** A token of Consul and one of Nomad for each person. */
@@ -14,7 +14,7 @@ export default defineRole(
       personalTokens({ program: 'consul', api: managed(secrets), people }),
       personalTokens({ program: 'nomad', api: asManager(secrets), people }),
     ),
-  { secrets: { 'consul-management-token': 'uuid', 'nomad-management-token': 'uuid' }, yieldsName: true },
+  { secrets: { 'consul-management-token': 'uuid', 'nomad-management-token': 'uuid' }, ...optional },
 )
 
 // Keys, variables and the files of tasks hold secrets, so readers do not get them.
