@@ -37,6 +37,8 @@ const pages = new Map(
 const filled = (/** @type {string} */ path, /** @type {Record<string, string>} */ texts) =>
   Object.entries(texts).reduce((page, [name, text]) => withGenerated(page, name, text), read(path))
 const recipe = (/** @type {string} */ name) => `\`\`\`yaml\n${read(`docs/ci/${name}.yaml`)}\`\`\``
+const plan = read('test/terminal/screens/drift.txt').split('\n')
+const shortPlan = [...plan.slice(0, 4), '        …', ...plan.slice(9, 11), '…', ...plan.slice(-3)].join('\n')
 const firewall = 'docs/roles/firewall.md'
 const made = [
   ['docs/commands.md', withGenerated(read('docs/commands.md'), 'commands', await commandReference())],
@@ -45,7 +47,7 @@ const made = [
   [
     'README.md',
     filled('README.md', {
-      screen: `\`\`\`console\n$ npx zx playbooks/site.mjs --check\n${read('test/terminal/screens/drift.txt')}\`\`\``,
+      screen: `\`\`\`console\n$ npx zx playbooks/site.mjs --check\n${shortPlan}\`\`\``,
     }),
   ],
   ['docs/roles/people.md', filled('docs/roles/people.md', { person: keysTable(personSchema, '`people.NAME.`') })],

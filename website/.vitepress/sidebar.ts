@@ -19,7 +19,15 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'faults',
   ].map((page) => `docs/${page}`),
   'Your own': ['docs/playbooks', 'CONTRIBUTING', 'docs/nomad-job', 'docs/publish'],
-  Reference: ['docs/commands', 'docs/resources', 'website/reference', 'docs/events', 'docs/compatibility', 'CHANGELOG'],
+  Reference: [
+    'docs/commands',
+    'docs/resources',
+    'website/reference',
+    'docs/events',
+    'docs/benchmarks',
+    'docs/compatibility',
+    'CHANGELOG',
+  ],
 }
 
 /** Where the title of a page does not say why somebody would look there. */
