@@ -1,11 +1,5 @@
 import { type Resource, ready, withApi } from '../../core/index.ts'
-import { ASK_NODE, asking, asOwnNode } from './api.ts'
-
-/**
- * A node that registers before the new leader has its keys is refused, and waits 15 to 30 s. Any successful request of the client
- * ends that wait, and this question makes it send one. Source: hashicorp/nomad, client/rpc.go, fireRpcRetryWatcher
- */
-const REGISTER_NOW = `${asking('/v1/client/stats')} >/dev/null 2>&1`
+import { ASK_NODE, asOwnNode } from './api.ts'
 
 /**
  * Whether jobs can run on the host. Its node registers once there is a leader, so servers ask after their gate. A former
@@ -16,7 +10,7 @@ export const nodeIsReady = (): Resource =>
     check: withApi(
       'whether the node is ready',
       asOwnNode,
-      `{ ${ASK_NODE}; } >/dev/null || { ${REGISTER_NOW}; exit 1; }
+      `{ ${ASK_NODE}; } >/dev/null || exit
 case $answer in *'"Status":"ready"'*) ;; *) echo 'the node is not ready'; exit 1 ;; esac
 docker=\${answer#*'"docker":{"Attributes":'}
 [ "$docker" != "$answer" ] || docker=
