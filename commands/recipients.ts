@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { type Cluster, CONTROLLER } from '../core/declare/host.ts'
+import type { RunInput } from '../core/converge/host-run.ts'
+import { type Cluster, CONTROLLER, controllerHost } from '../core/declare/host.ts'
 import { type Play, play } from '../core/declare/play.ts'
 import { apiType, declare } from '../core/declare/resource.ts'
 import { defineRole } from '../core/declare/role.ts'
@@ -14,14 +15,17 @@ export const recipientsIn = (chosen: readonly Play[], { people = {} }: Cluster):
     ? Object.fromEntries(Object.entries(people).flatMap(([name, { age }]) => (age === undefined ? [] : [[name, age]])))
     : undefined
 
-/** A play that shows new and former recipients in the plan. There is none where they are right. */
-export const recipientsPlay = (
+type Scope = Pick<RunInput, 'plays' | 'selected' | 'hosts'>
+
+/** Adds a play that shows new and former recipients in the plan, where there are any. */
+export const withRecipients = (
+  { plays, selected, hosts }: Scope,
   file: SecretsFile | undefined,
   options: Pick<CommonOptions, 'lab' | 'inventory'>,
   emit: Emit,
-): readonly Play[] => {
+): Scope => {
   const pending = file?.recipientChanges() ?? []
-  if (file === undefined || pending.length === 0) return []
+  if (file === undefined || pending.length === 0) return { plays, selected, hosts }
   for (const { name, from } of pending.filter(({ from }) => from !== undefined))
     emit({
       event: 'warning',
@@ -35,5 +39,11 @@ export const recipientsPlay = (
     api: { observe: async () => [file.recipientChanges()], change: async () => {} },
   })
   const role = defineRole('people', z.strictObject({}), () => [declare(type, 'of secrets.age', null)])
-  return [play(role, { on: CONTROLLER })]
+  // a controller that joins only for this must not run its other plays, such as Hetzner's firewall
+  const kept = [...selected].filter((index) => hosts.includes(controllerHost) || plays[index]?.on !== CONTROLLER)
+  return {
+    plays: [...plays, play(role, { on: CONTROLLER })],
+    selected: new Set([...kept, plays.length]),
+    hosts: [...new Set([controllerHost, ...hosts])],
+  }
 }

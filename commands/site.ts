@@ -25,7 +25,7 @@ import { withKept } from './kept-releases.ts'
 import { nextLines, nextStepsOf } from './next-steps.ts'
 import { establishedServer, saveSecrets, secretsPlace } from './opening-secrets.ts'
 import { withGuards } from './public-ports.ts'
-import { recipientsIn, recipientsPlay } from './recipients.ts'
+import { recipientsIn, withRecipients } from './recipients.ts'
 import { releasesInput } from './releases.ts'
 import { reportFlag, withReport } from './report.ts'
 import { type Playbook, type PlaybookInput, runPlaybook } from './runner.ts'
@@ -75,7 +75,8 @@ export const runSite = async (
   let planned: NewPlan = {}
   const people = only === undefined ? recipientsIn(chosen, inventory.cluster) : undefined
   const { secrets, file: secretsFile } = await openSecrets({ ...secretsInputOf(plays, selected, input), people })
-  const rekeying = recipientsPlay(secretsFile, options, ui.emit)
+  // alone: what they ask and do is not compared with the site
+  const scope = { plays: only ?? plays, selected: only === undefined ? selected : new Set(only.keys()), hosts: taking }
   const exit = await run({
     id: runId(),
     playbook,
@@ -87,11 +88,8 @@ export const runSite = async (
       await lock.save()
       await beforeApply?.(secrets, secretsFile)
     },
-    // alone: what they ask and do is not compared with the site
-    plays: only ?? [...plays, ...rekeying],
-    selected: new Set(only?.keys() ?? [...selected, ...rekeying.map(() => plays.length)]),
+    ...withRecipients(scope, secretsFile, options, ui.emit),
     together: only !== undefined,
-    hosts: rekeying.length === 0 ? taking : [...new Set([controllerHost, ...taking])],
     check: options.check,
     forks: options.forks,
     lockWait: options.lockWait,

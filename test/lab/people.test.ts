@@ -110,7 +110,7 @@ test('takes everything from a person who is removed, and shows it in the plan', 
   await on('node-1', `echo ${anna.keys[0]} >>/root/.ssh/authorized_keys`)
   t.true(can('root', 'anna'))
   writeFileSync(labInventory(), original)
-  const ran = await converged(t, ...ROLES)
+  const ran = await converged(t)
   const plan = [...planOf(ran, 'node-1'), ...planOf(ran, 'controller')].join('\n')
   t.log(plan)
   for (const what of ['keys of people', 'accounts of people', 'in consul', 'in nomad', 'secrets.age'])
