@@ -7,7 +7,7 @@ import { examining, type Health, type Question } from '../core/converge/health.t
 import type { RunInput } from '../core/converge/host-run.ts'
 import { run } from '../core/converge/run.ts'
 import type { Host } from '../core/declare/host.ts'
-import { hostsOfPlay, type Play, portsIn } from '../core/declare/play.ts'
+import { type Play, playsOfHost, portsIn } from '../core/declare/play.ts'
 import { noProviders, type Providers } from '../core/declare/providers.ts'
 import { ownVarsOf } from '../core/declare/role.ts'
 import type { Emit, ErrorEvent, PlannedEvent } from '../core/events/schema.ts'
@@ -115,9 +115,7 @@ export const questionsFor = (
   { secrets, image }: Known,
   portsOf = portsIn(plays, inventory),
 ): readonly Question[] =>
-  plays.flatMap((play) => {
-    if (!hostsOfPlay(play, inventory).some(({ name }) => name === host.name)) return []
-    const { role } = play
+  playsOfHost(plays, host, inventory).flatMap(({ role }) => {
     const { hosts, cluster } = inventory
     const vars = ownVarsOf(role, host)
     const input = { host, hosts, cluster, vars, secrets: secrets(role, true), image, portsOf }

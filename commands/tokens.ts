@@ -6,6 +6,7 @@ import type { Transport } from '../core/remote/transport.ts'
 import { consulApi } from '../core/resources/consul/acl.ts'
 import type { HttpAccess } from '../core/resources/http/access.ts'
 import { withApi } from '../core/resources/http/client.ts'
+import { nomadAccess } from '../core/resources/nomad/nomad.ts'
 import { Secret } from '../core/secrets/secret.ts'
 import { commandOf } from '../core/terminal/cli.ts'
 import { didYouMean } from '../core/text/nearest.ts'
@@ -22,8 +23,6 @@ const usage = {
   common: ['inventory', 'lab', 'acceptNewHostKeys'],
 } as const
 
-const NOMAD = { url: 'https://127.0.0.1:4646', ca: '/etc/nomad.d/tls/ca.pem', tokenHeader: 'X-Nomad-Token' }
-
 export const tokens = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab }, [], async (input) => {
     const { inventory, options, fleet } = input
@@ -39,7 +38,10 @@ export const tokens = (lab: BootLab): Promise<void> =>
       )
     const { secrets } = (await openFile(secretsPlace(input))).store
     const secret = (key: string) => Secret.of(key, String(secrets[key]))
-    const apis = [{ ...NOMAD, token: secret('nomad-management-token') }, consulApi(secret('consul-management-token'))]
+    const apis = [
+      nomadAccess('tokens', { ca: '/etc/nomad.d/tls/ca.pem', token: secret('nomad-management-token') }),
+      consulApi(secret('consul-management-token')),
+    ]
     const errors: unknown[] = []
     for (const server of serversOf(inventory.hosts)) {
       const [found] = await openHosts([server], { ...fleet, forks: 1, failed: (_, error) => errors.push(error) }, () =>

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { CONTROLLER, type HostWithFacts } from '../declare/host.ts'
 import { markPath } from '../declare/mark.ts'
-import { hostsOfPlay, type Play } from '../declare/play.ts'
+import { type Play, playsOfHost } from '../declare/play.ts'
 import type { Providers } from '../declare/providers.ts'
 import { writtenBy } from '../declare/resource.ts'
 import { ProbeError } from '../errors.ts'
@@ -40,7 +40,7 @@ export const orphansIn = (
   const lines = output.split('\n')
   if (lines.at(-2) !== END)
     throw new ProbeError('the host did not report what Caravan installed', { host: host.name, hint: 'ask again' })
-  const isOwn = (play: Play) => hostsOfPlay(play, inventory).some(({ name }) => name === host.name)
+  const own = playsOfHost(plays, host, inventory)
   const pathsBy = (play: Play, used: boolean): readonly string[] => [
     ...(play.cluster === undefined ? [] : [markPath(play.cluster.name)]),
     ...play.role
@@ -51,11 +51,11 @@ export const orphansIn = (
         ),
       ),
   ]
-  const declared = new Set(plays.filter(isOwn).flatMap((play) => pathsBy(play, true)))
+  const declared = new Set(own.flatMap((play) => pathsBy(play, true)))
   // an archive may be declared by the directory that it fills
   const left = lines.slice(0, -2).filter((path) => !declared.has(path) && !declared.has(dirname(path)))
   if (left.length === 0) return []
-  const others = plays.filter((play) => play.on !== CONTROLLER && !isOwn(play))
+  const others = plays.filter((play) => play.on !== CONTROLLER && !own.includes(play))
   const known = others.map((play) => ({ role: play.role.name, paths: pathsBy(play, false) }))
   return left.map((path) => ({ host: host.name, path, role: known.find(({ paths }) => paths.includes(path))?.role }))
 }

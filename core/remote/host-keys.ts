@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { fingerprintOf } from '../declare/people.ts'
 import { ConnectError } from '../errors.ts'
 import { notConnected } from './diagnose.ts'
 import { OWN_CONFIG, withOwnConfig } from './own-config.ts'
@@ -103,6 +103,5 @@ const peer = (address: string) => ({ name: address, address, pinned: false, iden
 
 const hostKey = (line: string): HostKey => {
   const [, type = '', key = ''] = line.split(' ')
-  const digest = createHash('sha256').update(Buffer.from(key, 'base64')).digest('base64')
-  return { type, key, fingerprint: `SHA256:${digest.replace(/=+$/, '')}` }
+  return { type, key, fingerprint: fingerprintOf(`${type} ${key}`) }
 }

@@ -9,7 +9,7 @@ import {
 import { containersOf, NomadVars } from '../nomad/vars.ts'
 
 /**
- * A foreign firewall on the host, such as ufw, and that knows nothing of the cluster: other nodes would reach no
+ * A foreign firewall on the host, such as ufw, without rules for the cluster: other nodes would reach no
  * agent here, and containers no name server. What it lets in is not worked out: a rule that names the range, or else the
  * interface or the port, is trusted to be right, and `status.mjs` asks from the other side. Source: nft(8), iptables(8)
  */

@@ -37,12 +37,8 @@ short=$({
 [ -z "$short" ] || { printf '%s\\n' "$short"; exit 1; }`
 
 /** What can be fetched or built again, and old logs. Source: apt-get(8), journalctl(1), docker-image-prune(1) */
-const FREE_SPACE: HealthCheck['remedy'] = [
-  'exec',
-  '--limit',
-  'HOSTS',
-  'apt-get clean; journalctl --vacuum-size=200M; docker image prune -af',
-]
+export const CLEAN_UP = 'apt-get clean; journalctl --vacuum-size=200M; docker image prune -af'
+const FREE_SPACE: HealthCheck['remedy'] = ['exec', '--limit', 'HOSTS', CLEAN_UP]
 
 const REMEDY = 'free space (docs/roles/base.md, "A full disk"), or enlarge the disk'
 

@@ -1,6 +1,7 @@
 import { type HealthInput, serversOf, varsOf } from '../../core/index.ts'
 import { DRILL_HOURS } from '../backup/health.ts'
 import { BackupVars, place } from '../backup/vars.ts'
+import { CLEAN_UP } from '../base/space.ts'
 import { CrateVars } from '../crate/vars.ts'
 import { isMonitored, type MonitoringVars } from './vars.ts'
 
@@ -84,7 +85,7 @@ const OF_HOSTS: readonly Alert[] = [
 or (${FREE} < 0.4 and predict_linear(node_filesystem_avail_bytes[6h], 86400) < 0 and node_filesystem_avail_bytes offset 1h))
 unless node_filesystem_readonly == 1`,
     summary: `{{ $labels.mountpoint }} on ${HOST} has {{ $value | humanizePercentage }} of its space or inodes left`,
-    fix: `exec --limit ${HOST} 'apt-get clean; journalctl --vacuum-size=200M; docker image prune -af'`,
+    fix: `exec --limit ${HOST} '${CLEAN_UP}'`,
   },
   {
     alert: 'CertificateExpires',
