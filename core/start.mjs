@@ -6,6 +6,7 @@ import { join } from 'node:path'
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 const isPackage = import.meta.url.includes('/node_modules/')
+const hasSources = existsSync(new URL('errors.ts', import.meta.url))
 const problem =
   major < 22 || (major === 22 && minor < 19)
     ? `Caravan needs Node 22.19 or newer, and this is ${process.versions.node}: ${
@@ -13,7 +14,7 @@ const problem =
           ? 'npm install node@24 brings one into this project, and npx uses it'
           : 'start playbooks by npx, after npm ci (npx zx playbooks/site.mjs)'
       }`
-    : isPackage && existsSync(new URL('errors.ts', import.meta.url))
+    : isPackage && hasSources
       ? 'npm has not built this package, because it ran no scripts: npm install --ignore-scripts=false'
       : undefined
 if (problem !== undefined) {
@@ -25,14 +26,17 @@ if (problem !== undefined) {
 // what was stripped and compiled once is read from there: it halves the time until the first line
 module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'caravan', 'node'))
 
-// For each import Node looks up the real path and the nearest package.json, which is a quarter of a start. Caravan's own
-// relative imports need neither.
+// For each import Node looks up the real path and the nearest package.json, which is a quarter of a start. Relative imports
+// in these folders need neither. The package is bundled, and has few imports.
 const root = new URL('../', import.meta.url).href
-const [ending, format] = isPackage ? ['.js', 'module'] : ['.ts', 'module-typescript']
-const folders = ['core/', 'commands/', 'hetzner/', 'lab/', 'roles/'].map((name) => `${root}${name}`)
-module.registerHooks({
-  resolve: (specifier, context, next) =>
-    specifier.startsWith('.') && specifier.endsWith(ending) && folders.some((one) => context.parentURL?.startsWith(one))
-      ? { url: new URL(specifier, context.parentURL).href, format, shortCircuit: true }
-      : next(specifier, context),
-})
+const FOLDERS = /^(core|commands|hetzner|lab|roles|node_modules\/(zod|age-encryption|@noble))\//
+if (hasSources)
+  module.registerHooks({
+    resolve: (specifier, context, next) => {
+      const { parentURL = '' } = context
+      const isKnown = /^\..*\.[jt]s$/.test(specifier) && FOLDERS.test(parentURL.replace(root, ''))
+      if (!isKnown) return next(specifier, context)
+      const format = specifier.endsWith('.ts') ? 'module-typescript' : 'module'
+      return { url: new URL(specifier, parentURL).href, format, shortCircuit: true }
+    },
+  })

@@ -9,6 +9,7 @@ import { createServer, request as httpRequest, type IncomingMessage, type Server
 import { request as httpsRequest } from 'node:https'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { labProgram } from './processes.ts'
 
 /** Which addresses may be asked for: `http://HOST` as the machines know it → where it really is. */
 export type Upstreams = ReadonlyMap<string, URL>
@@ -104,7 +105,7 @@ export const serve = async (address: string, port: number, cache: string, allowe
   return server
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (process.argv[1] === labProgram('apt-proxy')) {
   const [address = '', port = '', cache = '', ...urls] = process.argv.slice(2)
   await serve(address, Number(port), cache, upstreams(urls))
 }

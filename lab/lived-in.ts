@@ -1,6 +1,7 @@
 /** Machines as others leave them: what stands in the way of a cluster on hosts that are not new. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { caravanRoot } from '../core/local/project.ts'
 import { quote } from '../core/local/quote.ts'
 import type { Node } from './config.ts'
 import { LabError } from './errors.ts'
@@ -15,7 +16,7 @@ export const liveIn = async (node: Node): Promise<void> => {
   const { url } = await labMirror()
   const consul = PROGRAMS.find(({ product, use }) => product === 'consul' && use === 'lab')
   const release = `${url}/releases.hashicorp.com/consul/${consul?.version}/consul_${consul?.version}_linux_${ARCH}.zip`
-  const script = `CONSUL=${release}\n${readFileSync(join(import.meta.dirname, 'lived-in.sh'), 'utf8')}`
+  const script = `CONSUL=${release}\n${readFileSync(join(caravanRoot, 'lab/lived-in.sh'), 'utf8')}`
   const { code, stdout, stderr } = await ssh(node, `sh -c ${quote(script)}`)
   if (code !== 0)
     throw new LabError(`lab: ${node.name} could not be lived in: ${(stderr || stdout).trim().split('\n').at(-1)}`)

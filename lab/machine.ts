@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { caravanRoot } from '../core/local/project.ts'
 import { CONTROLLER_LINK, labDir, type Node, PREFIX, PRIVATE, PUBLIC, ROUTER } from './config.ts'
 import { machinePath, makeDisk, rootfsOf } from './disk.ts'
 import { LabError } from './errors.ts'
@@ -10,7 +11,7 @@ import { greets } from './reachable.ts'
 import { attempt } from './shell.ts'
 import { ssh } from './ssh.ts'
 
-const script = join(import.meta.dirname, 'machine.sh')
+const script = join(caravanRoot, 'lab/machine.sh')
 const supervisor = (node: Node) => join('machines', node.name, 'supervisor')
 
 export const isOn = (node: Node): boolean => daemonPid(supervisor(node)) !== undefined

@@ -2,9 +2,10 @@
 import { spawn } from 'node:child_process'
 import { openSync, readFileSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
-import { dirname, extname, join } from 'node:path'
+import { extname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { processStat } from '../core/local/own-process.ts'
+import { caravanRoot } from '../core/local/project.ts'
 import { labPath } from './config.ts'
 import { LabError } from './errors.ts'
 import { SYSTEM } from './shell.ts'
@@ -25,8 +26,8 @@ export const daemonPid = (name: string): number | undefined => {
   }
 }
 
-/** The path of a program that stands beside a module: `.ts` here, `.js` in the package. */
-export const siblingOf = (module: string, name: string): string => join(dirname(module), `${name}${extname(module)}`)
+/** The path of a program of the lab: `.ts` here, `.js` in the package. */
+export const labProgram = (name: string): string => join(caravanRoot, 'lab', `${name}${extname(import.meta.url)}`)
 
 /** Starts a program that outlives this one, unless it already runs. Its output goes to NAME.log. */
 export const startDaemon = async (

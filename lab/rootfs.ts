@@ -4,13 +4,14 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cacheDirectory } from '../core/local/directories.ts'
+import { caravanRoot } from '../core/local/project.ts'
 import { aptSources, sourceLines } from './apt-sources.ts'
 import { PROXY_PORT, PUBLIC } from './config.ts'
 import { once } from './mirror/once.ts'
 import { run } from './shell.ts'
 import type { AptSource, System } from './systems.ts'
 
-const image = join(import.meta.dirname, 'image')
+const image = join(caravanRoot, 'lab/image')
 
 /** What Hetzner's images have and a minimal system has not. netplan.io brings python3 with it. */
 const PACKAGES = [

@@ -1,5 +1,4 @@
 import { accessSync, constants } from 'node:fs'
-import { $ } from 'zx'
 import { LabError } from './errors.ts'
 
 export type Ran = Readonly<{ code: number; stdout: string; stderr: string }>
@@ -9,6 +8,8 @@ export const SYSTEM = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/
 
 /** Runs a program, with `input` on its stdin, and says how it ended. Never throws for an exit code. */
 export const attempt = async (argv: readonly string[], input = ''): Promise<Ran> => {
+  // loaded on demand: a lab that is up runs no program
+  const { $ } = await import('zx')
   const env = { ...process.env, PATH: SYSTEM }
   const ran = await $({ quiet: true, nothrow: true, input, env })`${argv}`
   return { code: ran.exitCode ?? 1, stdout: ran.stdout, stderr: ran.stderr }

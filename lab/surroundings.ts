@@ -6,7 +6,7 @@ import { labDir, labNodes, labPath, MAX_NODES, PROXY_PORT, PUBLIC } from './conf
 import { rootfsOf } from './disk.ts'
 import { LabError } from './errors.ts'
 import { pullPlug } from './machine.ts'
-import { daemonPid, siblingOf, startDaemon, waitFor } from './processes.ts'
+import { daemonPid, labProgram, startDaemon, waitFor } from './processes.ts'
 import { listens } from './reachable.ts'
 import { ensureRequirements } from './requirements.ts'
 import { buildRootfs, pruneRootfs } from './rootfs.ts'
@@ -36,7 +36,7 @@ const takeOver = async (owner: string, log: Log): Promise<void> => {
 
 const startProxy = async (): Promise<void> => {
   if (daemonPid('apt-proxy')) return // asking apt for its sources takes longer than all else here
-  const program = siblingOf(import.meta.filename, 'apt-proxy')
+  const program = labProgram('apt-proxy')
   const listen = [PUBLIC.controller, String(PROXY_PORT)]
   const sources = await Promise.all(SYSTEMS.map(aptSources))
   const urls = new Set(sources.flat().map(({ url }) => url))

@@ -1,5 +1,6 @@
 /** The systems that the lab's machines can have. One recipe makes them all; what differs is here. */
 import { join } from 'node:path'
+import { caravanRoot } from '../core/local/project.ts'
 import { didYouMean } from '../core/text/nearest.ts'
 import { LabError } from './errors.ts'
 
@@ -37,7 +38,7 @@ const ubuntu = (name: string, title: string, packages: readonly string[]): Syste
     suite,
     components: ['main', 'universe'],
   })),
-  keyring: join(import.meta.dirname, 'ubuntu-archive.asc'),
+  keyring: join(caravanRoot, 'lab/ubuntu-archive.asc'),
   packages,
 })
 

@@ -1,10 +1,11 @@
 /**
- * npm run build: makes the package `caravan` in dist/, which has the same files in the same places as this repository:
- * JavaScript in place of TypeScript, since Node strips no types below node_modules. `npm pack ./dist` makes its archive.
+ * npm run build: makes the package `caravan` in dist/: bundled JavaScript, since Node strips no types below node_modules,
+ * and types, templates and docs in the same places as here. `npm pack ./dist` makes its archive.
  */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { bundle } from './bundle.ts'
 
 const root = join(import.meta.dirname, '..')
 const dist = join(root, 'dist')
@@ -35,6 +36,8 @@ const built = (path: string) => {
   const code = path.replace(/\.ts$/, '.js')
   return { types: code.replace(/\.(m?)js$/, '.d.$1ts'), default: code }
 }
+
+await bundle(root, dist, Object.values(own.exports), Object.keys(own.dependencies))
 
 const { ava } = devDependencies
 const made = {

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { PrivateKey } from 'openpgp'
 import { type Catalogue, readCatalogue } from '../../core/artifacts/catalogue.ts'
 import { asCaravanError } from '../../core/errors.ts'
+import { caravanRoot } from '../../core/local/project.ts'
 import { unpackFromConda } from './conda.ts'
 import { goBuild, requireGo } from './go.ts'
 import { fingerprintOf, makeKey, readKey } from './key.ts'
@@ -16,7 +17,7 @@ import type { Fetch } from './publishers.ts'
 
 type Log = (line: string) => void
 
-export const catalogue = (): Catalogue => readCatalogue(join(import.meta.dirname, '..', '..', 'versions.yaml'))
+export const catalogue = (): Catalogue => readCatalogue(join(caravanRoot, 'versions.yaml'))
 
 /** The one key of this computer's labs. */
 export const labKey = async (): Promise<PrivateKey> => readKey(await once(mirrorPath('signing-key.asc'), makeKey))

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { chmod, copyFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { caravanRoot } from '../../core/local/project.ts'
 import { run } from '../shell.ts'
 import { packLayer } from './archive.ts'
 import { brought, broughtImage } from './brought.ts'
@@ -57,7 +58,7 @@ export const labImages = async (log: Log): Promise<readonly Image[]> => {
 
 /** Waits for signals, as Kubernetes' `pause` does. */
 const pauseImage = async (): Promise<Image> => {
-  const source = join(import.meta.dirname, 'images', 'pause')
+  const source = join(caravanRoot, 'lab/mirror/images/pause')
   const layer = await layerOf(`pause-${hashOf(source, ARCH)}`, async (root) => {
     const go = { cgo: false, tags: [], ldflags: ['-s', '-w'] }
     await goBuild({ module: source, packages: ['.'], output: join(root, 'pause'), ...go })
@@ -81,7 +82,7 @@ const busyboxImage = async (log: Log): Promise<Image> => {
 
 /** What stands in for CrateDB, whose own image only its vendor has; the check of its job calls it `curl`. */
 const crateStandInImage = async (): Promise<Image> => {
-  const source = join(import.meta.dirname, 'images', 'crate-stand-in')
+  const source = join(caravanRoot, 'lab/mirror/images/crate-stand-in')
   const layer = await layerOf(`crate-stand-in-${hashOf(source, ARCH)}`, async (root) => {
     const go = { cgo: false, tags: [], ldflags: ['-s', '-w'] }
     for (const directory of ['bin', 'data', 'tmp', 'crate']) await mkdir(join(root, directory))

@@ -5,7 +5,7 @@
 import type { Inventory } from '../../core/inventory/read.ts'
 import { labPath, MIRROR_PORT, PUBLIC } from '../config.ts'
 import { LabError } from '../errors.ts'
-import { siblingOf, startDaemon, waitFor } from '../processes.ts'
+import { labProgram, startDaemon, waitFor } from '../processes.ts'
 import { listens } from '../reachable.ts'
 import { bring, brought, broughtSite } from './brought.ts'
 import { catalogue, isThere, labKey, obtain, sitesOf, take } from './build.ts'
@@ -97,7 +97,7 @@ const spareOf = ({ use, product }: Program): Program | undefined =>
 
 export const startMirror = async (log: Log): Promise<void> => {
   const key = await labKey()
-  const program = siblingOf(import.meta.filename, 'server')
+  const program = labProgram('mirror/server')
   const listen = [PUBLIC.controller, String(MIRROR_PORT)]
   const sites = [dataplaneapi(), ...PROGRAMS].flatMap((one) => Object.values(sitesOf(one, key)))
   await startDaemon('mirror', [process.execPath, program, ...listen, broughtSite(), ...sites])

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { cacheDirectory } from '../../core/local/directories.ts'
+import { caravanRoot } from '../../core/local/project.ts'
 import { moduleOf, type Program } from './programs.ts'
 
 /** This computer's architecture, and so the machines', as Debian and Go call it. */
@@ -11,7 +12,7 @@ export const ARCH = process.arch === 'arm64' ? 'arm64' : 'amd64'
 export const mirrorPath = (...parts: string[]): string => join(cacheDirectory(), 'mirror', ...parts)
 
 /** Of the module that pins the sources of a program. */
-export const moduleDirectory = (program: Program): string => join(import.meta.dirname, 'modules', moduleOf(program))
+export const moduleDirectory = (program: Program): string => join(caravanRoot, 'lab/mirror/modules', moduleOf(program))
 
 /** Where the binaries of a program are once they were built or unpacked: another recipe is another directory. */
 export const binariesOf = (program: Program): string => {

@@ -7,6 +7,7 @@ import { stat } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { labProgram } from '../processes.ts'
 
 const answer = async (sites: readonly string[], req: IncomingMessage, res: ServerResponse): Promise<void> => {
   const found = req.method === 'GET' || req.method === 'HEAD' ? await find(sites, req.url ?? '') : undefined
@@ -40,7 +41,7 @@ export const serve = async (address: string, port: number, sites: readonly strin
   return server
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (process.argv[1] === labProgram('mirror/server')) {
   const [address = '', port = '', ...sites] = process.argv.slice(2)
   await serve(address, Number(port), sites)
 }

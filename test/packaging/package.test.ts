@@ -162,3 +162,18 @@ ask caravan sit; ask caravan site --che; ask caravan site --limit node-1,node-; 
   const { stdout } = await execute('bash', ['-c', script], { cwd: project, env: { ...env, PATH: path } })
   t.deepEqual(stdout.trim().split('\n'), ['site', '--check', 'node-1,node-2 node-1,node-3', 'show'])
 })
+
+test('a resource of a bundled role names the same source line as in the repository', async (t) => {
+  const script = `const { resourcesOf } = await import('caravan/testing')
+const { default: role } = await import('caravan/roles/docker')
+console.log(resourcesOf(role).map(({ at }) => at).join('\\n'))`
+  const words = ['--input-type=module', '--eval', script]
+  const here = await execute(process.execPath, words, { cwd: projectRoot, env })
+  t.regex(here.stdout, /^roles\/docker\/index\.ts:\d+$/m)
+  t.is((await run(process.execPath, ...words)).stdout, here.stdout.replaceAll(/^roles/gm, 'caravan/roles'))
+})
+
+test('it has the licences of the bundled libraries', (t) => {
+  const text = readFileSync(join(own, 'dist/THIRD-PARTY-LICENSES'), 'utf8')
+  for (const name of ['zod', 'yaml', 'age-encryption', '@noble/ciphers']) t.true(text.includes(`# ${name} `), name)
+})

@@ -1,0 +1,61 @@
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import { build, type Plugin } from 'rolldown'
+
+/** The libraries that every run loads. Node needs longer to find their files than to run them. */
+const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'smol-toml', 'unixcrypt', 'yaml', 'zod']
+/** The lab starts them as processes. */
+const PROGRAMS = ['lab/apt-proxy.ts', 'lab/mirror/server.ts']
+
+/** A bundler follows only the global `require`. It keeps the loading lazy. */
+const globalRequire: Plugin = {
+  name: 'global require',
+  transform: {
+    filter: { id: /core\/secrets\/encryption\.ts$/ },
+    handler: (code) => ({ code: code.replace('const require = createRequire(import.meta.url)', ''), map: null }),
+  },
+}
+
+/** Writes a file for each export into `dist`, and their shared code into `core/bundle`. */
+export const bundle = async (
+  root: string,
+  dist: string,
+  exported: readonly string[],
+  dependencies: readonly string[],
+): Promise<void> => {
+  const entries = globSync([...exported, ...PROGRAMS], { cwd: root })
+  const external = ['caravan', 'ava', ...dependencies.filter((name) => !BUNDLED.includes(name))]
+  const { output } = await build({
+    cwd: root,
+    platform: 'node',
+    input: Object.fromEntries(entries.map((path) => [path.replace(/\.ts$/, '.js'), join(root, path)])),
+    external: (id) => external.some((name) => id === name || id.startsWith(`${name}/`)),
+    plugins: [globalRequire],
+    output: {
+      dir: dist,
+      entryFileNames: '[name]',
+      // as deep as core/local/project.ts, which finds the package's root from its own place
+      chunkFileNames: 'core/bundle/[name]-[hash].js',
+      comments: false,
+      // errors name their source line by the maps (core/text/call-site.ts)
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+      sourcemapPathTransform: (source, map) =>
+        relative(dirname(map), join(dist, relative(root, resolve(dirname(map), source)))),
+    },
+  })
+  const modules = output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))
+  writeFileSync(join(dist, 'THIRD-PARTY-LICENSES'), licencesOf(modules))
+}
+
+const licencesOf = (modules: readonly string[]): string => {
+  const directories = new Set(modules.flatMap((id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? []))
+  const texts = [...directories].sort().map((cwd) => {
+    const read = (name: string) => readFileSync(join(cwd, name), 'utf8')
+    const { name, version, license } = JSON.parse(read('package.json'))
+    const files = globSync('{LICEN,licen,NOTICE}*', { cwd })
+    if (files.length === 0) throw new Error(`${name} has no licence file: take it out of BUNDLED`)
+    return [`# ${name} ${version} (${license})`, ...files.map(read)].join('\n\n')
+  })
+  return texts.join('\n\n')
+}
