@@ -19,11 +19,12 @@ import haproxy from '../roles/haproxy/index.ts'
 import logs from '../roles/logs/index.ts'
 import monitoring from '../roles/monitoring/index.ts'
 import netplan from '../roles/netplan/index.ts'
-import nomadAcl from '../roles/nomad/acl.ts'
+import { accessControl as nomadAcl } from '../roles/nomad/acl.ts'
 import { nomadCluster } from '../roles/nomad/cluster.ts'
 import nomadInConsul from '../roles/nomad/consul.ts'
 import { noFormerNodes, noServerOfNomad } from '../roles/nomad/departure.ts'
 import nomad from '../roles/nomad/index.ts'
+import { nodesOfServers } from '../roles/nomad/node.ts'
 import people from '../roles/people/index.ts'
 import peopleTokens from '../roles/people/tokens.ts'
 import resolved from '../roles/resolved/index.ts'
@@ -56,11 +57,13 @@ export const plays = [
   play(nomadInConsul, { on: 'servers', needs: ['consul'] }),
   play(nomad, { on: 'servers', cluster: nomadCluster, needs: ['consul'] }),
   play(nomadAcl, { on: 'servers', needs: ['nomad'] }),
+  // meanwhile the servers' nodes register, which takes up to 30 s after a first election
+  play(haproxy),
+  play(nodesOfServers, { on: 'servers', needs: ['nomad'] }),
   play(nomad, { except: 'servers', needs: ['nomad'] }),
   // before CrateDB, which needs the place of a node that is gone
   play(noFormerNodes, { on: 'servers', needs: ['nomad'] }),
   play(peopleTokens, { on: 'servers', needs: ['consul', 'nomad'], permanent: true }),
-  play(haproxy),
   play(crate, { on: 'servers', needs: ['nomad'] }),
   play(backup, { on: 'servers', needs: ['consul', 'nomad'] }),
   play(monitoring, { needs: ['consul'] }),

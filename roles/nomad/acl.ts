@@ -1,18 +1,18 @@
 import { defineRole, http, onOne, type Secrets, serversOf } from '../../core/index.ts'
 import { asManager } from './api.ts'
 import { granted, hasIdentities } from './consul.ts'
-import { nodeIsReady } from './node.ts'
+import { nodesOfServers } from './node.ts'
 import { gossipKeys, managementTokens } from './rotation.ts'
 import { nomadSecrets } from './secrets.ts'
 import { NomadVars } from './vars.ts'
 import { workloads } from './workloads.ts'
 
 /**
- * The second half of the role nomad, for when the servers are a cluster: its access control, that of its clients and
- * workloads in Consul, and nodes on which jobs can run. The management token is made by us, so that nothing has to be
+ * The second half of the role nomad, for when the servers are a cluster: its access control, and that of its clients and
+ * workloads in Consul. The management token is made by us, so that nothing has to be
  * read back. Source: Nomad's "ACL" API.
  */
-export default defineRole(
+export const accessControl = defineRole(
   'nomad',
   NomadVars,
   ({ hosts, releases, secrets, vars }) => {
@@ -26,11 +26,16 @@ export default defineRole(
       ),
       ...gossipKeys(secrets, serversOf(hosts).length),
       ...managementTokens(secrets),
-      ...(vars.client ? [nodeIsReady()] : []),
     ]
   },
   { secrets: nomadSecrets, products: ({ version }) => ({ nomad: version }) },
 )
+
+/** Both in one play, for lists of plays that lack `nodesOfServers`. */
+export default {
+  ...accessControl,
+  resources: (input) => [...accessControl.resources(input), ...nodesOfServers.resources(input)],
+} as typeof accessControl
 
 // A token that Nomad does not know is refused with 403, before and after others bootstrapped it; only before it is the
 // bootstrap taken.

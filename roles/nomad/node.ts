@@ -1,5 +1,6 @@
-import { type Resource, ready, withApi } from '../../core/index.ts'
+import { defineRole, type Resource, ready, withApi } from '../../core/index.ts'
 import { ASK_NODE, asOwnNode } from './api.ts'
+import { NomadVars } from './vars.ts'
 
 /**
  * Whether jobs can run on the host. Its node registers once there is a leader, so servers ask after their gate. A former
@@ -19,3 +20,9 @@ case \${docker%%'"UpdateTime"'*} in *'"Healthy":true'*) ;; *) echo 'its docker d
     within: '120s',
     unit: 'nomad.service',
   })
+
+/** Waits until jobs can run on the servers. */
+export const nodesOfServers = defineRole('nomad', NomadVars, ({ vars }) => (vars.client ? [nodeIsReady()] : []), {
+  // an upgrade of Nomad selects its plays by this
+  products: ({ version }) => ({ nomad: version }),
+})
