@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { amended } from '../declare/amended.ts'
 import type { HostWithFacts } from '../declare/host.ts'
 import { type Play, playsOfHost, portsIn } from '../declare/play.ts'
 import { noProviders, type Providers } from '../declare/providers.ts'
@@ -78,7 +79,7 @@ const mergeResources = (one: Resource, other: Resource): Resource | undefined =>
   if (one.type !== other.type || one.id !== other.id) return undefined
   if (sameWant(one.want, other.want)) return one
   const want = one.type.merge?.(one.want, other.want)
-  return want === undefined ? undefined : Object.freeze({ ...one, want })
+  return want === undefined ? undefined : amended(one, { want })
 }
 
 // Resources inside of wants (restartOn) are compared by what they are, not by the line that names them.

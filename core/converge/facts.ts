@@ -18,10 +18,10 @@ echo "hosts $hosts"`
 
 /** Prints a host's facts, one a line, the clock first. Source: os-release(5), proc(5), ip-address(8), ssh(1) */
 export const factsFragment = `
-printf 'time %s\\n' "$(date +%s.%N)"
+date '+time %s.%N'
 . /etc/os-release
 printf 'os %s %s %s\\n' "\${ID:--}" "\${VERSION_ID:--}" "\${VERSION_CODENAME:--}"
-printf 'kernel %s\\n' "$(uname -r)"
+read -r v </proc/sys/kernel/osrelease; printf 'kernel %s\\n' "$v"
 printf 'arch %s\\n' "$(dpkg --print-architecture 2>/dev/null || uname -m)"
 printf 'cpus %s\\n' "$(nproc)"
 if [ -e /sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq ] || grep -q '^cpu MHz' /proc/cpuinfo; then echo 'speed yes'; else echo 'speed no'; fi

@@ -41,6 +41,8 @@ export type RunInput = Readonly<{
   /** The file of the secrets that the selected roles use; established servers keep which one it is. */
   secretsFile?: SecretsFile | undefined
   emit: Emit
+  /** Set by `run`: from now on, `emit` removes the secrets within this value. */
+  conceal?: (value: unknown) => void
   /** Asks whether the plan shall be applied, or a host's changed one. False: no. */
   approve: (question: 'plan' | 'changed since the plan') => Promise<boolean>
   /** Aborted when the person wants the run to end: what is being applied is finished, and nothing else begins. */

@@ -3,26 +3,32 @@ import { type Play, playsOfHost } from '../declare/play.ts'
 import { noProviders } from '../declare/providers.ts'
 import { ProbeError } from '../errors.ts'
 import { openHosts } from '../remote/open-hosts.ts'
+import { hasObserved } from './assign-owners.ts'
 import { keptSecrets } from './cluster/server-health.ts'
 import { compile, type Entry, inputFor } from './compile.ts'
 import { controllerFacts, probeApis } from './controller.ts'
 import type { ObservedFacts } from './facts.ts'
 import { sameFacts } from './facts-cache.ts'
-import { type HostRun, leaveRun, type RunInput, refuseStopped } from './host-run.ts'
-import { type Haves, type Probe, probe } from './probe.ts'
+import { eachActive, type HostRun, leaveRun, type RunInput, refuseStopped } from './host-run.ts'
+import { type Haves, type Probe, probe, probeAgain } from './probe.ts'
 
 export const observeAll = async (hostRuns: readonly HostRun[], input: RunInput): Promise<void> => {
   const { fleet, forks, emit } = input
   const byHost = new Map(hostRuns.map((hostRun) => [hostRun.host, hostRun]))
   const runOf = (host: Host) => byHost.get(host) as HostRun
+  const askers: Askers = new Map()
+  const cached = new Map<Host, Facts | undefined>()
   const connect = async (host: Host): Promise<void> => {
     refuseStopped(input)
-    if (runOf(host).api === undefined) await timed(runOf(host), 'connect', input, () => fleet.connect(host))
+    if (runOf(host).api !== undefined) return
+    cached.set(host, prepare(runOf(host), askers, input))
+    await timed(runOf(host), 'connect', input, () => fleet.connect(host))
   }
   const failed = (host: Host, error: unknown) => leaveRun(runOf(host), error, emit)
   const opening = { connect, ask: fleet.ask, forks, failed }
   const hosts = hostRuns.flatMap(({ api, host }) => (api === undefined ? [host] : []))
-  await openHosts(hosts, opening, (host) => observe(runOf(host), input))
+  await openHosts(hosts, opening, (host) => observe(runOf(host), cached.get(host), askers, input))
+  await observeUnanswered(hostRuns, askers, input)
   // what is behind an API may be about how we reach the hosts
   const controllers = hostRuns.flatMap(({ api, host }) => (api === undefined ? [] : [host]))
   await openHosts(controllers, opening, (host) => observeController(runOf(host), input))
@@ -38,13 +44,14 @@ const timed = async <T>(
   { emit }: RunInput,
   work: () => Promise<T>,
   play?: string,
+  partsOf?: (result: T) => Probe['parts'],
 ): Promise<T> => {
   emit({ event: 'phase', host: host.name, phase, ...(play === undefined ? {} : { play }) })
   const began = Date.now()
   const took = () => (Date.now() - began) / 1000
   try {
     const result = await work()
-    emit({ event: 'phaseEnd', host: host.name, phase, seconds: took() })
+    emit({ event: 'phaseEnd', host: host.name, phase, seconds: took(), ...(partsOf && { parts: partsOf(result) }) })
     return result
   } finally {
     seconds[phase === 'connect' ? 'connect' : 'probe'] += took()
@@ -52,23 +59,44 @@ const timed = async <T>(
 }
 
 const observeController = async (hostRun: HostRun, input: RunInput): Promise<void> => {
-  const host = { ...hostRun.host, facts: controllerFacts() }
-  hostRun.compiled = compile(input.plays, input.selected, host, input.inventory, input.providers)
-  hostRun.entries = hostRun.compiled
+  compileAs(hostRun, controllerFacts(), input)
   hostRun.haves = await probeMember(hostRun, hostRun.compiled, 'probe', input)
 }
 
-/** Facts and all selected resources of a host: one round trip when the cached facts still hold, else two. */
-const observe = async (hostRun: HostRun, input: RunInput): Promise<void> => {
+/** By identity, the host whose probe asks about a cluster resource. */
+type Askers = Map<string, HostRun>
+
+/** Compiles a host by its cached facts. Hosts come in inventory order, so the first candidate becomes the asker. */
+const prepare = (hostRun: HostRun, askers: Askers, input: RunInput): Facts | undefined => {
   const cached = input.cache.get(hostRun.host)
-  if (cached !== undefined) {
-    const seen = await probeAs(hostRun, cached, input)
-    if (sameFacts(seen.observed.facts, cached)) return settle(hostRun, seen, input)
-    return settle(hostRun, await probeAs(hostRun, seen.observed.facts, input), input)
-  }
-  const { observed } = await timedProbe(hostRun, [], 'facts', input)
-  const seen = await probeAs(hostRun, observed.facts, input)
-  settle(hostRun, seen, input)
+  if (cached === undefined) return undefined
+  compileAs(hostRun, cached, input)
+  for (const { identity, resource } of hostRun.compiled)
+    if (resource.one && !askers.has(identity)) askers.set(identity, hostRun)
+  return cached
+}
+
+/** Facts and all selected resources of a host: one round trip when the cached facts still hold, else two. */
+const observe = async (hostRun: HostRun, cached: Facts | undefined, askers: Askers, input: RunInput): Promise<void> => {
+  const own = () =>
+    hostRun.compiled.filter(({ identity, resource }) => !resource.one || (askers.get(identity) ?? hostRun) === hostRun)
+  const seen = await timedProbe(hostRun, own(), cached === undefined ? 'facts' : 'probe', input)
+  if (cached !== undefined && sameFacts(seen.observed.facts, cached)) return settle(hostRun, seen, input)
+  compileAs(hostRun, seen.observed.facts, input)
+  settle(hostRun, await timedProbe(hostRun, own(), 'probe', input), input)
+}
+
+/** The other candidates ask about a cluster resource only if its asker got no answer, or left the run. */
+const observeUnanswered = (hostRuns: readonly HostRun[], askers: Askers, input: RunInput): Promise<void> => {
+  const unanswered = ({ compiled, haves }: HostRun) =>
+    compiled.filter(({ identity }) => {
+      const asker = askers.get(identity)
+      return asker && !haves.has(identity) && (asker.failures.length > 0 || !hasObserved(asker, identity))
+    })
+  const candidates = hostRuns.filter((hostRun) => unanswered(hostRun).length > 0)
+  return eachActive(candidates, input, async (hostRun) => {
+    hostRun.haves = new Map([...hostRun.haves, ...(await probeMember(hostRun, unanswered(hostRun), 'probe', input))])
+  })
 }
 
 /** Observes these resources of a host once more. `play`: before it is applied; without: for the last time. */
@@ -83,10 +111,10 @@ export const observeAgain = async (
   hostRun.haves = new Map([...hostRun.haves, ...haves])
 }
 
-const probeAs = async (hostRun: HostRun, facts: Facts, input: RunInput): Promise<Probe> => {
+const compileAs = (hostRun: HostRun, facts: Facts, input: RunInput): void => {
   hostRun.compiled = compile(input.plays, input.selected, { ...hostRun.host, facts }, input.inventory, input.providers)
+  input.conceal?.(hostRun.compiled.map(({ resource }) => resource.want))
   hostRun.entries = hostRun.compiled
-  return timedProbe(hostRun, hostRun.compiled, 'probe', input)
 }
 
 const probeMember = async (
@@ -97,20 +125,21 @@ const probeMember = async (
   play?: string,
 ): Promise<Haves> => {
   const { api } = hostRun
-  if (api === undefined) return (await timedProbe(hostRun, entries, phase, input, play)).haves
   const resources = entries.map(({ resource }) => resource)
-  return timed(hostRun, phase, input, () => probeApis(resources, api), play)
+  if (api !== undefined) return timed(hostRun, phase, input, () => probeApis(resources, api), play)
+  const work = () => probeAgain(hostRun.host, hostRun.transport, resources)
+  return (await timed(hostRun, phase, input, work, play, ({ parts }) => parts)).haves
 }
 
 const timedProbe = (
   hostRun: HostRun,
   entries: readonly Entry[],
-  phase: 'facts' | 'probe' | 'verify',
+  phase: 'facts' | 'probe',
   input: RunInput,
-  play?: string,
 ): Promise<Probe> => {
   const resources = entries.map(({ resource }) => resource)
-  return timed(hostRun, phase, input, () => probe(hostRun.host, hostRun.transport, resources), play)
+  const work = () => probe(hostRun.host, hostRun.transport, resources)
+  return timed(hostRun, phase, input, work, undefined, ({ parts }) => parts)
 }
 
 const settle = (hostRun: HostRun, { observed, vitals, haves }: Probe, input: RunInput): void => {

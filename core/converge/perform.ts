@@ -4,6 +4,7 @@ import { ChangedSincePlanError } from '../errors.ts'
 import { apply, type Progress, workOf } from './apply.ts'
 import { assignOwners } from './assign-owners.ts'
 import { rollOut, waitAtGate } from './cluster/rollout.ts'
+import type { Entry } from './compile.ts'
 import { applyApis } from './controller.ts'
 import { active, eachActive, type HostRun, leaveRun, type RunInput } from './host-run.ts'
 import { observeAgain } from './observe.ts'
@@ -16,13 +17,14 @@ export const runPlay = async (
   approved: Plan,
   input: RunInput,
 ): Promise<boolean> => {
-  await assignOwnersAgain(play, hostRuns, input)
+  const observed = await assignOwnersAgain(play, hostRuns, input)
   const taking = active(hostRuns).filter(({ entries }) => entries.some((entry) => entry.play === play))
   if (taking.length === 0) return true
   const plans = new Map<HostRun, readonly Planned[]>()
   await eachActive(taking, input, async (hostRun) => {
-    const fresh =
-      hostRun.touched || hostRun.stale ? await replan(hostRun, play, input) : approved.get(hostRun.host.name)?.planned
+    const isOutdated = hostRun.touched || hostRun.stale
+    if (isOutdated && !observed.has(hostRun)) await observeAgain(hostRun, ofPlay(hostRun.entries, play), input, play)
+    const fresh = isOutdated ? replan(hostRun, play) : approved.get(hostRun.host.name)?.planned
     plans.set(
       hostRun,
       (fresh ?? []).filter((planned) => planned.play === play),
@@ -51,24 +53,32 @@ export const runPlay = async (
 const isDisruptive = ({ kind, resource, changes }: Planned): boolean =>
   kind !== 'wait' && (kind === 'provisional' || !resource.type.nonDisruptive?.(changes))
 
-/** What may have been changed on any host of a cluster, or whose owner has left, is observed by all candidates again. */
-const assignOwnersAgain = async (play: number, hostRuns: readonly HostRun[], input: RunInput): Promise<void> => {
-  const shared = ({ compiled }: HostRun) => compiled.filter((entry) => entry.play === play && entry.resource.one)
-  const candidates = active(hostRuns).filter((hostRun) => shared(hostRun).length > 0)
+const ofPlay = (entries: readonly Entry[], play: number): readonly Entry[] =>
+  entries.filter((entry) => entry.play === play)
+
+/** After a change or a failure on any host, all candidates for the play's cluster resources observe it again. Returns them. */
+const assignOwnersAgain = async (
+  play: number,
+  hostRuns: readonly HostRun[],
+  input: RunInput,
+): Promise<ReadonlySet<HostRun>> => {
+  const candidates = active(hostRuns).filter(({ compiled }) =>
+    ofPlay(compiled, play).some(({ resource }) => resource.one),
+  )
   if (
     candidates.length === 0 ||
     !hostRuns.some(({ touched, stale, failures }) => touched || stale || failures.length > 0)
   )
-    return
-  await eachActive(candidates, input, (hostRun) => observeAgain(hostRun, shared(hostRun), input, play))
+    return new Set()
+  await eachActive(candidates, input, (hostRun) => observeAgain(hostRun, ofPlay(hostRun.compiled, play), input, play))
   assignOwners(active(hostRuns))
   // what one host saw is no longer what the plan was made from
   for (const hostRun of candidates) hostRun.stale = true
+  return new Set(candidates)
 }
 
-const replan = async (hostRun: HostRun, play: number, input: RunInput): Promise<readonly Planned[]> => {
-  const entries = hostRun.entries.filter((entry) => entry.play === play)
-  await observeAgain(hostRun, entries, input, play)
+const replan = (hostRun: HostRun, play: number): readonly Planned[] => {
+  const entries = ofPlay(hostRun.entries, play)
   const state = { host: hostRun.host.name, entries, haves: hostRun.haves }
   const own = makePlan([state], true).get(hostRun.host.name)
   const [problem] = own?.problems ?? []

@@ -2,12 +2,12 @@ import type { Host } from '../declare/host.ts'
 import { identityOf, type Observed, type Resource, type ResourceType } from '../declare/resource.ts'
 import type { Vitals } from '../declare/role.ts'
 import { ProbeError } from '../errors.ts'
-import type { Transport } from '../remote/transport.ts'
-import { waitForDeadMen } from './dead-man.ts'
+import type { ScriptResult, Transport } from '../remote/transport.ts'
 import { factsFragment, type ObservedFacts, parseFacts, vitalsOf } from './facts.ts'
-import { type Frame, frameReader, newNonce, prelude } from './frames.ts'
-import { type Place, parsePlaces, probePlaces } from './obstacles.ts'
-import { parseDirectories, probeDirectories } from './root-alone.ts'
+import { type Frame, frameReader, newNonce } from './frames.ts'
+import { type Place, parsePlaces } from './obstacles.ts'
+import { type Batch, batchesOf, frameNames, parseTimes, probeScript } from './probe-script.ts'
+import { parseDirectories } from './root-alone.ts'
 
 export type Haves = ReadonlyMap<string, unknown>
 
@@ -17,41 +17,39 @@ const placesIdentity = (identity: string): string => `places of ${identity}`
 export const placesIn = (haves: Haves, identity: string): readonly Place[] =>
   (haves.get(placesIdentity(identity)) as readonly Place[] | undefined) ?? []
 
-export type Probe = Readonly<{ observed: ObservedFacts; vitals: Vitals; haves: Haves }>
+export type Probe = Readonly<{
+  observed: ObservedFacts
+  vitals: Vitals
+  haves: Haves
+  /** Seconds on the host, by resource type. */
+  parts: Readonly<Record<string, number>>
+}>
 
-type Batch = Readonly<{ type: ResourceType<unknown, unknown>; resources: readonly Resource[] }>
-
-const batchesOf = (resources: readonly Resource[]): readonly Batch[] => {
-  const byType = Map.groupBy(resources, ({ type }) => type)
-  return [...byType].map(([type, batch]) => ({ type: type as ResourceType<unknown, unknown>, resources: batch }))
-}
-
-/** An apply that outlived its controller holds the lock: what is observed before it ends would be stale. `patience`: seconds. */
-const waitForApply = `
-if [ -e /run/caravan/lock ]; then
-  exec 9</run/caravan/lock
-  flock -s -w "\${patience:-300}" 9 || { echo 'another run is still applying changes' >&2; exit 75; }
-  exec 9<&-
-fi`
-
-/** One read-only script that prints the facts and observes all resources. */
-export const probeScript = (nonce: string, batches: readonly Batch[]): string => {
-  const all = batches.flatMap(({ resources }) => resources)
-  const observing = batches.map(({ type, resources }) => type.probe(resources))
-  const fragments = [factsFragment, ...observing, probeDirectories(all), probePlaces(all)]
-  const framed = fragments.map(
-    (fragment, index) => `frame ${index} begin\n(\n${fragment}\n) </dev/null\nframe ${index} end $?`,
-  )
-  return [prelude(nonce), waitForApply, waitForDeadMen, ...framed].join('\n')
-}
-
-/** Observes resources of a host in one round trip. @throws ProbeError; ConnectError */
+/** Observes facts and resources of a host in one round trip. @throws ProbeError; ConnectError */
 export const probe = async (host: Host, transport: Transport, resources: readonly Resource[]): Promise<Probe> => {
-  const nonce = newNonce()
   const batches = batchesOf(resources)
+  const { frames, result, parts, sent, arrived } = await send(host, transport, factsFragment, batches)
+  const observed = parseFacts(completed(frames.get(0), 'facts', result.stderr), host)
+  return { observed, vitals: vitalsOf(observed, sent, arrived), parts, haves: havesIn(frames, batches, result) }
+}
+
+/** The same without the facts, which a run reads only at its start. */
+export const probeAgain = async (
+  host: Host,
+  transport: Transport,
+  resources: readonly Resource[],
+): Promise<Pick<Probe, 'haves' | 'parts'>> => {
+  const batches = batchesOf(resources)
+  const { frames, result, parts } = await send(host, transport, ':', batches)
+  return { parts, haves: havesIn(frames, batches, result) }
+}
+
+const send = async (host: Host, transport: Transport, facts: string, batches: readonly Batch[]) => {
+  const nonce = newNonce()
   let arrived: number | undefined
-  const reader = frameReader(nonce, batches.length + 3)
-  const script = probeScript(nonce, batches)
+  const names = frameNames(batches)
+  const reader = frameReader(nonce, names.length + 1)
+  const script = probeScript(nonce, facts, batches)
   const silence = watchSilence()
   const sent = Date.now() / 1000
   const result = await transport
@@ -65,7 +63,7 @@ export const probe = async (host: Host, transport: Transport, resources: readonl
       },
     })
     .catch((error) => {
-      throw silence.signal.aborted ? hung(reader.frames(), batches) : error
+      throw silence.signal.aborted ? hung(reader.frames(), names) : error
     })
     .finally(silence.end)
   const frames = reader.frames()
@@ -74,7 +72,11 @@ export const probe = async (host: Host, transport: Transport, resources: readonl
       host: host.name,
       hint: 'wait for it to end, then run again',
     })
-  const observed = parseFacts(completed(frames.get(0), 'facts', result.stderr), host)
+  const parts = parseTimes(frames.get(names.length)?.output ?? '', names)
+  return { frames, result, parts, sent, arrived: arrived ?? sent }
+}
+
+const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], result: ScriptResult): Haves => {
   const directories = completed(frames.get(batches.length + 1), 'directories', result.stderr)
   // in the order in which the script asked
   const asked = batches.flatMap(({ resources: batch }) => batch)
@@ -89,7 +91,7 @@ export const probe = async (host: Host, transport: Transport, resources: readonl
       haves.set(placesIdentity(identityOf(resource)), placesOf(resource))
     }
   }
-  return { observed, vitals: vitalsOf(observed, sent, arrived ?? sent), haves }
+  return haves
 }
 
 /** Seconds without a word after which a probe hangs, once it has begun; before that an apply may be at work, or a switch. */
@@ -106,14 +108,15 @@ const watchSilence = () => {
   return { signal: silence.signal, heard, end: () => clearTimeout(timer) }
 }
 
-const hung = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[]): ProbeError => {
-  const open = [...frames.values()].find(({ code }) => code === undefined)
+const hung = (frames: ReadonlyMap<number, Frame>, names: readonly string[]): ProbeError => {
+  const open = [...frames.values()].find(({ index, code }) => code === undefined && index < names.length)
   if (open === undefined)
     return new ProbeError('the host was silent for too long', {
       hint: 'is another run still applying changes there?',
     })
-  const what = open.index === 0 ? 'facts' : (batches[open.index - 1]?.type.name ?? 'directories')
-  return new ProbeError(`the probe of ${what} hangs`, { hint: 'a disk or a network file system that does not answer?' })
+  return new ProbeError(`the probe of ${names[open.index]} hangs`, {
+    hint: 'a disk or a network file system that does not answer?',
+  })
 }
 
 const completed = (frame: Frame | undefined, what: string, stderr: string): string => {

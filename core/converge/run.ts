@@ -42,7 +42,9 @@ export const run = async (asked: RunInput): Promise<Exit> => {
   }
   const given = { ...asked, approve }
   const hostRuns: readonly HostRun[] = given.hosts.map((host) => newHostRun(host, given.fleet, () => hostRuns))
-  const input = { ...given, emit: redacting(given.emit, () => hostRuns.map(({ compiled }) => compiled)) }
+  const unseen: unknown[] = []
+  const conceal = (value: unknown) => unseen.push(value)
+  const input = { ...given, conceal, emit: redacting(given.emit, () => unseen.splice(0)) }
   input.emit({
     event: 'start',
     version: EVENTS_VERSION,

@@ -1,4 +1,5 @@
 import { DeclarationError } from '../errors.ts'
+import { amended } from './amended.ts'
 
 /** Undoes a change that may lock us out, unless a new connection confirms it in time. */
 export type DeadMan = Readonly<{
@@ -23,5 +24,5 @@ export const underDeadMan = <Resource extends object>(
     throw new DeclarationError(`${JSON.stringify(deadMan.name)} is not the name of a dead-man switch`, {
       hint: 'use letters, digits and dashes',
     })
-  return resources.map((resource) => Object.freeze({ ...resource, deadMan }))
+  return resources.map((resource) => amended(resource, { deadMan }))
 }

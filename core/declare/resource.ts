@@ -1,5 +1,6 @@
 import { DeclarationError } from '../errors.ts'
 import { callSiteLater } from '../text/call-site.ts'
+import { amended } from './amended.ts'
 import type { DeadMan } from './dead-man.ts'
 
 /** One property that differs. `from` and `to` are for people; `diff` holds whole texts to show as a unified diff. */
@@ -186,7 +187,7 @@ export const declare = <Want, Have>(type: ResourceType<Want, Have>, id: string, 
 
 /** Things of the whole cluster, such as a Nomad job. The first host that can observe them owns them. */
 export const onOne = (...resources: readonly Resource[]): readonly Resource[] =>
-  resources.map((resource) => Object.freeze({ ...resource, one: true as const }))
+  resources.map((resource) => amended(resource, { one: true }))
 
 /** What two resources must not share on one host. */
 export const identityOf = ({ type, id }: Resource): string => type.identity?.(id) ?? `${type.name}:${id}`

@@ -89,6 +89,10 @@ export const runEvent = z.discriminatedUnion('event', [
     host,
     phase,
     seconds: seconds.describe('how long it took'),
+    parts: z
+      .record(z.string(), seconds)
+      .exactOptional()
+      .describe('of a probe: the seconds on the host by resource type, from 0.01 on; they overlap'),
   }),
   event('warning', 'A problem that does not stop the run.', {
     message: z.string().describe('what it is'),

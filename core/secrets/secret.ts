@@ -85,6 +85,9 @@ export const secretsIn = (value: unknown, seen = new Set<unknown>()): readonly S
   if (isSecret(value)) return [value]
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || seen.has(value)) return []
   seen.add(value)
+  // reading the source line of a resource is slow
+  if ('want' in value && 'at' in value && Object.getOwnPropertyDescriptor(value, 'at')?.get)
+    return secretsIn(value.want, seen)
   const inner = value instanceof Map || value instanceof Set ? [...value].flat() : Object.values(value)
   return inner.flatMap((one) => secretsIn(one, seen))
 }

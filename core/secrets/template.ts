@@ -60,6 +60,31 @@ const readTemplate = (name: string): string => {
   }
 }
 
+type Write = (value: unknown) => string
+type Compiled = (data: ejs.Data, write: Write) => string
+
+const known = new Map<string, Compiled>()
+
+/** Compiles a template once for all hosts. ejs binds its escape function at that time, so each call hands in its own. */
+const compiled = (filename: string, source: string): Compiled => {
+  const key = `${filename}\0${source}`
+  const found = known.get(key)
+  if (found !== undefined) return found
+  const writers: Write[] = []
+  const write: Write = (value) => (writers.at(-1) as Write)(value)
+  const run = ejs.compile(source, { filename, escape: write, strict: true, localsName: 'it' })
+  const made: Compiled = (data, own) => {
+    writers.push(own)
+    try {
+      return run(data)
+    } finally {
+      writers.pop()
+    }
+  }
+  known.set(key, made)
+  return made
+}
+
 /** As `template`, of this source. */
 export const render = (name: string, source: string, data: Readonly<Record<string, unknown>>): string | Secret => {
   const escaper = escaperFor(name)
@@ -68,8 +93,7 @@ export const render = (name: string, source: string, data: Readonly<Record<strin
   // A value can be written only where it is known what stands beside it, so a mark is left for each at first.
   const mark = `caravan-${randomBytes(8).toString('hex')}-`
   const leaveMark = (value: unknown): string => `${mark}${values.push(value) - 1};`
-  const renderBy = (write: (value: unknown) => string): string =>
-    ejs.render(source, { ...data }, { filename: templatePath(name), escape: write, strict: true, localsName: 'it' })
+  const renderBy = (write: Write): string => compiled(templatePath(name), source)({ ...data }, write)
   try {
     const marked = renderBy(leaveMark)
     for (const secret of secretsIn(values)) secrets.add(secret)

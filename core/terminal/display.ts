@@ -94,6 +94,13 @@ const createProblems = (progress: Progress, screen: Screen, options: DisplayOpti
   }
 }
 
+/** The three resource types that took longest in a probe, if there are any. */
+const slowestParts = (host: string, parts: Readonly<Record<string, number>>): readonly string[] => {
+  const slowest = Object.entries(parts).sort(([, one], [, other]) => other - one)
+  const named = slowest.slice(0, 3).map(([name, seconds]) => `${name} ${seconds.toFixed(2)} s`)
+  return named.length === 0 ? [] : [`${pad('', 8)}  ${safeLine(host)}  ${safeLine(named.join(', '))}`]
+}
+
 type Handlers = { readonly [Name in RunEvent['event']]?: (event: Extract<RunEvent, { event: Name }>) => void }
 
 const handlersOf = (progress: Progress, screen: Screen, problems: Problems, options: DisplayOptions): Handlers => {
@@ -107,6 +114,9 @@ const handlersOf = (progress: Progress, screen: Screen, problems: Problems, opti
       const time = pad(duration((performance.now() - began) / 1000), 8, 'left')
       if (verbose) screen.print([style.dim(`${time}  ${safeLine(host)}  ${phaseText[phase]}`)])
       else screen.observing()
+    },
+    phaseEnd: ({ host, parts = {} }) => {
+      if (verbose) screen.print(slowestParts(host, parts).map(style.dim))
     },
     warning: problems.warn,
     plan: (plan) => {

@@ -9,12 +9,14 @@ const DAEMON = '/etc/docker/daemon.json'
  * for what the unit's environment files say, such as DOCKER_OPTS of Debian. Source: systemd.service(5), "Command lines".
  */
 const FLAGS = `set -f
-show() { systemctl show -p "$1" --value docker.service; }
+shown=$(systemctl show -p EnvironmentFiles,Environment,ExecStart docker.service) || :
+show() { printf '%s\\n' "$shown" | sed -n "s/^$1=//p"; }
 flags() {
   files=$(show EnvironmentFiles | sed 's/ (ignore_errors=.*//')
   given=$(show Environment | xargs -rn 1 printf '%s\\n'; [ -z "$files" ] || cat $files 2>/dev/null)
   for word in $(show ExecStart | sed -n 's/.* argv\\[\\]=[^ ]* \\(.*\\) ; ignore_errors=.*/\\1/p'); do
-    name=$(printf '%s\\n' "$word" | sed -n 's/^\\$[{]*\\([A-Za-z0-9_]*\\)[}]*$/\\1/p')
+    name=
+    [ "\${word#[$]}" = "$word" ] || name=$(printf '%s\\n' "$word" | sed -n 's/^\\$[{]*\\([A-Za-z0-9_]*\\)[}]*$/\\1/p')
     if [ -z "$name" ]; then printf '%s\\n' "$word"
     else printf '%s\\n' "$given" | sed -n "s/^ *$name=//p" | tail -n 1 | tr -d "\\"'" | tr ' ' '\\n'; fi
   done

@@ -43,13 +43,12 @@ export default defineRole(
       }),
       // it stops and starts with Docker; the next host is not taken before
       ready('nomad is back, where it runs', {
-        check: `state() { systemctl show -p "$1" --value nomad.service; }
+        check: `curl -q -sk -o /dev/null --noproxy '*' --max-time 3 'https://127.0.0.1:4646/v1/status/leader?stale' && exit
+state() { systemctl show -p "$1" --value nomad.service; }
 # one that does not run, or cannot, is fixed later
 case $(state Job):$(state ActiveState):$(state SubState) in
-  :active:* | :activating:start* | [1-9]*) ;;
-  *) exit 0 ;;
-esac
-curl -q -sk -o /dev/null --noproxy '*' --max-time 3 'https://127.0.0.1:4646/v1/status/leader?stale'`,
+  :active:* | :activating:start* | [1-9]*) echo 'nomad does not answer'; exit 1 ;;
+esac`,
         within: '60s',
         unit: 'nomad.service',
       }),

@@ -91,8 +91,14 @@ export const config = ({ vars }: Input, { content }: ConfigText): Resource =>
       'frontend caravan_stats': 'frontend stats',
       'backend caravan_revision': 'backend revision',
     },
-    validate: '/usr/sbin/haproxy -c -f "$1"',
+    validate: VALIDATE,
   })
+
+// HAProxy spends most of a check on loading all CAs for its HTTP client. A file that does not configure that client is
+// first checked without them. Before 2.6 the setting is unknown, and the plain check decides.
+const VALIDATE = `! grep -q httpclient "$1" &&
+  printf 'global\\n httpclient.ssl.verify none\\n' | /usr/sbin/haproxy -c -f "$1" -f /dev/stdin >/dev/null 2>&1 ||
+  /usr/sbin/haproxy -c -f "$1"`
 
 /** Succeeds where HAProxy runs this configuration and listens where it says. Source: ss(8) */
 export const runsConfig = (input: Input, { revision }: ConfigText): string => {

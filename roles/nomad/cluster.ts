@@ -27,6 +27,7 @@ export const nomadCluster: ClusterRole = {
 api '/v1/status/leader?stale' || exit 0
 [ "$answer" != '""' ] || exit 0
 echo
+prefetch /v1/operator/raft/configuration /v1/agent/members
 api /v1/operator/raft/configuration || api /v1/status/peers || exit 0
 echo
 api /v1/agent/members`,

@@ -1,8 +1,8 @@
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { onOne, type Resource } from '../../core/declare/resource.ts'
-import { broken, memoryCache, note, planned, tool, toyHost, toyRun } from './toy.ts'
+import { broken, memoryCache, note, planned, type ToyHost, tool, toyHost, toyRun } from './toy.ts'
 
 /** A thing of the cluster: every host sees the same file, through a program of its own. */
 const shared =
@@ -58,3 +58,39 @@ test('when its owner leaves the run another host takes it over', async (t) => {
   t.deepEqual(result.errors, ['apply failed: no space left (exit 1)'])
   t.is(result.summary.hosts['node-2']?.changed, 1)
 })
+
+/** Two converged hosts whose facts are cached. */
+const knownPair = async (t: ExecutionContext) => {
+  const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2')] as const
+  for (const { dir } of hosts) writeFileSync(join(dir, 'program'), '')
+  const [file, cache] = [join(hosts[0].dir, 'thing'), memoryCache()]
+  const run = () => toyRun(hosts, { one: shared(file) }, { cache })
+  await run()
+  return { hosts, file, run }
+}
+
+test('a rerun asks only the first host about a cluster resource', async (t) => {
+  const { hosts, file, run } = await knownPair(t)
+  await run()
+  t.deepEqual(
+    hosts.map(({ scripts }) => scripts.at(-1)?.includes(file)),
+    [true, false],
+  )
+})
+
+const FAULTS: Readonly<Record<string, (host: ToyHost) => void>> = {
+  'cannot observe it': ({ dir }) => rmSync(join(dir, 'program')),
+  'is unreachable': ({ before }) =>
+    before(() => {
+      throw new Error('no route to host')
+    }),
+}
+for (const [title, fault] of Object.entries(FAULTS))
+  test(`the next host finds drift when the first ${title}`, async (t) => {
+    const { hosts, file, run } = await knownPair(t)
+    writeFileSync(file, 'edited')
+    fault(hosts[0])
+    const result = await run()
+    t.deepEqual(planned(result, 'node-2'), [`firm tool ${file}`])
+    t.is(result.summary.hosts['node-2']?.changed, 1)
+  })

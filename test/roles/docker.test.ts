@@ -103,11 +103,11 @@ test('docker-ce comes from its own repository, whose key it needs', (t) => {
 
 /** Answers as systemd 252 does about a unit of this command line. */
 const systemctl = (line: string, environment = '') => `#!/bin/sh
-case $3 in
-  ExecStart) echo '{ path=/usr/sbin/dockerd ; argv[]=${line} ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=0 ; code=(null) ; status=0/0 }' ;;
-  EnvironmentFiles) echo "$0.env (ignore_errors=yes)" ;;
-  Environment) echo '${environment}' ;;
-esac
+for name in $(echo "$3" | tr , ' '); do case $name in
+  ExecStart) echo 'ExecStart={ path=/usr/sbin/dockerd ; argv[]=${line} ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=0 ; code=(null) ; status=0/0 }' ;;
+  EnvironmentFiles) echo "EnvironmentFiles=$0.env (ignore_errors=yes)" ;;
+  Environment) echo 'Environment=${environment}' ;;
+esac; done
 `
 const DEBIAN = '/usr/sbin/dockerd -H fd:// --containerd=/run/containerd/containerd.sock $DOCKER_OPTS'
 const twice: [

@@ -6,7 +6,7 @@ import { Unknown } from '../../declare/resource.ts'
 import { ConnectError, WaitError } from '../../errors.ts'
 import { poll } from '../../local/poll.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
-import { probe } from '../probe.ts'
+import { probeAgain } from '../probe.ts'
 import { type ClusterHealth, clusterHealth } from './quorum.ts'
 import { healthIdentity, type ObservedServer, serverHealth } from './server-health.ts'
 
@@ -94,7 +94,7 @@ const remember = (host: Host, { cluster, hostRuns }: AskedCluster, observed: Obs
 const askServer = async (host: Host, { cluster, play, input }: AskedCluster): Promise<ObservedServer | undefined> => {
   const { fleet, providers = noProviders } = input
   const resource = serverHealth(cluster, host, providers.secrets(play.role, true))
-  const { haves } = await probe(host, fleet.transport(host), [resource])
+  const { haves } = await probeAgain(host, fleet.transport(host), [resource])
   const have = haves.get(healthIdentity(cluster))
   return Unknown.is(have) ? undefined : (have as ObservedServer | undefined)
 }

@@ -4,11 +4,21 @@ import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkAccess, type HttpAccess } from './access.ts'
 
+const CURL = `silent
+globoff
+noproxy = "*"
+connect-timeout = 3`
+
+/** JSON never contains it unescaped. */
+const SEPARATOR = '\x1e'
+
 /**
  * How a script asks an API on its host: functions of `sh`. `accessOf` says which API, and who asks.
  *
  * - `ask PATH [METHOD [JSON]]` sets `answer` and `code`: the status, 000 where nothing came, or 127 without curl. An API
  *   that refuses or hangs, or takes 3 s to fail, is not asked again; a loop that waits for it sets `down=` first.
+ * - `prefetch PATH…` gets the answers for the next calls of `ask`, in that order, with one curl and one connection.
+ *   If one is slow or does not come, it keeps none, and `ask` asks by itself.
  * - `report` gives it to `answersIn`; `said` prints the answer in one line, and `refused` the question too.
  * - `field NAME [COUNT]` prints the first text or number of that name, or so many: for what a script must know to go on.
  *   The products here write JSON without white space.
@@ -19,15 +29,41 @@ import { checkAccess, type HttpAccess } from './access.ts'
  */
 export const ASK = `
 nl='
-' down= through=
+' down= through= queue=
+prefetch() {
+  queue= queued="$api $access" taken=0 expected=
+  case $down in *" $api "*) return 0 ;; esac
+  for next do
+    expected="\${expected}GET $next$nl" taken=$((taken + 2))
+    set -- "$@" "$api$next"
+    shift
+  done
+  answer=$($through curl -q --config - "$@" <<CARAVAN_HTTP
+${CURL}
+fail-early
+max-time = 2
+max-filesize = 4194304
+write-out = "${SEPARATOR}%{http_code}${SEPARATOR}"
+$access
+CARAVAN_HTTP
+  ) || return 0
+  set -f; IFS='${SEPARATOR}'; set -- $answer; IFS=" \t$nl"; set +f
+  [ $# = $taken ] || return 0
+  taken=0
+  for next do taken=$((taken + 1)); eval "fetched$taken=\\$next"; done
+  queue=$expected taken=0
+}
 ask() {
   code=000 answer='it did not answer before' status=0 asked="\${2:-GET} $1"
+  if [ "\${queue%%"$nl"*}" = "$asked" ] && [ "$queued" = "$api $access" ]; then
+    eval "answer=\\$fetched$((taken + 1)) code=\\$fetched$((taken + 2))"
+    answer=\${answer%"$nl"} queue=\${queue#*"$nl"} taken=$((taken + 2))
+    return 0
+  fi
+  queue=
   case $down in *" $api "*) return ;; esac
   answer=$($through curl -q --config - -X "\${2:-GET}" \${3+--data-binary @/dev/fd/3 -H Content-Type:application/json -H Expect:} "$api$1" <<CARAVAN_HTTP 3<<CARAVAN_BODY
-silent
-globoff
-noproxy = "*"
-connect-timeout = 3
+${CURL}
 max-time = \${seconds:-10}
 max-filesize = 4194304
 write-out = "\\n%{http_code} %{time_total} %{errormsg}"
@@ -105,12 +141,9 @@ export const withApi = (name: string, access: HttpAccess, script: string): Secre
 }
 download() {
   curl -q --config - "$api$1" <<CARAVAN_HTTP
-silent
+${CURL}
 show-error
 fail
-globoff
-noproxy = "*"
-connect-timeout = 3
 $access
 CARAVAN_HTTP
 }

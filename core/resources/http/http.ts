@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Change, declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { quote } from '../../remote/shell.ts'
+import { quote, words } from '../../remote/shell.ts'
 import { hidden, revealed, secretsIn } from '../../secrets/secret.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
@@ -52,9 +52,9 @@ export type HttpHave =
 
 export const httpType: ResourceType<HttpWant, HttpHave> = {
   name: 'http',
-  probe: (all) => `${ASK}${questionsOf(all).join('')}`,
+  probe: (all) => `${ASK}${byAccess(all).map(askAll).join('')}`,
   parse: (output, all) => {
-    const questions = questionsOf(all)
+    const questions = byAccess(all).flat().map(questionOf)
     const answers = answersIn('http', output)
     if (answers.length !== questions.length)
       unexpectedOutput('http', `${answers.length} answers to ${questions.length} questions`)
@@ -111,10 +111,18 @@ const wordsOf = ({ path, method = 'GET', body }: HttpRequest): string =>
 
 const questionOf = (want: HttpWant): string => `${accessOf(want)}ask ${wordsOf(want.observe)}\nreport\n`
 
-/** Each request once, because several resources may read one list. */
-const questionsOf = (all: readonly Resource<HttpWant>[]): readonly string[] => [
-  ...new Set(all.map(({ want }) => questionOf(want))),
-]
+const isPlainGet = ({ observe: { method = 'GET', body } }: HttpWant): boolean => method === 'GET' && body === undefined
+
+/** Each request once, because several resources may read one list. Those that can share a curl are grouped. */
+const byAccess = (all: readonly Resource<HttpWant>[]): readonly (readonly HttpWant[])[] => {
+  const distinct = new Map(all.map(({ want }) => [questionOf(want), want])).values()
+  return [...Map.groupBy(distinct, (want) => (isPlainGet(want) ? accessOf(want) : want)).values()]
+}
+
+const askAll = (group: readonly HttpWant[]): string => {
+  const paths = words(group.map(({ observe }) => observe.path))
+  return `${group[1] ? `${accessOf(group[1])}prefetch ${paths}\n` : ''}${group.map(questionOf).join('')}`
+}
 
 const haveOf = ({ absent, find = (body) => body }: HttpWant, { status, text }: Answer): HttpHave | Unknown => {
   if (absent.includes(status)) return { kind: 'absent' }

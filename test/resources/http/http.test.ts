@@ -266,22 +266,21 @@ test('what depends on what there is', async (t) => {
   t.like(one.requests[0], { method: 'POST', body: '{"stmt":"SELECT 1"}\n' })
 })
 
-test('what does not answer is unknown, and asked once', async (t) => {
+test('what does not answer is unknown, and its other questions are not asked', async (t) => {
   const one = await api(t)
   const dead = await api(t)
   dead.server.close()
   await once(dead.server, 'close')
-  let asked = 0
-  const hanging = createServer(() => void asked++)
+  const asked = new Set<string | undefined>()
+  const hanging = createServer(({ url }) => void asked.add(url))
   hanging.listen(0, '127.0.0.1')
   await once(hanging, 'listening')
   t.teardown(() => hanging.closeAllConnections())
   t.teardown(() => void hanging.close())
   const slow = `http://127.0.0.1:${(hanging.address() as AddressInfo).port}`
   // as Consul without a leader, which looks for one before it says so
-  let pondered = 0
-  const pondering = createServer((_, answer) => {
-    pondered++
+  const pondering = createServer(({ url }, answer) => {
+    asked.add(url)
     setTimeout(() => answer.writeHead(500).end('No cluster leader'), 3200)
   })
   pondering.listen(0, '127.0.0.1')
@@ -311,8 +310,7 @@ test('what does not answer is unknown, and asked once', async (t) => {
     silent,
   ]
   t.deepEqual(await observe(all), have)
-  t.is(asked, 1)
-  t.is(pondered, 1)
+  t.deepEqual([...asked], ['/v1/d', '/v1/g'])
   t.deepEqual(await observe([at(one.url, 'a', {})], { env: { PATH: '/nonexistent' } }), [noAnswer(127)])
 })
 
