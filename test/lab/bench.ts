@@ -1,7 +1,7 @@
 /**
  * What a run that changes nothing costs, held against a bare `ssh` to all hosts at once that runs an equal probe;
  * directly, and through relays that make a round trip of 30 ms (not every kernel has netem).
- * npm run bench: the lab must be up and converged (playbooks/site.mjs --lab --yes).
+ * npm run bench [ROUNDS]: the lab must be up and converged (playbooks/site.mjs --lab --yes).
  */
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import { inventoryText } from './machines.ts'
 import { metered, type Usage, usageIn } from './meter.ts'
 import { type Relay, relay } from './relay.ts'
 
-const ROUNDS = 7
+const ROUNDS = Number(process.argv[2] ?? 7)
 const room = mkdtempSync(join(tmpdir(), 'caravan-bench-'))
 const usageFile = join(room, 'usage')
 
