@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import type { Facts, Host } from '../declare/host.ts'
 import { type Play, playsOfHost } from '../declare/play.ts'
 import { noProviders } from '../declare/providers.ts'
@@ -21,8 +22,11 @@ export const observeAll = async (hostRuns: readonly HostRun[], input: RunInput):
   const connect = async (host: Host): Promise<void> => {
     refuseStopped(input)
     if (runOf(host).api !== undefined) return
-    cached.set(host, prepare(runOf(host), askers, input))
-    await timed(runOf(host), 'connect', input, () => fleet.connect(host))
+    await Promise.all([
+      timed(runOf(host), 'connect', input, () => fleet.connect(host)),
+      // while ssh connects
+      setImmediate().then(() => cached.set(host, prepare(runOf(host), askers, input))),
+    ])
   }
   const failed = (host: Host, error: unknown) => leaveRun(runOf(host), error, emit)
   const opening = { connect, ask: fleet.ask, forks, failed }

@@ -66,7 +66,7 @@ export const invocationOf = (name: string, unit: string): Promise<string> =>
 export const treeOf = async (name: string, directories: string): Promise<ReadonlyMap<string, string>> => {
   const listed = await on(
     name,
-    `find ${directories} -printf '%p\\t%y %m %U:%G %l\\n'; echo =; find ${directories} -type f -print0 | xargs -0r sha256sum`,
+    `find ${directories} -printf '%p\\t%y %m %U:%G %l\\n'; echo =; find ${directories} -type f -print0 | xargs -0r openssl dgst -sha256 -r`,
   )
   const [stats = '', sums = ''] = listed.split('\n=\n')
   const hashes = new Map(sums.split('\n').map((line) => [line.slice(66), line.slice(0, 64)]))
