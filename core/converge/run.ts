@@ -6,6 +6,7 @@
  * 3. ask:     `approve` shows the plan to a person. `--check` ends here.
  * 4. lease:   leases.ts keeps other runs away.
  * 5. apply:   perform.ts runs play by play, cluster/rollout.ts picks the next hosts, apply.ts sends the script.
+ *             look-ahead.ts finds the plays that still have nothing to do.
  * 6. verify:  everything that was touched is observed again, and must not differ.
  */
 import type { Play } from '../declare/play.ts'
@@ -20,6 +21,7 @@ import { waitAtGate } from './cluster/rollout.ts'
 import { active, eachActive, type HostRun, leaveRun, newHostRun, type RunInput, selectedPlays } from './host-run.ts'
 import { judgePlanned } from './judge.ts'
 import { takeLeases } from './leases.ts'
+import { lookAhead } from './look-ahead.ts'
 import { reportPlannedLosses } from './losses.ts'
 import { observeAgain, observeAll } from './observe.ts'
 import { runPlay } from './perform.ts'
@@ -90,8 +92,8 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   const leases = hasChanges(plan) ? await takeLeases(hostRuns, input) : undefined
   try {
     if (leases !== undefined) await input.beforeApply?.()
-    await runPlays(hostRuns, plan, input)
-    await verify(hostRuns, input)
+    const { isVerified } = await runPlays(hostRuns, plan, input)
+    if (!isVerified) await verify(hostRuns, input)
     if (!failed()) await awaitClusters(hostRuns, input)
   } finally {
     await leases?.release()
@@ -100,12 +102,20 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
 }
 
 /** All plays, one after the other; one that needs a gate that stayed closed is skipped, and named. */
-const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<void> => {
+const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput) => {
   const closed = new Set<string>()
+  // the plays that were seen to be right since the last change
+  let right: ReadonlySet<number> | undefined
+  const perform = async (index: number): Promise<boolean> => {
+    right ??= await lookAhead(index, hostRuns, plan, input)
+    if (right?.has(index)) return waitAtGate(input.plays[index] as Play, hostRuns, input)
+    right = undefined
+    return runPlay(index, hostRuns, plan, input)
+  }
   for (const index of selectedPlays(input)) {
     const play = input.plays[index] as Play
     const missing = play.needs.find((name) => closed.has(name))
-    const open = missing === undefined && (await runPlay(index, hostRuns, plan, input))
+    const open = missing === undefined && (await perform(index))
     if (!open) closed.add(play.role.name)
     if (missing === undefined) continue
     const error = new CaravanError(`skipped: the gate of ${missing} is closed`, {
@@ -115,6 +125,7 @@ const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInpu
     for (const hostRun of active(hostRuns))
       if (hostRun.entries.some((entry) => entry.play === index)) leaveRun(hostRun, error, input.emit)
   }
+  return { isVerified: right?.size === input.selected.size }
 }
 
 /** What a cluster did since its play, or what was wrong with a server that the play left alone, is waited for at the end. */

@@ -365,3 +365,34 @@ test('a run that is stopped finishes what it applies, begins nothing else, and g
   t.throws(() => read(host.dir, 'b'), { code: 'ENOENT' })
   t.throws(() => read(host.dir, 'run/lease'), { code: 'ENOENT' })
 })
+
+test('a change costs no round trip for each later play that has nothing to do', async (t) => {
+  const roundTrips = async (later: number): Promise<number | undefined> => {
+    const idle = Array.from({ length: later }, (_, index) => [
+      `idle-${index}`,
+      (dir: string) => [note(`${dir}/${index}`)],
+    ])
+    const { exit, summary } = await toyRun([toyHost(t)], {
+      first: (dir) => [note(`${dir}/a`, 'x')],
+      ...Object.fromEntries(idle),
+    })
+    t.is(exit, 0)
+    return summary.hosts['node-1']?.roundTrips
+  }
+  t.is(await roundTrips(6), await roundTrips(0))
+})
+
+for (const [victim, error] of [
+  ['before', /differs|converge/],
+  ['after', /^changed after the plan/],
+] as const)
+  test(`finds what a change breaks in a play ${victim} it`, async (t) => {
+    const { exit, errors } = await toyRun([toyHost(t)], {
+      before: (dir) => [note(`${dir}/before`)],
+      change: (dir) => [bringer(`${dir}/package`, { [`${dir}/${victim}`]: 'x' })],
+      idle: (dir) => [note(`${dir}/idle`)],
+      after: (dir) => [note(`${dir}/after`)],
+    })
+    t.is(exit, 1)
+    t.regex(errors.join('\n'), error)
+  })

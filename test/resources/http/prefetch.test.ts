@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
 import { localTransport } from '../../../core/remote/local.ts'
 import { ASK, accessOf, answersIn } from '../../../core/resources/http/client.ts'
+import { patient } from '../sh.ts'
 
 const BOTH = 'prefetch /a /b; ask /a; report; ask /b; report'
 
@@ -13,12 +14,12 @@ const asking = async (t: ExecutionContext, script: string, listener: RequestList
   t.teardown(() => void server.close())
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const { stdout } = await localTransport().run(`set -e\n${ASK}${accessOf({ url })}${script}`)
+  const { stdout } = await localTransport().run(`set -e\n${patient(ASK)}${accessOf({ url })}${script}`)
   return { answers: answersIn('http', `${stdout}`).map(({ status, text }) => `${status} ${text}`), connections }
 }
 
 for (const body of ['', '*', ' $(exit 1) "\' \\\n\nx '])
-  test.serial(`gets ${JSON.stringify(body)} twice over one connection`, async (t) => {
+  test(`gets ${JSON.stringify(body)} twice over one connection`, async (t) => {
     const seen = await asking(t, BOTH, ({ url }, response) => response.writeHead(url === '/a' ? 404 : 200).end(body))
     t.deepEqual(seen, { answers: [`404 ${body}`, `200 ${body}`], connections: 1 })
   })
