@@ -25,7 +25,8 @@ const BAD: readonly [
 ][] = [
   [
     'tampered sums',
-    ({ files, paths, sums }) => void files.set(paths.sums, Buffer.from(sums.toString().replace(/^./, 'f'))),
+    ({ files, paths, sums }) =>
+      void files.set(paths.sums, Buffer.from(sums.toString().replace(/^./, (digit) => (digit === 'f' ? '0' : 'f')))),
     (url, { sums }) =>
       `${url}${sums} cannot be trusted: it is not what ${fingerprintOf(key)} signed: Signed digest did not match`,
     /compare both with what the publisher has/,

@@ -80,7 +80,8 @@ test('rejects removals that would shut out yourself or nobody', async (t) => {
     t.is(code, 1)
     t.regex(said, message)
   }
-  const typo = await rekey('--recipient', `${colleague.recipient.slice(0, -1)}q`)
+  const mistyped = colleague.recipient.replace(/.$/, (last) => (last === 'q' ? 'p' : 'q'))
+  const typo = await rekey('--recipient', mistyped)
   t.is(typo.code, 1)
   t.notRegex(typo.said, /defect of Caravan/)
   t.deepEqual(readFileSync(file), before)
