@@ -1,17 +1,45 @@
 import type { Play } from '../declare/play.ts'
 import { describe } from '../declare/resource.ts'
-import { ChangedSincePlanError } from '../errors.ts'
+import { CaravanError, ChangedSincePlanError } from '../errors.ts'
 import { apply, type Progress, workOf } from './apply.ts'
 import { assignOwners } from './assign-owners.ts'
 import { rollOut, waitAtGate } from './cluster/rollout.ts'
 import type { Entry } from './compile.ts'
 import { applyApis } from './controller.ts'
-import { active, eachActive, type HostRun, leaveRun, type RunInput } from './host-run.ts'
+import { active, eachActive, type HostRun, leaveRun, type RunInput, selectedPlays } from './host-run.ts'
+import { lookAhead } from './look-ahead.ts'
 import { observeAgain } from './observe.ts'
 import { makePlan, type Plan, type Planned } from './plan.ts'
 
+/** All plays, one after the other; one that needs a gate that stayed closed is skipped, and named. */
+export const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput) => {
+  const closed = new Set<string>()
+  // the plays that were seen to be right since the last change
+  let right: ReadonlySet<number> | undefined
+  const perform = async (index: number): Promise<boolean> => {
+    right ??= await lookAhead(index, hostRuns, plan, input)
+    if (right?.has(index)) return waitAtGate(input.plays[index] as Play, hostRuns, input)
+    right = undefined
+    return runPlay(index, hostRuns, plan, input)
+  }
+  for (const index of selectedPlays(input)) {
+    const play = input.plays[index] as Play
+    const missing = play.needs.find((name) => closed.has(name))
+    const open = missing === undefined && (await perform(index))
+    if (!open) closed.add(play.role.name)
+    if (missing === undefined) continue
+    const error = new CaravanError(`skipped: the gate of ${missing} is closed`, {
+      role: play.role.name,
+      hint: 'run again once it opens',
+    })
+    for (const hostRun of active(hostRuns))
+      if (hostRun.entries.some((entry) => entry.play === index)) leaveRun(hostRun, error, input.emit)
+  }
+  return { isVerified: right?.size === input.selected.size }
+}
+
 /** Runs a play on all active hosts, after it observed changed ones again. Returns whether its gate is open. */
-export const runPlay = async (
+const runPlay = async (
   play: number,
   hostRuns: readonly HostRun[],
   approved: Plan,

@@ -9,8 +9,7 @@
  *             look-ahead.ts finds the plays that still have nothing to do.
  * 6. verify:  everything that was touched is observed again, and must not differ.
  */
-import type { Play } from '../declare/play.ts'
-import { CaravanError, ForeignError } from '../errors.ts'
+import { ForeignError } from '../errors.ts'
 import type { HostSummary } from '../events/schema.ts'
 import { EVENTS_VERSION } from '../events/version.ts'
 import { redacting } from '../secrets/redact.ts'
@@ -18,13 +17,12 @@ import { assignOwners } from './assign-owners.ts'
 import { awaitElection, closedGates, clustersOf, unmarked } from './cluster/gates.ts'
 import { reportCluster } from './cluster/report.ts'
 import { waitAtGate } from './cluster/rollout.ts'
-import { active, eachActive, type HostRun, leaveRun, newHostRun, type RunInput, selectedPlays } from './host-run.ts'
+import { active, eachActive, type HostRun, leaveRun, newHostRun, type RunInput } from './host-run.ts'
 import { judgePlanned } from './judge.ts'
 import { takeLeases } from './leases.ts'
-import { lookAhead } from './look-ahead.ts'
 import { reportPlannedLosses } from './losses.ts'
 import { observeAgain, observeAll } from './observe.ts'
-import { runPlay } from './perform.ts'
+import { runPlays } from './perform.ts'
 import { hasChanges, hasWaits, makePlan, type Plan } from './plan.ts'
 import { emitPlan, notConverged } from './plan-event.ts'
 
@@ -99,33 +97,6 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
     await leases?.release()
   }
   return failed() ? 1 : 0
-}
-
-/** All plays, one after the other; one that needs a gate that stayed closed is skipped, and named. */
-const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput) => {
-  const closed = new Set<string>()
-  // the plays that were seen to be right since the last change
-  let right: ReadonlySet<number> | undefined
-  const perform = async (index: number): Promise<boolean> => {
-    right ??= await lookAhead(index, hostRuns, plan, input)
-    if (right?.has(index)) return waitAtGate(input.plays[index] as Play, hostRuns, input)
-    right = undefined
-    return runPlay(index, hostRuns, plan, input)
-  }
-  for (const index of selectedPlays(input)) {
-    const play = input.plays[index] as Play
-    const missing = play.needs.find((name) => closed.has(name))
-    const open = missing === undefined && (await perform(index))
-    if (!open) closed.add(play.role.name)
-    if (missing === undefined) continue
-    const error = new CaravanError(`skipped: the gate of ${missing} is closed`, {
-      role: play.role.name,
-      hint: 'run again once it opens',
-    })
-    for (const hostRun of active(hostRuns))
-      if (hostRun.entries.some((entry) => entry.play === index)) leaveRun(hostRun, error, input.emit)
-  }
-  return { isVerified: right?.size === input.selected.size }
 }
 
 /** What a cluster did since its play, or what was wrong with a server that the play left alone, is waited for at the end. */

@@ -29,13 +29,13 @@ const SEPARATOR = '\x1e'
  */
 export const ASK = `
 nl='
-' down= through= queue=
+' down= through= _queue=
 prefetch() {
-  queue= queued="$api $access" taken=0 expected=
+  _queue= _queued="$api $access" _taken=0 _expected=
   case $down in *" $api "*) return 0 ;; esac
-  for next do
-    expected="\${expected}GET $next$nl" taken=$((taken + 2))
-    set -- "$@" "$api$next"
+  for _next do
+    _expected="\${_expected}GET $_next$nl" _taken=$((_taken + 2))
+    set -- "$@" "$api$_next"
     shift
   done
   answer=$($through curl -q --config - "$@" <<CARAVAN_HTTP
@@ -48,19 +48,19 @@ $access
 CARAVAN_HTTP
   ) || return 0
   set -f; IFS='${SEPARATOR}'; set -- $answer; IFS=" \t$nl"; set +f
-  [ $# = $taken ] || return 0
-  taken=0
-  for next do taken=$((taken + 1)); eval "fetched$taken=\\$next"; done
-  queue=$expected taken=0
+  [ $# = $_taken ] || return 0
+  _taken=0
+  for _next do _taken=$((_taken + 1)); eval "_fetched$_taken=\\$_next"; done
+  _queue=$_expected _taken=0
 }
 ask() {
   code=000 answer='it did not answer before' status=0 asked="\${2:-GET} $1"
-  if [ "\${queue%%"$nl"*}" = "$asked" ] && [ "$queued" = "$api $access" ]; then
-    eval "answer=\\$fetched$((taken + 1)) code=\\$fetched$((taken + 2))"
-    answer=\${answer%"$nl"} queue=\${queue#*"$nl"} taken=$((taken + 2))
+  if [ "\${_queue%%"$nl"*}" = "$asked" ] && [ "$_queued" = "$api $access" ]; then
+    eval "answer=\\$_fetched$((_taken + 1)) code=\\$_fetched$((_taken + 2))"
+    answer=\${answer%"$nl"} _queue=\${_queue#*"$nl"} _taken=$((_taken + 2))
     return 0
   fi
-  queue=
+  _queue=
   case $down in *" $api "*) return ;; esac
   answer=$($through curl -q --config - -X "\${2:-GET}" \${3+--data-binary @/dev/fd/3 -H Content-Type:application/json -H Expect:} "$api$1" <<CARAVAN_HTTP 3<<CARAVAN_BODY
 ${CURL}
