@@ -6,6 +6,8 @@ type Input = HealthInput<NomadVars>
 
 const CONSUL = 'consul.service.consul'
 const END = 'end of the first'
+/** Not the task's log, which Nomad cuts off when a task ends before its logger has caught up. */
+const ANSWERS = 'alloc/data/names'
 
 /**
  * Whether names resolve where it matters: in a container of a bridge-mode job with the `dns` block of our jobs. Only
@@ -52,12 +54,7 @@ while [ $tries -lt 70 ]; do
   sleep 1
 done
 events=$(field DisplayMessage 20) id=$(field ID)
-# what a task printed may be written down a moment after it has ended
-for _ in 1 2 3 4 5; do
-  ask "/v1/client/fs/logs/$id?task=check&type=stdout&plain=true"
-  [ -z "$answer" ] || break
-  sleep 1
-done
+ask "/v1/client/fs/cat/$id?path=${ANSWERS}"
 case $code:$answer in 200:?*) printf '%s\\n' "$answer" ;; *) printf 'it printed nothing: %s\\n' "$events" ;; esac
 ask '/v1/job/${job.ID}?purge=true' DELETE`
 
@@ -85,7 +82,7 @@ const jobOf = ({ cluster, vars, image }: Input, host: Host) => ({
           Config: {
             image: image(vars.checkImage).name,
             command: 'sh',
-            args: ['-c', `nslookup ${CONSUL}; echo ${END}; nslookup ${vars.publicName}; exit 0`],
+            args: ['-c', `exec >/${ANSWERS}; nslookup ${CONSUL}; echo ${END}; nslookup ${vars.publicName}; exit 0`],
           },
           Resources: { CPU: 50, MemoryMB: 32 },
         },
