@@ -108,8 +108,10 @@ const rounds: readonly (readonly Case[])[] = [
   [
     {
       title: 'a unit stopped by hand',
-      // Nomad starts with Docker, and a last request of it would start Docker again through the socket
-      byHand: 'systemctl stop nomad 2>/dev/null || :; systemctl stop docker.service',
+      // Nomad starts with Docker, and its loggers outlive it. A request of either would start Docker through the socket
+      byHand: `systemctl stop nomad 2>/dev/null || :
+pkill -KILL -f '^/usr/local/bin/nomad docker_logger' || :
+systemctl stop docker.service`,
       plan: ['firm service docker.service: running', 'wait ready docker answers: ready'],
       restarts: ['docker'],
     },
