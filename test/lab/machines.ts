@@ -3,9 +3,25 @@ import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import type { PlannedEvent } from '../../core/events/schema.ts'
 import { labDir, labUp } from '../../lab/index.ts'
-import { converged as convergedAsTheyAre, on, plans, type Ran, site } from '../../testing/lab.ts'
+import { converged as convergedAsTheyAre, on, plans, type Ran, site as siteOnce } from '../../testing/lab.ts'
 
-export { appliedIn, on, planOf, type Ran, site, type Watch } from '../../testing/lab.ts'
+export { appliedIn, on, planOf, type Ran, type Watch } from '../../testing/lab.ts'
+
+const metElection = ({ exit, events }: Ran): boolean =>
+  exit === 0 &&
+  !events.some(({ event }) => event === 'play') &&
+  events.some((event) => event.event === 'warning' && event.message.includes('has recovered during this run'))
+
+/**
+ * Runs the site. All machines share this computer's cores, so a busy moment can start an election at any time. A run that
+ * changed nothing and waited for one has more round trips than tests expect, and is repeated once.
+ */
+export const site: typeof siteOnce = async (...args) => {
+  const ran = await siteOnce(...args)
+  if (!metElection(ran)) return ran
+  console.warn('a run met an election, and is repeated')
+  return siteOnce(...args)
+}
 
 export const NODES = ['node-1', 'node-2', 'node-3'] as const
 export const labInventory = (): string => join(labDir(), 'inventory.yaml')

@@ -24,17 +24,24 @@ const serversThat = (run: ClusterRun, are: (server: ObservedServer) => boolean):
     return have !== undefined && are(have)
   })
 
-/** Seconds in which servers that are slow, or patient with each other, have elected a leader. */
+/** Seconds that an election may take, also with slow servers or a high Raft multiplier. */
 const ELECTION = 15
 
-/** Where the gate of an established cluster is closed, it may only elect a leader: then it is asked until that is over. */
+/** The closed gate of an established cluster may only mean an election. Waits for its end, and reports it. */
 export const awaitElection = async (run: ClusterRun): Promise<void> => {
-  if (closedGate(run) === undefined || serversThat(run, ({ marked }) => marked).length === 0) return
-  const deadline = Date.now() + Math.min(ELECTION, run.cluster.within) * 1000
-  await poll(deadline, async () => {
+  const reason = closedGate(run)
+  if (reason === undefined || serversThat(run, ({ marked }) => marked).length === 0) return
+  const { name, unit = name, within } = run.cluster
+  const isOpen = await poll(Date.now() + Math.min(ELECTION, within) * 1000, async () => {
     await observeCluster(run)
     return closedGate(run) === undefined || undefined
   })
+  if (isOpen)
+    run.input.emit({
+      event: 'warning',
+      message: `${name} has recovered during this run: ${reason}`,
+      hint: `if this repeats, look for elections in journalctl -u ${unit}`,
+    })
 }
 
 export const clustersOf = (hostRuns: readonly HostRun[], input: RunInput): readonly ClusterRun[] =>

@@ -17,6 +17,7 @@ import { noProviders } from '../../../core/declare/providers.ts'
 import { declare, type Resource } from '../../../core/declare/resource.ts'
 import { defineRole } from '../../../core/declare/role.ts'
 import { ConnectError } from '../../../core/errors.ts'
+import type { RunEvent } from '../../../core/events/schema.ts'
 import { quote } from '../../../core/remote/shell.ts'
 import type { Fleet } from '../../../core/remote/ssh.ts'
 import type { Transport } from '../../../core/remote/transport.ts'
@@ -299,16 +300,25 @@ test('a cluster that a run left before it was marked is marked by the next one, 
   )
 })
 
-test('an election in an established cluster is over before it is called drift; a lasting one is told', async (t) => {
+test('waits for an election and warns of it, and reports drift when no leader is elected', async (t) => {
   const toy = toyCluster(t, 3, 5)
   establish(toy)
   const resources = (dir: string) => [note(`${dir}/up`, '')]
   t.is((await runCluster(toy, resources)).exit, 0)
   rmSync(join(toy.dirOf('node-1'), 'leader'))
-  const elected = setTimeout(() => toy.write('node-2', 'leader'), 1500)
-  const during = await runCluster(toy, resources, { check: true })
-  clearTimeout(elected)
+  const probed = new Set<string>()
+  const electAfterProbes = (event: RunEvent): void => {
+    if (event.event === 'phaseEnd' && event.phase === 'probe' && probed.add(event.host).size === 3)
+      toy.write('node-2', 'leader')
+  }
+  const during = await runCluster(toy, resources, { check: true, emit: electAfterProbes })
   t.deepEqual([during.exit, planned(during)], [0, []])
+  t.like(
+    during.events.findLast(({ event }) => event === 'warning'),
+    {
+      message: 'toy has recovered during this run: the cluster has no leader',
+    },
+  )
   rmSync(join(toy.dirOf('node-2'), 'leader'))
   const without = await runCluster({ ...toy, cluster: { ...toy.cluster, within: 1 } }, resources, { check: true })
   t.deepEqual([without.exit, planned(without)], [2, ['wait gate toy']])
