@@ -23,7 +23,10 @@ export default defineRole(
     // without a version Nomad takes a plugin for missing, and places no allocation in bridge mode
     ready('the CNI plugins tell their versions', {
       check: `for plugin in ${PLUGINS.join(' ')}; do
-  /opt/cni/bin/$plugin </dev/null 2>&1 | grep -Eq "^CNI $plugin plugin v?[0-9]" || { echo "$plugin prints no version"; exit 1; }
+  case $(/opt/cni/bin/$plugin </dev/null 2>&1) in
+    "CNI $plugin plugin "[0-9]* | "CNI $plugin plugin v"[0-9]*) ;;
+    *) echo "$plugin prints no version"; exit 1 ;;
+  esac
 done`,
       within: '10s',
     }),

@@ -19,12 +19,16 @@ import { corednsHealth } from './health.ts'
 import { OF_HETZNER, upstreamFindings, upstreamsFor, upstreamsSchema } from './upstreams.ts'
 
 /**
- * CoreDNS cannot check a Corefile but by serving it, so a copy that listens on any free ports of loopback does for 2 s.
- * Source: CoreDNS, coremain/run.go: it ends at once with a file that it does not like.
+ * CoreDNS checks a Corefile only by serving it, so it is started with a copy that listens on free ports of loopback.
+ * Source: CoreDNS, coremain/run.go: it prints its version once all servers run, and exits at once for a bad file.
  */
-const VALIDATE =
-  'sed -E \'s/:53 \\{$/:0 {/; s/bind .*/bind 127.0.0.1/; s/(health|ready|prometheus) .*/\\1 127.0.0.1:0/; /^ +loop$/d\' "$1" >copy; ' +
-  'timeout 2 /usr/local/bin/coredns -conf copy; [ $? = 124 ]'
+const VALIDATE = `sed -E 's/:53 \\{$/:0 {/; s/bind .*/bind 127.0.0.1/; s/(health|ready|prometheus) .*/\\1 127.0.0.1:0/; /^ +loop$/d' "$1" >copy
+timeout 20 /usr/local/bin/coredns -conf copy >log 2>&1 &
+until grep -qs '^CoreDNS-' log; do
+  kill -0 $! 2>/dev/null || { cat log; exit 1; }
+  sleep 0.1
+done
+kill $!`
 
 export const CorednsVars = z.strictObject({
   version: versionSchema.optional().meta({ description: 'Default: from `versions`' }),

@@ -71,13 +71,14 @@ test('coredns tries a new Corefile in a copy that neither listens where the real
   t.teardown(() => rmSync(directory, { recursive: true }))
   const { text, validate } = corefile({ log: true })
   writeFileSync(join(directory, 'Corefile'), text)
-  const program = 'timeout 2 /usr/local/bin/coredns -conf copy'
+  const program = 'timeout 20 /usr/local/bin/coredns -conf copy'
   t.true(validate.includes(program), validate)
   const run = (instead: string) =>
     spawnSync('sh', ['-c', validate.replace(program, instead), 'validate', 'Corefile'], { cwd: directory }).status
   t.is(run('(exit 1)'), 1)
   t.is(run('(exit 0)'), 1)
-  t.is(run('(exit 124)'), 0)
+  t.is(run('(exit 124)'), 1, 'a start that hangs is not a success')
+  t.is(run('(echo CoreDNS-1.14.7; exec sleep 30)'), 0)
   t.is(
     bare(readFileSync(join(directory, 'copy'), 'utf8')),
     bare(text)

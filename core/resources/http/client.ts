@@ -90,7 +90,12 @@ refused() {
   case $code in 000) set -- 'is not answered' ;; *) set -- "answers $code" ;; esac
   printf '%s %s%s %s: %s\\n' "\${asked%% *}" "$api" "\${asked#* }" "$1" "$(said)"
 }
-field() { printf %s "$answer" | grep -oE "\\"$1\\":(\\"[^\\"]*\\"|[0-9]+)" | head -n "\${2:-1}" | cut -d: -f2- | tr -d '"'; }
+field() {
+  printf %s "$answer" | grep -oE "\\"$1\\":(\\"[^\\"]*\\"|[0-9]+)" | {
+    _left=\${2:-1}
+    while [ $((_left -= 1)) -ge 0 ] && IFS=: read -r _ _value; do _value=\${_value#\\"}; printf '%s\\n' "\${_value%\\"}"; done
+  }
+}
 `
 
 export type Answer = Readonly<{

@@ -1,6 +1,6 @@
 import { type Change, declare, type Resource, type ResourceType, type Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { quote } from '../../remote/shell.ts'
+import { quote, words } from '../../remote/shell.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { type HttpAccess, noAnswer } from '../http/access.ts'
 import { type Answer, ASK, accessOf, answersIn } from '../http/client.ts'
@@ -75,7 +75,8 @@ const look = ({
   access,
   job: { id },
   tasks,
-}: NomadDeploymentWant): string => `${accessOf(access)}ask ${quote(`/v1/job/${id}`)}
+}: NomadDeploymentWant): string => `${accessOf(access)}prefetch ${words([`/v1/job/${id}`, `/v1/job/${id}/deployment`])}
+ask ${quote(`/v1/job/${id}`)}
 report
 ask ${quote(`/v1/job/${id}/deployment`)}
 report
@@ -118,6 +119,7 @@ end=$((now + ${within})) soon=$((now + 60))
 [ $soon -le $end ] || soon=$end
 while :; do
   down=
+  prefetch ${words([`/v1/job/${id}`, `/v1/job/${id}/deployment`])}
   ask ${quote(`/v1/job/${id}`)}
   [ $code != 404 ] || give_up ${quote(`the job ${id} is gone`)}
   version=$(field JobModifyIndex)
@@ -141,5 +143,5 @@ while :; do
     esac
   fi
   [ $now -lt $end ] || give_up ${quote(`${id} was not deployed within ${within} s`)}
-  sleep "\${CARAVAN_PAUSE:-2}"
+  sleep "\${CARAVAN_PAUSE:-1}"
 done`

@@ -63,11 +63,13 @@ ${name}() { timeout -k 1 "$1" ${isSecret(check) ? unseenShell(check.reveal()) : 
 `
 
 // Time is taken from /proc/uptime: a first boot sets the clock, and that is not a reason to give up.
+// Most programs are ready within a second, so the first pauses are short.
 const waitFor = ({ within, unit, ...want }: ReadyWant): string => `
 ${trying('attempt', want)}
 uptime() { read -r now _ </proc/uptime; now=\${now%.*}; }
 uptime
 end=$((now + ${within})) out=
+set -- 0.1 0.2 0.3 0.4
 while :; do
   left=$((end - now))
   [ $left -le 10 ] || left=10
@@ -80,7 +82,8 @@ while :; do
     printf 'not ready within ${within} s: %s\\n' "$(printf '%s\\n' "\${out:-the check failed and printed nothing}" | tail -n 1)"
     exit 1
   fi
-  sleep 1
+  sleep "\${1:-1}"
+  [ $# = 0 ] || shift
   uptime
 done`
 
