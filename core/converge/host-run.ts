@@ -63,6 +63,8 @@ export type HostRun = {
   unchanged: number
   /** What the approved plan changes, by identity. */
   approved: ReadonlyMap<string, Planned>
+  /** The index of the last play that began to apply here; -1 before the first. */
+  play: number
   touched: boolean
   /** Whether another run applied something since it was observed. */
   stale: boolean
@@ -84,6 +86,7 @@ export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun
   haves: new Map(),
   unchanged: 0,
   approved: new Map(),
+  play: -1,
   touched: false,
   stale: false,
   applied: '',

@@ -154,6 +154,7 @@ const applyPlay = async (
   const began = Date.now()
   const waitedBefore = hostRun.seconds.wait
   try {
+    hostRun.play = play
     hostRun.touched ||= works.some(({ kind }) => kind !== 'wait')
     const progress: Progress = (work, state, seconds) => {
       const kind = work.kind === 'wait' ? 'wait' : 'change'

@@ -118,6 +118,11 @@ export type ResourceType<Want, Have> = Readonly<{
    * Undefined: no program judges it.
    */
   judge?: (input: Omit<ApplyInput<Want, Have>, 'upload'>) => string | undefined
+  /**
+   * A fragment that fills a cache for `apply`, such as with a download. It runs beside earlier plays once the plan is approved,
+   * so it must change nothing else. `apply` must work without it. Undefined: nothing to fetch.
+   */
+  prefetch?: (input: Pick<ApplyInput<Want, Have>, 'id' | 'want' | 'changes'>) => string | undefined
   /** Foreign changes that stay: `from` as declared, `to` as it is. It is shown, and is not a change. */
   foreign?: (want: Want, have: Have) => readonly Change[]
   /** A convergent fragment under `set -e`: safe when the thing is already right. Shows its output on failure. */

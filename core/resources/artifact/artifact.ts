@@ -16,7 +16,7 @@ import { type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } 
 import { checkSeconds } from '../common/seconds.ts'
 import { checkStep } from '../common/step.ts'
 import { type ArtifactFormat, checkArtifact, formatOf } from './declared.ts'
-import { artifactScript } from './script.ts'
+import { artifactScript, type Installation, prefetchScript } from './script.ts'
 import { lookAtStamps, parseStamps, type Stamp, versionIn } from './stamp.ts'
 
 /** A pinned download. Mode: default `'0755'`, of each file that is installed. */
@@ -70,6 +70,9 @@ const pathOf = (id: string): string => id.slice(id.indexOf(' ') + 1)
 
 const OWNERSHIP = ['owner', 'group', 'mode']
 
+const replacesFiles = (changes: readonly Change[]): boolean =>
+  changes.some(({ property }) => !OWNERSHIP.includes(property))
+
 export const artifactType: ResourceType<ArtifactWant, Stamp> = {
   name: 'artifact',
   identity: (id) => (id.endsWith('/') ? `artifact:${artifactNameOf(id)}` : pathIdentity(pathOf(id))),
@@ -85,13 +88,13 @@ export const artifactType: ResourceType<ArtifactWant, Stamp> = {
     const content = contentChanges(want, have)
     return content.length > 0 ? content : ownerChanges(want, have)
   },
+  prefetch: ({ id, want, changes }) =>
+    want.by === 'host' && replacesFiles(changes) ? prefetchScript(installationOf(id, want)) : undefined,
   apply: async ({ id, want, have, changes, upload }) => {
-    const name = artifactNameOf(id)
-    const owned = !Unknown.is(have) && changes.every(({ property }) => OWNERSHIP.includes(property))
-    const uploaded = want.by === 'controller' && !owned ? await fromController(want, upload) : undefined
-    return artifactScript({ ...want, name, header: headerOf(want), uploaded })
+    const isUploaded = want.by === 'controller' && (Unknown.is(have) || replacesFiles(changes))
+    return artifactScript(installationOf(id, want, isUploaded ? await fromController(want, upload) : undefined))
   },
-  replacesProgram: (changes) => changes.some(({ property }) => !OWNERSHIP.includes(property)),
+  replacesProgram: replacesFiles,
   inputs: (id) => [`/var/lib/caravan/artifacts/${artifactNameOf(id)}`],
   writes: (id) => [{ path: pathOf(id), becomes: 'a file' }],
 }
@@ -130,6 +133,13 @@ export const artifact = (name: string, options: ArtifactOptions): Resource<Artif
     ...{ maxSize, paranoid, version, upgrades, kept },
   })
 }
+
+const installationOf = (id: string, want: ArtifactWant, uploaded?: string): Installation => ({
+  ...want,
+  name: artifactNameOf(id),
+  header: headerOf(want),
+  uploaded,
+})
 
 const headerOf = ({ sha256, to, member, strip }: ArtifactWant): string => {
   const layout = createHash('sha256')

@@ -28,11 +28,30 @@ export type Installation = Ownership &
     paranoid: boolean
   }>
 
-/** Installs an artifact once its sum is right, and writes the stamp last. Existing files are not downloaded again. */
-export const artifactScript = (want: Installation): string => `
+// `fetched` marks a complete prefetch. It names the boot, because a power cut may keep the mark and lose the files.
+const prelude = (want: Installation): string => `
 to=${quote(want.to)} url=${quote(want.url)} stamps=${STAMPS} paranoid=${want.paranoid ? 1 : 0} tmp=
 stamp=$stamps/${want.name} work=$stamps/.${want.name}.work
-${FUNCTIONS}
+read -r boot </proc/sys/kernel/random/boot_id
+fetched="$work/"${quote(want.header)}" $boot"
+${FUNCTIONS}`
+
+/** Opens `$work` for flock(1). The lock keeps a prefetch and an apply apart. */
+const OPEN_WORK = `(umask 022; mkdir -p -- "$stamps")
+mkdir -p -m 0700 -- "$work"
+exec 8<"$work"`
+
+/** Downloads, verifies and unpacks an artifact into `$work`, where its apply finds it. */
+export const prefetchScript = (want: Installation): string => `${prelude(want)}
+${OPEN_WORK}
+flock -n 8
+trap '[ -e "$fetched" ] || rm -rf -- "$work"' EXIT
+if current ${quote(want.header)}; then exit 0; fi
+${unpack(want)}
+: >"$fetched"`
+
+/** Installs an artifact once its sum is right, and writes the stamp last. Existing files are not downloaded again. */
+export const artifactScript = (want: Installation): string => `${prelude(want)}
 own() {
   chown ${quote(`${want.owner}:${want.group}`)} -- "$1"
   chmod 0${want.mode} -- "$1"
@@ -48,17 +67,23 @@ case $to in
     [ -L "$to" ] || [ -p "$to" ] || [ -f "$to" ] || [ ! -e "$to" ] || ${failWith('what is in its place is not a file')}
     ;;
 esac
-(umask 022; mkdir -p -- "$stamps")
-rm -rf -- "$work"
+${OPEN_WORK}
+flock 8
 trap 'rm -rf -- "$work"; [ -z "$tmp" ] || rm -f -- "$tmp"' EXIT
-mkdir -m 0700 -- "$work" "$work/out"
+${unpack(want)}
 : >"$work/stamp"
-${getArchive(want)}
-${UNPACK[want.format]}
 ${putUnpacked(want)}
 { printf '%s\\n' ${quote(want.header)} "$url"; cat -- "$work/stamp"; } >"$work/whole"
 chmod 0644 -- "$work/whole"
 mv -f -T -- "$work/whole" "$stamp"`
+
+// A prefetch that failed has removed `$work`.
+const unpack = (want: Installation): string => `if [ ! -e "$fetched" ]; then
+rm -rf -- "$work"/*
+mkdir -p -m 0700 -- "$work" "$work/out"
+${getArchive(want)}
+${UNPACK[want.format]}
+fi`
 
 // A line of a stamp: inode, size, time of the last change, sha256, path.
 const FUNCTIONS = `

@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -242,6 +243,56 @@ test('law: one file of a zip, by the host', async (t) => {
   ])
   t.is(execFileSync(join(bin, 'x')).toString(), '2\n')
   await lawOfUnknown(t, world, at('/x.zip', { member: 'deep/er/x' }, 'y'))
+})
+
+const prefetch = ({ id, want }: Resource<ArtifactWant>, env: Readonly<Record<string, string>>) =>
+  fragment(artifactType.prefetch?.({ id, want, changes: [{ property: 'state', from: '', to: '' }] }) ?? 'false', {
+    env,
+  })
+
+test('installs what a prefetch downloaded, and leaves nothing of it behind', async (t) => {
+  const { at, world, env, bin, requests, directory } = await place(t)
+  const one = at('/x.zip', { member: 'nomad' })
+  for (const _ of ['fetches', 'finds it fetched']) t.like(await prefetch(one, env), { code: 0 })
+  t.deepEqual(readdirSync(bin), [])
+  await law(t, world, one)
+  t.like(await prefetch(one, env), { code: 0 })
+  t.deepEqual(requests, ['/x.zip'])
+  t.deepEqual(readdirSync(join(directory, 'state/artifacts')), ['x'])
+})
+
+test('downloads once when a prefetch and an apply run at the same time', async (t) => {
+  const { at, env, bin, requests } = await place(t)
+  const one = at('/x2.zip', { member: 'nomad' })
+  const [, { code, stderr }] = await Promise.all([prefetch(one, env), applyOnce(one, { env })])
+  t.is(code, 0, stderr)
+  t.is(execFileSync(join(bin, 'x')).toString(), '2\n')
+  t.deepEqual(requests, ['/x2.zip'])
+})
+
+test('ignores a prefetch of another release, of another boot, or with a wrong sum', async (t) => {
+  const { at, world, env, bin, requests, directory } = await place(t)
+  const [old, newer] = [at('/x.zip', { member: 'nomad' }), at('/x2.zip', { member: 'nomad' })]
+  const work = join(directory, 'state/artifacts/.x.work')
+  t.like(await prefetch(at('/x.zip', { member: 'nomad', sha256: A }), env), { code: 1 })
+  t.false(existsSync(work))
+  await prefetch(old, env)
+  await law(t, world, newer)
+  t.is(execFileSync(join(bin, 'x')).toString(), '2\n')
+
+  await prefetch(old, env)
+  const mark = join(work, readdirSync(work).find((name) => name.startsWith('caravan-artifact')) ?? '')
+  renameSync(mark, mark.replace(/\S+$/, 'an-earlier-boot'))
+  writeFileSync(join(work, 'out/nomad'), '')
+  await law(t, world, old)
+  t.regex(readFileSync(join(bin, 'x'), 'utf8'), /echo 1/)
+  t.deepEqual(requests, ['/x.zip', '/x.zip', '/x2.zip', '/x.zip', '/x.zip'])
+})
+
+test('prefetches nothing for a change of owner, or when the controller downloads', (t) => {
+  const scriptOf = (by: ArtifactWant['by'], property: string) =>
+    artifactType.prefetch?.({ id: 'nomad /x', want: { ...want, by }, changes: [{ property, from: '', to: '' }] })
+  t.deepEqual([scriptOf('host', 'owner'), scriptOf('controller', 'state')], [undefined, undefined])
 })
 
 test('an upgrade while the program runs: what runs keeps its file, and the path is never missing or half', async (t) => {
@@ -565,6 +616,7 @@ test('what the host lacks is named, with the way out', async (t) => {
       'id',
       'namei',
       'awk',
+      'flock',
       ...programs,
     ])
       symlinkSync(pathOf(program), join(path, program))

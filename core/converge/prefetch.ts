@@ -1,0 +1,25 @@
+import { limiter } from '../remote/limiter.ts'
+import { active, type HostRun, type RunInput } from './host-run.ts'
+import type { Plan } from './plan.ts'
+
+/** Seconds. A fragment has a shorter limit of its own. */
+const TIMEOUT = 3600
+
+/**
+ * Starts the downloads of an approved plan beside its plays, one at a time on each host. Nothing waits for them here, and
+ * failures are ignored: an apply fetches whatever is missing, and reports the error.
+ */
+export const startPrefetch = (hostRuns: readonly HostRun[], plan: Plan, { forks, stop }: RunInput): void => {
+  const limit = limiter(forks)
+  const fetchAll = async (hostRun: HostRun): Promise<void> => {
+    for (const { kind, play, resource, changes } of plan.get(hostRun.host.name)?.planned ?? []) {
+      const script = kind === 'firm' ? resource.type.prefetch?.({ ...resource, changes }) : undefined
+      if (script === undefined) continue
+      await limit(async () => {
+        if (hostRun.failures.length > 0 || play <= hostRun.play || stop.aborted) return
+        await hostRun.transport.run(`set -e\n${script}`, { timeout: TIMEOUT }).catch(() => undefined)
+      })
+    }
+  }
+  for (const hostRun of active(hostRuns)) void fetchAll(hostRun)
+}
