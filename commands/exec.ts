@@ -15,7 +15,7 @@ import { type BootLab, type PlaybookInput, runPlaybook } from './runner.ts'
 
 const usage = {
   playbook: 'exec',
-  summary: 'Runs a command on hosts, as root. By itself it changes nothing, and it takes no lease.',
+  summary: 'Runs a command on hosts as root, without a plan or a lease.',
   positionals: "'COMMAND'",
   takesCommand: true,
   examples: [
@@ -27,7 +27,7 @@ const usage = {
     timeout: {
       type: 'string',
       value: 'SECONDS',
-      summary: 'end it where it takes longer (default: 120)',
+      summary: 'stop the command after this time (default: 120)',
       parse: parseNumber(/^[1-9]\d{0,4}$/, 'of seconds from 1 to 99999'),
       initial: 120,
     },

@@ -102,7 +102,9 @@ const nothingFits = async (project: Hetzner, group: string, selector: string): P
   })
   return new CaravanError(`no server at Hetzner fits hetzner.groups.${group}: ${selector}`, {
     hint:
-      all.length === 0 ? "the project has no servers: is it the right project's token?" : `there are ${all.join(', ')}`,
+      all.length === 0
+        ? 'the project has no servers: does the token belong to the right project?'
+        : `there are ${all.join(', ')}`,
   })
 }
 

@@ -21,7 +21,7 @@ export const hostNamed = (playbook: string, words: readonly string[], { hosts }:
   const host = hosts.find((one) => one.name === name)
   if (host === undefined)
     throw new UsageError(`unknown host "${name}"${didYouMean(name, names)}`, {
-      hint: `where a run that was cut off has taken it out of the inventory already, ${commandOf('site')} does the rest`,
+      hint: `if an interrupted run already removed it from the inventory, ${commandOf('site')} does the rest`,
     })
   return host
 }

@@ -86,7 +86,7 @@ const succeed = async (host: Host, script: string, { fleet }: Input): Promise<st
   const { code, stdout, stderr } = await fleet.transport(host).run(script)
   if (code !== 0)
     throw new ProbeError(
-      `what it keeps of its cluster cannot be read or written: ${stderr.trim().slice(-500)} (exit ${code})`,
+      `the cluster marks on the host cannot be read or written: ${stderr.trim().slice(-500)} (exit ${code})`,
       { host: host.name, hint: 'ls -la /var/lib/caravan on the host' },
     )
   return stdout.toString('utf8', 0, 16_384)

@@ -8,7 +8,7 @@ const usage = {
   playbook: 'remove',
   summary: 'Takes a host out of the cluster and out of the inventory, and updates the other hosts.',
   positionals: 'HOST',
-  examples: ['node-4                      the machine itself is yours to delete afterwards'],
+  examples: ['node-4                      afterwards, delete the machine yourself'],
   common: leavingFlags,
 } as const
 

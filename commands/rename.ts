@@ -41,7 +41,7 @@ export const namesIn = (words: readonly string[], inventory: Inventory): Readonl
   const problem = dnsLabel.safeParse(next).error?.issues[0]?.message
   if (problem !== undefined) throw new UsageError(`${safeLine(next)} is not a valid host name: it ${problem}`)
   if (inventory.hosts.some((host) => host.name === next) || next in inventory.groups || RESERVED.includes(next))
-    throw new UsageError(`${next} is taken in the inventory`, { hint: 'to swap two names, go by a third one' })
+    throw new UsageError(`${next} is taken in the inventory`, { hint: 'to swap two names, use a third one in between' })
   return { host: hostNamed(usage.playbook, [name], inventory), next }
 }
 

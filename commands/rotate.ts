@@ -16,9 +16,9 @@ export type Asked = Readonly<{ names: readonly string[]; all: boolean }>
 
 /** What hosts are brought to at each stage. */
 const STAGE_TEXTS: Readonly<Record<(typeof STAGES)[number], string>> = {
-  add: 'the next value works beside the one in use',
-  use: 'the next value is in use, and the one before still works',
-  end: 'the value before works no more',
+  add: 'the new value is accepted beside the old one',
+  use: 'the new value is in use, and the old one is still accepted',
+  end: 'the old value is revoked',
 }
 
 /** Gives secrets new values in stages that can be resumed, while everything runs. @throws CaravanError; UsageError */
@@ -92,12 +92,9 @@ const namesFor = (
   for (const name of names) {
     if (secrets[name] === undefined) throw new UsageError(`no secret "${name}"${didYouMean(name, used)}`)
     if (!used.includes(name))
-      throw new UsageError(
-        kinds.has(name) ? `${name} has no value that can be made` : `no role uses the secret ${name}`,
-        {
-          hint: 'change it by: npx zx playbooks/secrets.mjs edit',
-        },
-      )
+      throw new UsageError(kinds.has(name) ? `${name} cannot be generated` : `no role uses the secret ${name}`, {
+        hint: 'change it with npx zx playbooks/secrets.mjs edit',
+      })
   }
   if (names.length === 0 && !all && Object.keys(rotating).length === 0)
     throw new UsageError('which secret?', { hint: 'rotate NAME, or rotate --all' })

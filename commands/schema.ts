@@ -23,7 +23,8 @@ export const schema = ({ plays }: Readonly<{ plays: readonly Play[] }>): Promise
     const roles = rolesByName(plays.map(({ role }) => role))
     const text = `${JSON.stringify(inventoryJsonSchema([...roles.keys()].sort().flatMap((name) => roles.get(name) ?? [])), null, 2)}\n`
     if (!check) return writeWhole(path, text, 0o644)
-    if (readText(path) !== text) throw new CaravanError(`${path} does not fit the roles`, { hint: commandOf('schema') })
+    if (readText(path) !== text)
+      throw new CaravanError(`${path} does not match the roles`, { hint: commandOf('schema') })
   })
 
 const readText = (path: string): string | undefined => {

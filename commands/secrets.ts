@@ -17,7 +17,7 @@ import { editFile, mergeFiles, openFile, type Paths } from './secrets-file.ts'
 
 const usage = {
   playbook: 'secrets',
-  summary: 'Looks after secrets.age, the encrypted file of all secrets of the cluster.',
+  summary: 'Manages secrets.age, the encrypted file of all secrets of the cluster.',
   positionals: 'init | show [NAME] | rotate [NAMES] | edit | rekey | merge BASE OURS THEIRS',
   examples: [
     'init                          make the age identity that opens the file',
@@ -26,7 +26,7 @@ const usage = {
     'rotate consul-gossip-key      a new value, while the cluster runs',
     'edit                          all of them, in $EDITOR',
     'rekey --recipient age1…       add a recipient',
-    'rekey --remove age1…          encrypt it to everybody but this one',
+    'rekey --remove age1…          remove this recipient',
     'merge %O %A %B                for git: see docs/secrets.md',
   ],
   common: ['inventory', 'lab', 'yes', 'json', 'diff', 'forks', 'lockWait', 'vars', 'acceptNewHostKeys'],
@@ -99,7 +99,7 @@ const init = async ({ identity }: Paths): Promise<void> => {
   const known = await readIdentities(identity)
   const [recipient] = known === undefined ? [await makeIdentity(identity)] : await recipientsOf(known)
   print(`${known === undefined ? 'made' : 'there is'} ${identity}, whose public key is ${recipient}`)
-  print('Keep a copy where this computer cannot take it along: without it secrets.age is lost.')
+  print('Keep a copy outside of this computer. Without it, secrets.age cannot be opened.')
   print(`In each clone, let git merge secrets.age: ${TEACH_GIT}`)
 }
 

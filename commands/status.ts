@@ -32,7 +32,7 @@ export type Status = Pick<Playbook, 'playbook' | 'summary' | 'examples' | 'lab'>
 const common = ['inventory', 'limit', 'roles', 'json', 'forks', 'vars', 'lab', 'acceptNewHostKeys'] as const
 const flags = {
   deep: { type: 'boolean', summary: 'include checks that are slow or start a container' },
-  watch: { type: 'boolean', summary: 'keep it on the screen, and look again every few seconds' },
+  watch: { type: 'boolean', summary: 'keep it on the screen, and refresh it every few seconds' },
   report: {
     type: 'string',
     value: 'FILE',

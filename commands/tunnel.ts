@@ -122,7 +122,7 @@ const listen = async (server: Server, port: number): Promise<number> => {
     const bound = server.address()
     if (failed === undefined && bound !== null && typeof bound === 'object') return bound.port
   }
-  throw new CaravanError('no port of this computer can be listened on')
+  throw new CaravanError('cannot listen on any port of this computer')
 }
 
 // A browser that cannot be started is not a failure: the address is on the screen.

@@ -14,11 +14,11 @@ export const versions = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ play
   runPlaybook(
     {
       playbook: 'versions',
-      summary: 'Looks after the releases that the site installs. It reaches no host.',
+      summary: 'Lists and verifies the releases that the site installs, without connecting to hosts.',
       positionals: COMMANDS,
       examples: [
-        'outdated   what is newer, by the publishers, the way there, and the known vulnerabilities of what is used',
-        'lock       verify all of it now, and write versions.lock',
+        'outdated   list newer releases, their upgrade steps, and known vulnerabilities',
+        'lock       verify all releases now, and write versions.lock',
       ],
       common: ['inventory', 'limit', 'roles', 'vars', 'lab'],
       ...(lab && { lab }),

@@ -72,7 +72,7 @@ export const asCaravanError = (thrown: unknown): CaravanError => {
   if (thrown instanceof CaravanError) return thrown
   const message = thrown instanceof Error ? thrown.message : String(thrown)
   const at = thrown instanceof Error ? thrown.stack?.split('\n')[1]?.trim().replace(/^at /, '') : undefined
-  return new CaravanError(message, { hint: 'this is a defect of Caravan: please report it', at })
+  return new CaravanError(message, { hint: 'this is a bug in Caravan: please report it', at })
 }
 
 /** Formats an error as `node-1 › docker › file /etc/docker/daemon.json: message`, then place, hint and detail. */

@@ -36,7 +36,7 @@ export const openHetzner = (given: Pick<Connection, 'token'> & Partial<Connectio
   const to = { endpoint: endpointIn(process.env), fetch: proxiedFetch, pause: 1000, patience: 300, ...given }
   // fetch would show it with its complaint
   if (!/^[!-~]+$/.test(to.token.reveal()))
-    throw new HetznerError(`${to.token.name} is not a token of Hetzner: it has other characters`)
+    throw new HetznerError(`${to.token.name} is not a Hetzner token: it has invalid characters`)
   const ask = async <T>(schema: z.ZodType<T>, method: Method, path: string, body?: object): Promise<T> => {
     const parsed = schema.safeParse(await request(to, method, path, body))
     if (parsed.success) return parsed.data

@@ -30,15 +30,15 @@ const KNOWN: Readonly<Record<string, readonly [what: string, hint: string]>> = {
     'a limit of your account at Hetzner is reached',
     `${CONSOLE} › Limits shows what there is and asks for more`,
   ],
-  resource_unavailable: ['Hetzner has none left there now', 'choose another location or type, or try again later'],
-  placement_error: ['Hetzner finds no place for it', 'choose another location or type, or try again later'],
+  resource_unavailable: ['this location is sold out', 'choose another location or type, or try again later'],
+  placement_error: ['Hetzner cannot place it', 'choose another location or type, or try again later'],
   uniqueness_error: ['the project has one of that name already', 'choose another name, or run again to adopt it'],
-  locked: ['Hetzner is still at work on it', 'wait until that is done, then run again'],
+  locked: ['Hetzner is still working on it', 'wait until that is done, then run again'],
   conflict: ['somebody else is changing it', 'run again'],
   protected: ['it is protected', `${CONSOLE} takes the protection away`],
   rate_limit_exceeded: [
     'this project has used up its requests to the API',
-    'something else asks a lot in this project: look for it, or run again later',
+    'another client sends many requests in this project: find it, or run again later',
   ],
 }
 

@@ -52,7 +52,7 @@ const unguarded = ({ hosts }: Want, { firewall, servers }: Have) =>
     const server = servers[index]
     if (server === undefined)
       throw new CaravanError(`the project has no server for ${host.name} (${host.address}, ${host.privateIp})`, {
-        hint: 'is the token one of another project? `hcloud server list` shows what it has',
+        hint: 'does the token belong to another project? `hcloud server list` shows what it has',
       })
     // one that is in private networks alone needs none, and gets none
     if (publicAddressOf(server) === undefined) return []
@@ -74,7 +74,7 @@ const refuseSelector = (firewall: Have['firewall']): void => {
   const selector = firewall?.applied_to.find(({ label_selector }) => label_selector)?.label_selector?.selector
   if (firewall === undefined || selector === undefined) return
   throw new CaravanError(
-    `it guards whatever server has the labels ${selector}, and its rules would change for all of them`,
+    `it protects every server with the labels ${selector}, and its rules would change for all of them`,
     {
       hint: `give that firewall another name (hcloud firewall update ${firewall.id} --name …), or take the selector away`,
     },

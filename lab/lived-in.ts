@@ -19,6 +19,8 @@ export const liveIn = async (node: Node): Promise<void> => {
   const script = `CONSUL=${release}\n${readFileSync(join(caravanRoot, 'lab/lived-in.sh'), 'utf8')}`
   const { code, stdout, stderr } = await ssh(node, `sh -c ${quote(script)}`)
   if (code !== 0)
-    throw new LabError(`lab: ${node.name} could not be lived in: ${(stderr || stdout).trim().split('\n').at(-1)}`)
+    throw new LabError(
+      `lab: ${node.name} could not get the foreign software: ${(stderr || stdout).trim().split('\n').at(-1)}`,
+    )
   await reboot(node)
 }

@@ -22,7 +22,7 @@ export const turnOn = async (node: Node, rootfs: string, keys: readonly string[]
   if (!(await rootfsOf(node))) await makeDisk(node, rootfs, keys)
   const below = await rootfsOf(node)
   if (!existsSync(below)) {
-    throw new LabError(`lab: ${node.name}: what its disk lies over is gone: ${below}`, {
+    throw new LabError(`lab: ${node.name}: the base image of its disk is gone: ${below}`, {
       hint: `npx zx playbooks/lab.mjs reset ${node.name}`,
     })
   }

@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Runs a command on hosts, as root. By itself it changes nothing, and it takes no lease.
+// Runs a command on hosts as root, without a plan or a lease.
 import 'caravan/start'
 
 const { exec } = await import('caravan/commands/exec')

@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Reboots hosts one after the other, each once the cluster can do without it.
+// Reboots hosts one at a time, each when the cluster can lose it.
 import 'caravan/start'
 
 const { reboot } = await import('caravan/commands/reboot')

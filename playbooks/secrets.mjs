@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Looks after secrets.age, the encrypted file of all secrets of the cluster.
+// Manages secrets.age, the encrypted file of all secrets of the cluster.
 import 'caravan/start'
 
 const { secretsCommand } = await import('caravan/commands/secrets')

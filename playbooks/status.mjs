@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Asks every host how its part of the cluster does, and changes nothing.
+// Checks the health of every host, and changes nothing.
 import 'caravan/start'
 
 const { status } = await import('caravan')
@@ -7,7 +7,7 @@ const { plays } = await import('./plays.mjs')
 
 await status({
   playbook: 'status',
-  summary: 'Asks every host how its part of the cluster does, and changes nothing.',
+  summary: 'Checks the health of every host, and changes nothing.',
   examples: [
     '                              all checks of all hosts',
     '--roles consul,nomad --limit node-1   some of them',

@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Brings newer releases to the hosts, one after the other as their publishers allow it.
+// Installs newer releases on one host at a time, in the steps that their publishers require.
 import 'caravan/start'
 
 const { upgrade } = await import('caravan/commands/upgrade')

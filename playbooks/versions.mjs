@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Looks after the releases that the site installs. It reaches no host.
+// Lists and verifies the releases that the site installs, without connecting to hosts.
 import 'caravan/start'
 
 const { versions } = await import('caravan/commands/versions')

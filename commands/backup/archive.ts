@@ -33,7 +33,7 @@ export const fetchArchive = async (input: Input, keeper: Keeper, wanted: string 
   if (name === undefined)
     throw new CaravanError(`there is no backup of the cluster ${input.inventory.cluster.name}`, {
       host: keeper.host.name,
-      hint: 'is it the place where they were, under the name that the cluster had?',
+      hint: 'check the backup location, and the name that the cluster had',
     })
   const content = await keeper.call(`get ${name}.age`).catch((error: CaravanError) => {
     if (names.includes(name)) throw error
@@ -60,8 +60,8 @@ export const openArchive = async (
     throw new CaravanError(
       isForOthers
         ? `the backup ${name} is not encrypted to ${identity}`
-        : `the backup ${name} is damaged: it is not what was written (${error.message})`,
-      { hint: isForOthers ? 'CARAVAN_AGE_IDENTITY names another one' : 'take another one, and look after the store' },
+        : `the backup ${name} is damaged: its content has changed (${error.message})`,
+      { hint: isForOthers ? 'CARAVAN_AGE_IDENTITY names another one' : 'use another backup, and check the storage' },
     )
   })
   return { about: firstLine(name, content), content }

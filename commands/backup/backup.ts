@@ -12,7 +12,7 @@ const usage = {
   summary: 'Takes a backup of the cluster, lists them, or proves that one can be restored.',
   positionals: 'now | list | verify [NAME]',
   examples: [
-    'now      besides those that the servers take by themselves',
+    'now      takes a backup in addition to the scheduled ones',
     'verify   restores the newest backup into isolated agents',
   ],
   common,
@@ -42,7 +42,7 @@ const now = async (input: Input, keeper: Keeper): Promise<void> => {
   const began = performance.now()
   if (options.accept) await call('accept')
   const name = (await call('now')).toString().trim()
-  ui.print(`${name} is written and was opened again, in ${duration((performance.now() - began) / 1000)}`)
+  ui.print(`${name} is written and verified, in ${duration((performance.now() - began) / 1000)}`)
   const files = await keepFiles(input, keeper)
   if (files.length > 0) ui.print(`${files.join(', ')} are kept beside it`)
 }

@@ -44,7 +44,7 @@ const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
   if ((await transport.run(`[ -x ${PROGRAM} ]`)).code !== 0)
     throw new CaravanError('backups are not set up', {
       host: host.name,
-      hint: 'name a place for them in the inventory, and run the site: docs/day-2/backups.md',
+      hint: 'set a backup location in the inventory, and run the site: docs/day-2/backups.md',
     })
   return {
     host,

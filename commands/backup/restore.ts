@@ -13,7 +13,7 @@ const usage = {
   examples: [
     '                               the newest one, into a cluster that `site` has just made',
     'prod-20261217-061700           another one; `backup.mjs list` names them',
-    'prod-20261217-061700 --tables  of it only what is in CrateDB',
+    'prod-20261217-061700 --tables  only the CrateDB tables of that backup',
   ],
   common,
   flags: {
@@ -25,7 +25,7 @@ const usage = {
     },
     withoutBackup: {
       type: 'boolean',
-      summary: 'replace it although no backup of it can be taken: it is lost then',
+      summary: 'replace the current data even if its backup fails, which loses that data',
     },
   },
 } as const
@@ -86,7 +86,7 @@ const keepPresent = async ({ options, ui }: Input, call: Keeper['call'], spared:
       })
     ui.print(`the current data is lost: ${error.message}`)
   })
-  if (name !== undefined) ui.print(`${name.toString().trim()} has what was there until now`)
+  if (name !== undefined) ui.print(`${name.toString().trim()} holds the previous data`)
 }
 
 const refuseOther = ({ name, about }: Archive, { inventory: { cluster } }: Input): void => {
@@ -96,7 +96,7 @@ const refuseOther = ({ name, about }: Archive, { inventory: { cluster } }: Input
     })
   if (about.datacenter !== cluster.datacenter)
     throw new CaravanError(`${name} is of the datacenter ${about.datacenter}, and this is ${cluster.datacenter}`, {
-      hint: 'name the datacenter in the inventory as it was',
+      hint: 'set the same datacenter in the inventory',
     })
 }
 

@@ -22,9 +22,9 @@ const usage = {
     ci: {
       type: 'string',
       value: 'github|gitlab',
-      summary: 'also a plan on each pull request, and its apply once merged',
+      summary: 'add CI that plans each pull request and applies it once merged',
     },
-    node: { type: 'boolean', summary: 'also the Node that Caravan is tested with, for computers whose own is older' },
+    node: { type: 'boolean', summary: 'add the Node that Caravan is tested with, for computers with an older one' },
     noInstall: { type: 'boolean', summary: 'do not run npm install' },
   },
 } as const

@@ -12,11 +12,11 @@ const names = (): readonly string[] => globSync('**/*.ejs', { cwd: join(caravanR
 const usage = {
   playbook: 'template',
   command: 'npx caravan template',
-  summary: "Makes a template of Caravan yours to change, or shows how yours differs from Caravan's.",
+  summary: "Copies a template into your project, or shows how your copy differs from Caravan's.",
   positionals: '[NAME]',
   examples: [
-    '                           what templates there are',
-    'consul/consul.hcl.ejs      copies it to templates/; where it is there, shows the difference',
+    '                           list the templates',
+    'consul/consul.hcl.ejs      copy it to templates/, or show the difference if a copy exists',
     'consul/consul.hcl.ejs --keep   keep your copy, and stop the warning about a newer one',
   ],
   common: [],

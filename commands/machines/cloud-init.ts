@@ -28,8 +28,8 @@ export const cloudInit = (): Promise<void> =>
     if (machine === undefined) throw new UsageError(`unknown host "${name}"${didYouMean(name, names)}`)
     const { hostKeys, identityFile = hetzner.identityFile } = machine.settings
     if (hostKeys !== undefined)
-      throw new CaravanError(`${name} has a host key already, and could not be reached with another one`, {
-        hint: `is it to be installed anew? take its hostKeys out of ${file} first`,
+      throw new CaravanError(`${name} already has a host key, and a new key would make it unreachable`, {
+        hint: `to reinstall it, remove its hostKeys from ${file} first`,
       })
     const admins = await adminKeys(pathIn(file, identityFile))
     const key = await makeHostKey(name)

@@ -47,7 +47,7 @@ export const clustersOf = (options: Pick<CommonOptions, 'inventory' | 'yes'>, ui
             })
           for (const { name, private_net } of servers)
             if (private_net.some(({ ip }) => health.unlisted.includes(ip)))
-              throw new CaravanError(`${name} still votes in ${cluster.name}, and would be missed there`, {
+              throw new CaravanError(`${name} still votes in ${cluster.name}, so it cannot be deleted`, {
                 hint: `put it back into the inventory, then ${commandOf('remove', options)} ${name}`,
               })
         }

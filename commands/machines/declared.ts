@@ -86,7 +86,7 @@ const serverFor = ({ name, settings }: Machine, { servers }: Pick<Wanted, 'serve
 
 const wrongProject = ({ servers }: Wanted): CaravanError =>
   new CaravanError('none of the hosts of the inventory is in the project of this token', {
-    hint: `is it another project's? it has ${servers.map(({ name }) => name).join(', ') || 'no servers'}`,
+    hint: `does the token belong to another project? This one has ${servers.map(({ name }) => name).join(', ') || 'no servers'}`,
   })
 
 /** The servers of this cluster that are not hosts of the inventory. */
@@ -107,7 +107,7 @@ const refuseNames = (file: MachinesFile, wanted: Wanted): void => {
     if (!named.includes(name)) throw new UsageError(`--resize: no host "${name}"${didYouMean(name, named)}`)
   for (const name of wanted.remove) {
     if (named.includes(name))
-      throw new UsageError(`--delete: the inventory names ${name}`, { hint: 'take it out of there first' })
+      throw new UsageError(`--delete: the inventory names ${name}`, { hint: 'remove it there first' })
     if (!others.includes(name))
       throw new UsageError(`--delete: this cluster has no other server "${name}"${didYouMean(name, others)}`)
   }

@@ -31,7 +31,7 @@ const usage = {
     delete: {
       type: 'string',
       value: 'NAME',
-      summary: 'delete this server, which the inventory names no more (several times)',
+      summary: 'delete this server, which the inventory no longer names (several times)',
       repeatable: true,
     },
   },

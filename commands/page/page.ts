@@ -65,7 +65,7 @@ export const pageOfRun = (playbook: string, events: readonly TimedEvent[], at: n
 const headlineOf = (progress: Progress): string => {
   const { summary, errors, hosts } = progress
   const failed = [...failedHosts(progress)]
-  if (summary === undefined) return 'The run did not come to its end'
+  if (summary === undefined) return 'The run did not finish'
   if (summary.exit === 1)
     return failed.length > 0 ? `Failed on ${hostNames(failed)}` : errors.length > 0 ? 'Failed' : 'Not applied'
   if (summary.exit === 2) return `${count(countPlan(progress.plan).changes, 'change')} to make`

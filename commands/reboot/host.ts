@@ -99,7 +99,7 @@ const waitUntilSpared = async (
     if (spared === undefined)
       throw new WaitError(`the cluster cannot lose this host now: ${reason} (waited ${within} s)`, {
         role: one.role,
-        hint: 'the host was not rebooted; bring back what is missing, then run again',
+        hint: 'the host was not rebooted: restore the missing nodes, then run again',
       })
   }
 }
@@ -135,7 +135,7 @@ const comesBack = async (transport: Transport, before: string | undefined, withi
   })
   if (back === undefined)
     throw new WaitError(`the host was rebooted, and is not back after ${within} s`, {
-      hint: "look at its console at its provider's; the hosts after it were left alone",
+      hint: 'check its console at the provider; the remaining hosts were not rebooted',
     })
   return true
 }

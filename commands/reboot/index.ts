@@ -21,11 +21,11 @@ import { type How, prepareReboot, type Timeouts } from './host.ts'
 
 const usage = {
   playbook: 'reboot',
-  summary: 'Reboots hosts one after the other, each once the cluster can do without it.',
+  summary: 'Reboots hosts one at a time, each when the cluster can lose it.',
   positionals: '[NAME…]',
   examples: [
-    '           all that wait for it, by /run/reboot-required',
-    'node-2     this one, whether it waits for it or not',
+    '           all hosts that have /run/reboot-required',
+    'node-2     this host, even if it needs no reboot',
     '--off node-2   shuts it down in the same way, before its machine is resized or replaced',
     '--check    which ones; exit 2 if there are any',
   ],

@@ -23,7 +23,7 @@ export const setupFlags = {
   defaults: { type: 'boolean', summary: 'accept all proposals without asking' },
   fresh: { type: 'boolean', summary: 'discard the answers of an interrupted set-up' },
   write: { type: 'boolean', summary: 'write the inventory without asking' },
-  overwrite: { type: 'boolean', summary: 'the same, also where one is already; that is kept beside it as *.bak-TIME' },
+  overwrite: { type: 'boolean', summary: 'the same, also over an existing inventory, which is kept as *.bak-TIME' },
 } as const satisfies Flags
 
 /** The flags of all playbooks that mean something before there is an inventory. */

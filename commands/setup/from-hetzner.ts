@@ -84,11 +84,11 @@ const chooseServers = async (dialog: Dialog, asked: Asked): Promise<Provided> =>
   return providedBy(chosen, await asked.around)
 }
 
-const OTHER_PROJECT = 'is the token that of another project?'
+const OTHER_PROJECT = 'does the token belong to another project?'
 
 const typedToken = async ({ ui }: Dialog): Promise<Secret> => {
   const note = [
-    'Caravan only reads with it here, and keeps it nowhere. console.hetzner.com: your project › Security › API tokens.',
+    'Set-up only reads with the token, and does not store it. console.hetzner.com: your project › Security › API tokens.',
   ]
   for (;;) {
     const text = await ui.askPassword('API token of the project', { note, hint: 'set HCLOUD_TOKEN', back: true })
@@ -159,7 +159,7 @@ const withoutNetwork = (chosen: readonly Server[], networks: readonly Thing<'net
   const missing = chosen.filter(({ private_net }) => private_net.length === 0).map(({ name }) => name)
   const network = networks[0]?.name ?? 'NETWORK'
   return missing.length === 0
-    ? new CaravanError('these servers are in no private network together', { hint: 'attach all of them to one' })
+    ? new CaravanError('these servers share no private network', { hint: 'attach all of them to one' })
     : new CaravanError(`${missing.join(', ')}: in no private network`, {
         hint: `hcloud server attach-to-network --network ${network} ${missing[0]}; or choose the others`,
       })

@@ -19,7 +19,7 @@ export const refuseUnwritable = (file: string): void => {
   try {
     accessSync(dirname(file), constants.W_OK | constants.X_OK)
   } catch {
-    throw new CaravanError(`cannot write ${file}: ${dirname(file)} does not exist or is not yours to write`, {
+    throw new CaravanError(`cannot write ${file}: ${dirname(file)} does not exist or is not writable`, {
       hint: 'write it elsewhere: --inventory PATH',
     })
   }

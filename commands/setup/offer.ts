@@ -26,7 +26,7 @@ export const offer = async (
   const { ui } = dialog
   const name = nearPath(file)
   if (old === text) {
-    ui.printWrapped(`${name} says all of this already.`, '')
+    ui.printWrapped(`${name} already has these settings.`, '')
     return true
   }
   const shown = old === undefined ? text.trimEnd().split('\n') : diffLines(unifiedDiff(old, text), ui.style)
@@ -38,7 +38,10 @@ export const offer = async (
     return dialog.reopen()
   }
   writeInventory(file, text, backup)
-  ui.printWrapped(`${name} is written${backup === undefined ? '' : `; what it was is in ${nearPath(backup)}`}.`, '')
+  ui.printWrapped(
+    `${name} is written${backup === undefined ? '' : `; the previous version is in ${nearPath(backup)}`}.`,
+    '',
+  )
   return true
 }
 
@@ -50,6 +53,6 @@ const isAgreed = async (
 ): Promise<boolean> => {
   if (overwrite || (backup === undefined && (write || !canAsk))) return true
   if (backup === undefined) return ui.agree(`Write ${name}?`, { hint: 'add --write', back: true })
-  const note = [`What it was is kept as ${basename(backup)}.`]
+  const note = [`The previous version is kept as ${basename(backup)}.`]
   return ui.agree(`Change ${name} so?`, { note, hint: 'add --overwrite', back: true })
 }

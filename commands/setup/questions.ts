@@ -26,7 +26,7 @@ const EXPOSURES = ['private', 'management'] as const
 const exposureNamed = (text: string) => EXPOSURES.find((one) => one === text)
 const list = { type: 'string', repeatable: true, list: true } as const
 const AS_CONFIGURED = 'as your ssh configuration says'
-const OWN_KEY = 'what ssh uses by itself'
+const OWN_KEY = 'the default of ssh'
 const always = () => true
 
 /** All questions, in their order. What the set-up asks, its flags and its help follow from them. */
@@ -130,7 +130,7 @@ export const questions = {
     },
     ask: 'Number of servers',
     note: () => [
-      'They keep the state of the cluster by majority: of 3 one may fail, of 5 two. The others are clients.',
+      "Servers keep the cluster's state. 3 servers tolerate one failure, 5 tolerate two. The remaining machines are clients.",
     ],
     initial: ({ machines: { length } }) => (length < 3 ? '1' : '3'),
     problem: serversProblem,
@@ -183,12 +183,10 @@ export const questions = {
     flag: {
       ...list,
       value: 'ADDRESSES',
-      summary: 'from where people manage the cluster, with --expose management: addresses or networks',
+      summary: 'the addresses or networks of administrators, for --expose management',
     },
     ask: 'Management addresses',
-    note: () => [
-      'From where people manage the cluster: addresses or networks. Yours, as the machines see it, is proposed.',
-    ],
+    note: () => ['The addresses or networks of administrators. The proposal is your address, as the machines see it.'],
     initial: ({ machines }) => [...new Set(machines.flatMap(({ client }) => client ?? []))].join(' '),
     problem: (text) => managementProblem(listOf(text)),
     read: listOf,

@@ -3,7 +3,7 @@ import { age as ageOf } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import { type Kept, removeKept } from './kept.ts'
 
-const GO_ON = 'go on from there'
+const GO_ON = 'continue from there'
 const ANEW = 'begin anew'
 
 /**
@@ -23,7 +23,7 @@ export const resume = async (
   const note = [
     ...kept.answers.map(([key, text]) => safeLine(`${key}: ${text}`)),
     ...(keys.length === 0 ? [] : [`host keys accepted: ${keys.join(', ')}`]),
-    ...(isEdited ? ['The inventory was edited since: begin anew to take what it says.'] : []),
+    ...(isEdited ? ['The inventory was edited since then. Start again to use its settings.'] : []),
   ]
   const question = `You were here ${ageOf(age)} ago`
   const choices = isEdited ? [ANEW, GO_ON] : [GO_ON, ANEW]

@@ -16,7 +16,7 @@ export const addressesProblem = (addresses: readonly string[]): string | undefin
 
 const addressProblem = (address: string): string | undefined => {
   const [, user, host = address] = /^([^@]+)@(.+)$/.exec(address) ?? []
-  if (user !== undefined) return `${address}: only ${host}; the user is a question of its own (--user)`
+  if (user !== undefined) return `${address}: only ${host}; give the user separately (--user)`
   const port = /^[^:]+:(\d+)$/.exec(address)?.[1]
   if (port !== undefined) return `${address}: without the port; --port ${port} gives it for all machines`
   if (/^[\d.]+$/.test(address) && isIP(address) === 0) return `${address} is not an IPv4 address`
@@ -41,12 +41,12 @@ export const fileProblem = (typed: string): string | undefined => {
 export const pathOf = (typed: string): string => resolve(withHome(typed))
 
 export const namesProblem = (names: readonly string[], wanted = names.length): string | undefined => {
-  if (names.length !== wanted) return `${wanted} names are wanted, one for each machine in their order`
+  if (names.length !== wanted) return `${wanted} names are required, one for each machine in their order`
   return first(names, nameProblem) ?? twice(names)
 }
 
 const nameProblem = (name: string): string | undefined => {
-  if (taken.includes(name)) return `"${name}" means something else already`
+  if (taken.includes(name)) return `"${name}" is a reserved name`
   return dnsLabel.safeParse(name).success ? undefined : `"${name}" ${LABEL}`
 }
 
@@ -67,7 +67,8 @@ export const networkProblem = (network: string): string | undefined => {
 }
 
 export const privateIpsProblem = (addresses: readonly string[], wanted = addresses.length): string | undefined => {
-  if (addresses.length !== wanted) return `${wanted} private addresses are wanted, one for each machine in their order`
+  if (addresses.length !== wanted)
+    return `${wanted} private addresses are required, one for each machine in their order`
   return (
     first(addresses, (one) => (isIP(one) === 4 ? undefined : `"${one}" is not an IPv4 address`)) ?? twice(addresses)
   )

@@ -64,7 +64,7 @@ const answerServers = async (dialog: Dialog, machines: readonly Machine[]): Prom
 const AGAIN = 'try again'
 const CORRECT = 'correct the machines, the user or the key'
 const ELSEWHERE = 'give another network, or other addresses'
-const goOn = (others: number): string => `go on with the other ${others}`
+const goOn = (others: number): string => `continue with the other ${others}`
 
 /** All machines that are in; a person may go on without the others. */
 const letIn = async (way: Way, logins: readonly Login[]): Promise<readonly Machine[]> => {

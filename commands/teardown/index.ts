@@ -11,7 +11,8 @@ import { withoutIt } from './without.ts'
 
 const usage = {
   playbook: 'teardown',
-  summary: 'Takes everything that Caravan made off all hosts, in reverse order. Data stays unless it is purged.',
+  summary:
+    'Removes everything that Caravan installed from all hosts, in reverse order. Data stays unless it is purged.',
   examples: [
     '--check         what would go',
     '                the data stays: the next run of the site brings the cluster back',

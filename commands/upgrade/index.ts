@@ -13,10 +13,10 @@ import { type Stage, stagesTo } from './stages.ts'
 
 const usage = {
   playbook: 'upgrade',
-  summary: 'Brings newer releases to the hosts, one after the other as their publishers allow it.',
+  summary: 'Installs newer releases on one host at a time, in the steps that their publishers require.',
   positionals: '[SET | PRODUCT VERSION | --packages]',
   examples: [
-    'nomad 2.1.1     by all releases that must come between',
+    'nomad 2.1.1     through every required intermediate release',
     'current         all products of a set of versions.yaml',
     '                to the versions in the inventory; also resumes an interrupted upgrade',
     '--check         the way, and what its first step changes',
@@ -83,7 +83,7 @@ const perform = async (plays: readonly Play[], words: readonly string[], input: 
     if (exit !== 0 || options.check) return exit
   }
   await decide()
-  if (snapshots.length > 0) print('What the clusters held before:', ...snapshots.map((path) => `  ${path}`))
+  if (snapshots.length > 0) print('Snapshots from before the upgrade:', ...snapshots.map((path) => `  ${path}`))
   return 0
 }
 

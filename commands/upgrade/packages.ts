@@ -28,7 +28,11 @@ const renewed = (own: Play): Play => ({
 
 const readLists = async ({ hosts, fleet, options, ui }: PlaybookInput): Promise<void> => {
   const failed = ({ name: host }: { name: string }, error: unknown) =>
-    ui.emit({ event: 'warning', host, message: `its lists of packages stay old: ${asCaravanError(error).message}` })
+    ui.emit({
+      event: 'warning',
+      host,
+      message: `its package lists cannot be refreshed: ${asCaravanError(error).message}`,
+    })
   await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
     const { code, stdout } = await fleet.transport(host).run(REFRESH, { timeout: 600 })
     if (code !== 0) throw new CaravanError(stdout.toString().trim().slice(-300))

@@ -72,7 +72,7 @@ const takeSnapshot = async (play: Play, secrets: SecretsOf, { inventory, fleet }
       errors.push(asCaravanError(error).with({ host: host.name }))
     }
   }
-  throw new CaravanError(`${cluster?.name} gives no snapshot, and without one nothing is upgraded`, {
+  throw new CaravanError(`${cluster?.name} returned no snapshot, so nothing is upgraded`, {
     detail: errors.map(({ message, details }) => `${details.host}: ${message}`).join('\n'),
     hint: 'npx zx playbooks/status.mjs reports the cause; npx zx playbooks/site.mjs fixes its servers',
   })

@@ -103,5 +103,5 @@ const refusePinned = (step: Step | undefined, used: readonly Used[]): void => {
 
 const decidedElsewhere = (product: Program): CaravanError =>
   new CaravanError(`vars of a role decide which ${product} is installed, and win over versions`, {
-    hint: 'take it out of them; the upgrade writes it into `versions` of the inventory',
+    hint: 'remove it from the vars: the upgrade writes it into `versions` of the inventory',
   })

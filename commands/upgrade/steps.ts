@@ -29,7 +29,7 @@ export const stepsTo = (
       host,
       hint: back
         ? `its publisher lets ${to} take over again: write it into versions of the inventory, then npx zx playbooks/site.mjs`
-        : `keep ${version}, or take a newer one: its publisher supports no way back`,
+        : `keep ${version}, or use a newer one: its publisher does not support downgrades`,
     })
   }
   if (oldest === to) return []

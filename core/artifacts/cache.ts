@@ -85,5 +85,5 @@ const writeTo = async (path: string, { body }: Awaited<ReturnType<typeof get>>, 
 /** The same words as the host has in `artifact-script.ts`. */
 const mismatch = (url: string, expected: string, { sha256, size, head }: Got): string => {
   const html = isHtml(head) ? ', an HTML page' : ''
-  return `${url} is not what was pinned: expected sha256 ${expected}, got ${sha256} (${size} bytes${html})`
+  return `${url} does not match its pin: expected sha256 ${expected}, got ${sha256} (${size} bytes${html})`
 }

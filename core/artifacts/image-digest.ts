@@ -89,7 +89,7 @@ export const resolveImages = async (
     digests: results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])),
     warnings: results.flatMap((one) =>
       one.status === 'rejected'
-        ? [{ message: `${asCaravanError(one.reason).message}; so its tag decides what runs`, hint: HINT }]
+        ? [{ message: `${asCaravanError(one.reason).message}, so the image is pulled by its tag`, hint: HINT }]
         : [],
     ),
   }

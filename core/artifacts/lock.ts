@@ -49,7 +49,7 @@ export const readLock = async (path: string): Promise<Lock> => {
     throw new CaravanError(`${path} cannot be read: ${error.code}`, { hint: `ls -l ${quote(path)}` })
   })
   if (text === undefined) return {}
-  return parseYamlFile<Lock>(text, path, lockSchema, 'bring it back from your repository, or delete what is wrong')
+  return parseYamlFile<Lock>(text, path, lockSchema, 'restore it from your repository, or delete the invalid lines')
 }
 
 export const withLocked = (lock: Lock, product: Product, version: string, entry: Locked): Lock => ({

@@ -64,7 +64,7 @@ export const aboutRelease = (
     ...(isNewer(ofSeries) && ofSeries !== newest ? [`the newest of its series is ${ofSeries}`] : []),
   ]
   return [
-    `${product} ${version}: ${published === undefined ? 'what is newer is not known' : newer.join('; ') || 'nothing is newer'}`,
+    `${product} ${version}: ${published === undefined ? 'newer releases are unknown' : newer.join('; ') || 'nothing is newer'}`,
     `  ${proofOf(catalogue, product, version)}`,
     ...(way.length > 1 ? [`  install one after the other: ${way.join(', ')}`] : []),
     ...vulnerabilitiesOf(catalogue, used).map(

@@ -30,7 +30,7 @@ export const readPublished = async (url: string, what: string, limit = LIMIT): P
   return { url, content }
 }
 
-const REACH = 'does this computer reach it? downloads.mirror in the inventory names another place'
+const REACH = 'check that this computer reaches it, or set downloads.mirror in the inventory'
 
 const said = (error: unknown): string =>
   error instanceof Error && error.name === 'TimeoutError' ? `not within ${SECONDS} s` : reasonOf(error)

@@ -41,7 +41,7 @@ const nameOf = (key: PublicKey): string => key.getFingerprint().toUpperCase()
 const refused = ({ sums, signature }: Signed, why: string): CaravanError =>
   new CaravanError(`${sums.url} cannot be trusted: ${why}`, {
     detail: `the signature is ${signature.url}`,
-    hint: 'it was changed on its way or by the mirror: compare both with what the publisher has, from elsewhere',
+    hint: "the file was changed in transit or on the mirror: compare both files with the publisher's from another network",
   })
 
 const isArmored = (content: Buffer): boolean => content.includes('-----BEGIN PGP ')
@@ -79,7 +79,7 @@ const signatureOf = async ({ signature: { url, content }, sums }: Signed): Promi
     ? readSignature({ armoredSignature: content.toString('latin1') })
     : readSignature({ binarySignature: new Uint8Array(content) })
   return read.catch((error: Error) => {
-    throw new CaravanError(`${url} should be the signature of ${sums.url}, but is none: ${error.message}`, {
+    throw new CaravanError(`${url} should be the signature of ${sums.url}, but is not a signature: ${error.message}`, {
       hint: `open ${url}`,
     })
   })

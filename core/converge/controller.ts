@@ -72,8 +72,11 @@ export const applyApis = async (works: readonly Work[], api: Api, progress: Prog
 // biome-ignore lint/suspicious/noExplicitAny: of any type
 const apiOf = ({ type, id, at }: Resource): ApiAccess<any, any> => {
   if (type.api !== undefined) return type.api
-  throw new DeclarationError(`${type.name} is a thing on a host: it cannot be declared for ${controllerHost.name}`, {
-    resource: `${type.name} ${id}`,
-    at,
-  })
+  throw new DeclarationError(
+    `${type.name} is a resource of a host, and cannot be declared for ${controllerHost.name}`,
+    {
+      resource: `${type.name} ${id}`,
+      at,
+    },
+  )
 }

@@ -94,7 +94,7 @@ const answersIn = (
     const { role, check } = question
     const [, status, text] = new RegExp(`${nonce} (\\d{1,3}) (.*)$`, 's').exec(answers[index] ?? '') ?? []
     if (status === undefined || text === undefined)
-      throw new ProbeError(`nothing came back about "${check.name}"`, {
+      throw new ProbeError(`the host returned nothing about "${check.name}"`, {
         host,
         role,
         detail: stderr.trim() || undefined,

@@ -46,6 +46,6 @@ export const notConverged = ({ role, resource, changes, kind }: Planned): Carava
   const differs = changes.map(({ property, from, to }) => `${property}: ${from} → ${to}`).join('; ')
   return new ConvergenceError(`was applied and still differs: ${differs.slice(0, 4000)}`, {
     ...details,
-    hint: 'something on the host undoes it: two owners of one thing, or a program that rewrites its own files',
+    hint: 'something on the host reverts it, such as a second owner or a program that rewrites its own files',
   })
 }

@@ -155,10 +155,10 @@ const cannotObserve = ({ resource }: Entry, { why, directory }: Unknown): ProbeE
   directory === undefined
     ? new ProbeError(
         `${describe(resource)} cannot be observed: ${why}; nothing before it in this run would change that`,
-        { hint: 'select also the role that provides what is missing (leave out --roles), or look at the host' },
+        { hint: 'also select the role that provides it (leave out --roles), or check the host' },
       )
     : new ProbeError(`${why}: ${WHY}`, {
-        hint: `put it elsewhere, or let root alone change ${directory}: chown root, chmod go-w`,
+        hint: `put it elsewhere, or allow only root to change ${directory}: chown root, chmod go-w`,
       })
 
 export const hasChanges = (plan: Plan): boolean =>

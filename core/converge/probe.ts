@@ -111,7 +111,7 @@ const watchSilence = () => {
 const hung = (frames: ReadonlyMap<number, Frame>, names: readonly string[]): ProbeError => {
   const open = [...frames.values()].find(({ index, code }) => code === undefined && index < names.length)
   if (open === undefined)
-    return new ProbeError('the host was silent for too long', {
+    return new ProbeError('the host did not respond in time', {
       hint: 'is another run still applying changes there?',
     })
   return new ProbeError(`the probe of ${names[open.index]} hangs`, {

@@ -78,7 +78,7 @@ export const misplaced = (
   })
 }
 
-const HINT = "keep the directory root's, and let others read it: group: 'app', mode: '0750'"
+const HINT = "let root own the directory, and give a group read access: group: 'app', mode: '0750'"
 
 const upwards = (path: string): readonly string[] => (path === '' ? [] : [path, ...upwards(parentOf(path))])
 

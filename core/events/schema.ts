@@ -10,7 +10,7 @@ const amount = z.int().nonnegative()
 
 const change = z.object({
   property: z.string().describe('what differs, such as `mode`'),
-  from: z.string().describe('what it is, for people'),
+  from: z.string().describe('the current value, as text'),
   to: z.string().describe('what it should be'),
   diff: z.string().exactOptional().describe('a unified diff of the contents, without its two header lines'),
 })
@@ -52,7 +52,7 @@ const hostSummary = z.object({
 const error = z.object({
   message: z.string().describe('what failed'),
   host: z.string().optional().describe('on which host'),
-  role: z.string().optional().describe('whose resource it is'),
+  role: z.string().optional().describe('the host of the resource'),
   resource: z.string().optional().describe('type and id of the resource'),
   at: z.string().optional().describe('a source line, as `file:line` or `file:line:column`'),
   hint: z.string().optional().describe('what to do about it'),
@@ -96,13 +96,11 @@ export const runEvent = z.discriminatedUnion('event', [
   }),
   event('warning', 'A problem that does not stop the run.', {
     message: z.string().describe('what it is'),
-    host: z.string().exactOptional().describe('whose it is; absent: of no single host'),
+    host: z.string().exactOptional().describe('the host that it concerns; absent: no single host'),
     hint: z.string().exactOptional().describe('what to do about it'),
   }),
-  event('plan', 'What is to be done. It comes once all hosts were observed.', {
-    hosts: z
-      .record(z.string(), z.array(planned))
-      .describe('for each host that was observed, what is to be done, in order'),
+  event('plan', 'The plan. It is emitted once all hosts were observed.', {
+    hosts: z.record(z.string(), z.array(planned)).describe('the planned resources of each observed host, in order'),
     unchanged: z.record(z.string(), amount).describe('for each of them, how many resources have nothing to do'),
     foreign: z
       .record(z.string(), z.array(foreign))
@@ -116,8 +114,8 @@ export const runEvent = z.discriminatedUnion('event', [
       .describe("templates of the project that stand for Caravan's, of the selected roles: `consul/consul.hcl.ejs`"),
   }),
   event('play', 'A play begins.', {
-    play: z.string().describe('its name, which is that of its role'),
-    hosts: names.describe('where it has something to do'),
+    play: z.string().describe('the name of its role'),
+    hosts: names.describe('the hosts with work in it'),
   }),
   event('applying', 'A resource is being changed, or waited for.', { host, ...place, kind }),
   event('applied', 'A resource was changed, or is no longer waited for.', {
@@ -128,13 +126,17 @@ export const runEvent = z.discriminatedUnion('event', [
     seconds: seconds.describe('how long it took'),
   }),
   event('stopping', 'The user interrupted the run. Changes in progress finish, and no new ones start.', {}),
-  event('error', 'Something failed.', { error: error.describe('what is known of it') }),
-  event('cluster', 'How a cluster is at the end, by the last probe of its servers. It comes where all were asked.', {
-    cluster: z.string().describe('its name, such as `consul`'),
-    leader: z.string().exactOptional().describe('the host that leads it; absent: none does'),
-    inside: names.describe('the hosts whose servers take part with a vote'),
-    outside: names.describe('the hosts whose servers do not'),
-  }),
+  event('error', 'Something failed.', { error: error.describe('the error') }),
+  event(
+    'cluster',
+    'The state of a cluster at the end, from the last probe of its servers. It is emitted if all were asked.',
+    {
+      cluster: z.string().describe('its name, such as `consul`'),
+      leader: z.string().exactOptional().describe('the host that leads it; absent: none does'),
+      inside: names.describe('the hosts whose servers take part with a vote'),
+      outside: names.describe('the hosts whose servers do not'),
+    },
+  ),
   event('summary', 'The last event of a run.', {
     hosts: z.record(z.string(), hostSummary).describe('each host of the run'),
     exit: z.literal([0, 1, 2]).describe('the exit status: 0 converged, 1 failed, 2 something would change (`--check`)'),

@@ -35,7 +35,7 @@ export const renamedHost =
 const withHost = (text: string, name: string): Document => {
   const document = parseDocument(text)
   if (document.hasIn(['hosts', name])) return document
-  throw new CaravanError(`${name} does not stand under hosts of the inventory`, {
+  throw new CaravanError(`${name} is not listed under hosts in the inventory`, {
     hint: 'change it where it comes from, such as the section machines',
   })
 }

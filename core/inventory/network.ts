@@ -7,7 +7,7 @@ export const PRIVATE_NETWORKS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'
 export const privateNetworkProblem = (network: string, guarded: boolean): string | undefined => {
   const [address = '', bits] = network.split('/')
   if (bits === '0')
-    return `${network} is every address there is: write the network that your hosts share, such as 10.33.0.0/16`
+    return `${network} covers all addresses: write the network that your hosts share, such as 10.33.0.0/16`
   if (!isNetwork(network))
     return `${network} does not begin with its first address: write ${firstAddress(address, Number(bits))}/${bits}`
   const isPrivate = PRIVATE_NETWORKS.some(

@@ -60,7 +60,7 @@ const strangeKeys = (document: Document): (readonly [offset: number, what: strin
     for (const { key, value } of node.items) {
       const offset = isNode(key) ? (key.range?.[0] ?? 0) : 0
       if (!isScalar(key) || key.value instanceof Object) found.push([offset, 'a key must be a plain text'])
-      else if (key.value === '__proto__') found.push([offset, 'nothing can be called __proto__'])
+      else if (key.value === '__proto__') found.push([offset, '__proto__ is not a valid name'])
       left.push(value)
     }
   }

@@ -134,9 +134,7 @@ const crossProblems = (data: InventoryFile, yaml: PlacedYaml): string[] => {
   for (const reserved of ['all', CONTROLLER]) {
     for (const section of ['hosts', 'groups'] as const) {
       if (!Object.hasOwn(data[section], reserved)) continue
-      problems.push(
-        `${yaml.placeOfKey([section, reserved])}: "${reserved}" has a meaning of its own: choose another name`,
-      )
+      problems.push(`${yaml.placeOfKey([section, reserved])}: "${reserved}" is a reserved name: choose another one`)
     }
   }
   problems.push(...guardProblems(data, yaml))
@@ -176,14 +174,14 @@ const guardProblems = ({ cluster, hetzner }: InventoryFile, yaml: PlacedYaml): s
   const { expose, firewall, management = [] } = cluster
   const at = (key: 'expose' | 'firewall') => yaml.placeOf(['cluster', key])
   if (firewall === 'hetzner' && hetzner === undefined)
-    return [`${at('firewall')}: nothing is asked at Hetzner without a section of its own: add "hetzner: {}"`]
+    return [`${at('firewall')}: this setting requires the section hetzner: add "hetzner: {}"`]
   if (firewall === 'hetzner' && management.length === 0)
-    return [`${at('firewall')}: it lets SSH in from management addresses alone: add "management: [203.0.113.4]"`]
+    return [`${at('firewall')}: it allows SSH only from management addresses: add "management: [203.0.113.4]"`]
   if (expose === 'private' || firewall === 'external') return []
   const everybody = management.findIndex((network) => network.endsWith('/0'))
   if (everybody >= 0) {
     const place = yaml.placeOf(['cluster', 'management', everybody])
-    return [`${place}: ${management[everybody]} is everybody, and expose: management opens pages and APIs to it`]
+    return [`${place}: ${management[everybody]} is everybody, and expose: management opens web UIs and APIs to it`]
   }
   if (management.length > 0) return []
   return [

@@ -26,7 +26,11 @@ export const hostSchema = z.strictObject({
     .regex(/^([^:]*|.*:.*:.*)$/, 'must be without a port: that is a key of its own, such as port: 2222')
     .meta({ description: 'The SSH destination: an address, a DNS name, or an alias of ~/.ssh/config' }),
   privateIp: ipv4.meta({ description: 'The address in the private network; other hosts are configured with it' }),
-  slot: z.int().min(0).optional().meta({ description: 'The place in a stateful job; given once, never renumbered' }),
+  slot: z
+    .int()
+    .min(0)
+    .optional()
+    .meta({ description: "The host's index in stateful jobs. It is assigned once and never renumbered" }),
   user: z
     .string()
     .regex(/^[A-Za-z0-9_][A-Za-z0-9_.@+-]*$/, 'must be a user name')
@@ -70,14 +74,14 @@ export const clusterSchema = z.strictObject({
     .meta({ description: 'Distinguishes your clusters: each has its own secrets and records' }),
   datacenter: dnsLabel
     .default('dc1')
-    .meta({ description: 'As Consul and Nomad call it; it cannot be changed once they have run' }),
+    .meta({ description: 'The datacenter of Consul and Nomad. It cannot be changed after their first start' }),
   network: z
     .cidrv4({ error: 'must be an IPv4 network such as 10.33.0.0/16' })
     .default('10.33.0.0/16')
     .meta({ description: 'The private network, in which all hosts have their `privateIp`' }),
   expose: z.enum(['private', 'management']).default('private').meta({
     description:
-      'Where the pages and APIs listen: on loopback and the private network; or also publicly, for the management addresses that the firewall lets in',
+      'Where web UIs and APIs listen. `private`: on loopback and the private network. `management`: also publicly, for the management addresses',
   }),
   management: z
     .array(
@@ -91,7 +95,7 @@ export const clusterSchema = z.strictObject({
     .optional()
     .meta({
       description:
-        'From where people manage the cluster: addresses and networks that firewalls let in to SSH, and to pages and APIs with expose: management',
+        'Addresses and networks of administrators. Firewalls allow them SSH, and web UIs and APIs with expose: management',
     }),
   acceptWarnings: z
     .array(z.string())
@@ -102,7 +106,7 @@ export const clusterSchema = z.strictObject({
   }),
   firewall: z.enum(['external', 'hetzner']).optional().meta({
     description:
-      'Who guards the public addresses: a firewall that Caravan leaves alone, or one that it keeps at Hetzner Cloud',
+      'The firewall of the public addresses. `external`: one that you manage. `hetzner`: one that Caravan manages at Hetzner Cloud',
   }),
 })
 
@@ -157,9 +161,9 @@ export const hetznerSchema = z
       network: hetznerName.optional().meta({
         description: "The private network; default: the cluster's name, or one with the range of cluster.network",
       }),
-      placementGroup: hetznerName
-        .optional()
-        .meta({ description: "Keeps the servers on different computers of Hetzner's; default: the cluster's name" }),
+      placementGroup: hetznerName.optional().meta({
+        description: "The placement group that spreads the servers over physical hosts; default: the cluster's name",
+      }),
       identityFile: sshPath.optional().meta({
         description: 'The private key that opens new machines; default: from your ssh configuration or agent',
       }),
@@ -169,7 +173,9 @@ export const hetznerSchema = z
     },
     'must be a map of settings; {} takes all defaults',
   )
-  .meta({ description: 'Machines at Hetzner Cloud (docs/hetzner.md); without this, nothing is ever asked there' })
+  .meta({
+    description: "Machines at Hetzner Cloud (docs/hetzner.md). Without this section, Caravan never calls Hetzner's API",
+  })
 
 export const inventorySchema = z.strictObject({
   cluster: clusterSchema.prefault({}),

@@ -15,7 +15,7 @@ export const locked = async <Result>(file: string, work: () => Promise<Result>):
   while (!(await take(lock))) {
     if (Date.now() > deadline)
       throw new CaravanError(`another process has been writing ${file} for ${TIMEOUT_SECONDS} s`, {
-        hint: `look for it; if there is none: rm ${quote(lock)}`,
+        hint: `look for that process; if it does not exist: rm ${quote(lock)}`,
       })
     await sleep(50)
   }

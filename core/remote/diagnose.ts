@@ -40,7 +40,7 @@ export const isSilentJump = (error: unknown): boolean =>
 export const lost = (stderr: string, { name }: Peer): UnfinishedError =>
   new UnfinishedError('the connection was lost while a script was running', {
     host: name,
-    hint: 'run again to complete what was cut off',
+    hint: 'run again to resume',
     ...said(stderr),
   })
 

@@ -8,7 +8,7 @@ export class LeaseError extends CaravanError {}
 
 /** This run has no lease any more. */
 export const leaseLost = (): ApplyError =>
-  new ApplyError('the lease of this run is gone: it slept too long, the host was rebooted, or another run took over', {
+  new ApplyError('this run lost its lease: it was paused too long, the host was rebooted, or another run took over', {
     hint: 'run again to get a new plan',
   })
 
@@ -78,7 +78,7 @@ export const takeLease = async (host: string, transport: Transport, claim: Claim
   const rest =
     Number(left) >= 0 && !dead
       ? `that lease ends in ${left} s unless it is renewed`
-      : `that ${dead ? 'run has died' : 'lease has ended'}, but its apply is still at work`
+      : `that ${dead ? 'run has died' : 'lease has ended'}, but its apply is still running`
   throw new LeaseError(`${holder} is changing it since ${since}; ${rest}`, {
     host,
     hint: 'wait for that run to end: --lock-wait 600 waits up to 10 minutes for it',

@@ -53,7 +53,7 @@ export const corefile = words({
     if (/^[{}]$|\{[$%]/.test(word)) throw new Refusal('in a Corefile: braces have a meaning even inside quotes')
     if (/\\("|$)/.test(word)) throw new Refusal('in a Corefile: a backslash cannot stand before a quote')
     if (before.trim() === '' && (word === 'import' || !BARE.test(word)))
-      throw new Refusal('at the begin of a line of a Corefile')
+      throw new Refusal('at the start of a line of a Corefile')
   },
   quoted: (word) => `"${word.replaceAll('"', '\\"')}"`,
 })

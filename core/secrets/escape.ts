@@ -25,7 +25,7 @@ export const escaperFor = (name: string): Escaper => {
   const extension = /([^./]+)\.ejs$/.exec(name)?.[1] ?? ''
   const escaper = Object.hasOwn(ESCAPERS, extension) ? ESCAPERS[extension] : undefined
   if (escaper === undefined)
-    throw new DeclarationError(`template ${name}: no way is known to write values into .${extension}`, {
+    throw new DeclarationError(`template ${name}: Caravan cannot escape values for .${extension}`, {
       hint: `known are: ${Object.keys(ESCAPERS).join(', ')}`,
     })
   return escaper

@@ -59,10 +59,10 @@ const unfitAuthority = (value: unknown): string | undefined => {
   if (typeof certificate !== 'string' || typeof key !== 'string') return 'is not a certificate with a key'
   try {
     const own = new X509Certificate(certificate)
-    if (!own.ca) return 'is the certificate of no CA'
+    if (!own.ca) return 'is not a CA certificate'
     const { asymmetricKeyDetails } = createPrivateKey(key)
     if (asymmetricKeyDetails?.namedCurve !== 'prime256v1') return 'has a key that is not ECDSA P-256'
-    return own.checkPrivateKey(createPrivateKey(key)) ? undefined : 'has a key that is not of its certificate'
+    return own.checkPrivateKey(createPrivateKey(key)) ? undefined : 'has a key that does not match its certificate'
   } catch {
     return 'is not a certificate with a key, both PEM'
   }

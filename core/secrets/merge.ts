@@ -37,7 +37,7 @@ const orNothing = <Value>(all: Readonly<Record<string, Value>>) => (Object.keys(
 const refuseTwoRotations = (names: readonly string[]): void => {
   if (names.length === 0) return
   throw new CaravanError(`two sides have rotated ${names.join(', ')} since they parted`, {
-    hint: 'take the whole file of the one whose run came last: a run with the other one is refused, and names who that was',
+    hint: 'keep the whole file from the branch that ran last; a run with the other file is rejected and names that run',
   })
 }
 

@@ -103,7 +103,7 @@ const begin = async (input: SecretsInput, other?: string): Promise<Opened> => {
     throw new CaravanError(`${file} is missing, but ${server} is a server of an established cluster`, {
       hint:
         other ??
-        'bring the file back from your repository or your backup: new secrets would break the cluster; if it is lost: docs/adopt.md',
+        'restore the file from your repository or your backup: new secrets would break the cluster; if it is lost: docs/adopt.md',
     })
   if (makesIdentity && (await readIdentities(identity)) === undefined) await makeIdentity(identity)
   return { file, ...(await newStore(identity)) }
@@ -129,7 +129,7 @@ export const fileKeyFor = async (
 ): Promise<FileKey> => {
   const kind = keyKindOf(content)
   if (kind === undefined)
-    throw new CaravanError(`${file} is not an age file`, { hint: 'bring it back from your repository or your backup' })
+    throw new CaravanError(`${file} is not an age file`, { hint: 'restore it from your repository or your backup' })
   if (kind === 'passphrase') {
     if (askPassphrase === undefined)
       throw new CaravanError(`${file} is locked by a passphrase, and there is no terminal to ask for it`, {

@@ -95,7 +95,7 @@ const withDigest = (store: Store, content: Uint8Array): Store => {
 }
 
 const storeIn = (path: string, text: string): Store => {
-  const inside = `${path} can be opened, but what is inside is not a store of secrets`
+  const inside = `${path} can be decrypted, but does not contain secrets of Caravan`
   const hint = 'npx zx playbooks/secrets.mjs edit'
   let data: unknown
   try {

@@ -36,7 +36,7 @@ export const reportOf = (playbook: string, events: readonly RunEvent[], diff: bo
     { title: 'Warnings', lines: warningLines(warnings, style, view) },
     ...groups.map(({ heading, lines }) => ({ title: heading.join(' ').replaceAll(/ +/g, ' '), lines })),
   ].filter(({ lines }) => lines.length > 0)
-  const title = `${playbook}: ${end === '' ? 'the run did not come to its end' : end}`
+  const title = `${playbook}: ${end === '' ? 'the run did not finish' : end}`
   const head = [title, ...(plan ? [summary.join('\n')] : [])].map(escaped).join('\n\n')
   return fitted(`### ${head}`, parts, escaped(legend.join(' ').trim()))
 }

@@ -22,7 +22,7 @@ const SPACES = [
 
 const wordsOf = ({ code, message }: YAMLError): string => {
   if (code === 'TAG_RESOLVE_FAILED')
-    return `${message.replace('Unresolved tag: ', '')} means nothing here: write the value itself; secrets are kept by playbooks/secrets.mjs`
+    return `${message.replace('Unresolved tag: ', '')} is not supported: write the value itself, and keep secrets with playbooks/secrets.mjs`
   return code === 'MULTIPLE_DOCS' ? 'a second document begins here: remove the line with ---' : message
 }
 

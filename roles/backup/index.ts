@@ -101,6 +101,6 @@ const DAYS: Readonly<Record<BackupVars['drill'], string>> = {
 // Source: curl/curl pull request 9804, in 7.87.0; Ubuntu 22.04 has 7.81.0
 const TOO_OLD: Finding = {
   level: 'error',
-  message: 'its curl cannot sign what it sends to S3',
+  message: 'its curl cannot sign requests to S3',
   hint: 'install a newer system, or name a directory as the place of backups',
 }

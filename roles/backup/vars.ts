@@ -21,18 +21,18 @@ export const BackupVars = z
       .optional()
       .meta({
         description:
-          'A bucket of S3 or what speaks like it: { url, region, accessKey }; the secret backup-secret-key is the other half',
+          'An S3-compatible bucket: { url, region, accessKey }. Its secret key is the secret backup-secret-key',
       }),
     directory: z
       .string()
       .regex(/^(\/[\w.-]+)+$/, 'must be an absolute path of letters, digits, dots, _ and -')
       .optional()
-      .meta({ description: 'Instead of it, a directory that all servers share, such as one of NFS' }),
+      .meta({ description: 'Instead of S3, a directory that all servers share, such as an NFS mount' }),
     every: z
       .enum(['1h', '2h', '4h', '6h', '12h', '24h'])
       .default('6h')
       .meta({ description: 'Interval between backups; `status` fails after two intervals without one' }),
-    keep: z.int().min(1).max(900).default(28).meta({ description: 'How many of the newest backups stay' }),
+    keep: z.int().min(1).max(900).default(28).meta({ description: 'Number of newest backups to keep' }),
     keepDaily: z
       .int()
       .min(0)
@@ -41,12 +41,12 @@ export const BackupVars = z
       .meta({ description: 'Number of daily backups to keep; days without a backup do not count' }),
     keepWeekly: z.int().min(0).max(400).default(8).meta({ description: 'The same for weeks' }),
     drill: z.enum(['daily', 'weekly', 'monthly']).default('weekly').meta({
-      description: 'How often the tables of a backup are restored beside those in use, for proof, and dropped again',
+      description: "Interval between drills, which restore a backup's tables beside the live ones and drop them again",
     }),
   })
   .refine(({ s3, directory }) => s3 === undefined || directory === undefined, {
     path: ['directory'],
-    message: 'must not stand beside s3: backups have one place',
+    message: 'cannot be combined with s3: backups have one location',
   })
   .meta({ title: 'backup' })
 

@@ -35,7 +35,7 @@ export default defineRole(
       : [
           precondition('nothing listens publicly that nobody asked for', {
             check: strangers(input, NAMES_IN_THE_LAN),
-            hint: 'stop it or let it listen privately; or let it stay by its port, such as vars: { base: { keep: [tcp/80] } }',
+            hint: 'stop it, bind it to a private address, or allow its port, as in vars: { base: { keep: [tcp/80] } }',
             mendable: OURS,
           }),
         ],

@@ -40,7 +40,7 @@ by=$(sed -n 's/^ENABLED=yes$/ufw/p' /etc/ufw/ufw.conf 2>/dev/null)
     report(containers, "containers that ask for names, ${containers}")
     exit failed
   }'`,
-    hint: `let both in, as by: ufw allow from ${network}; ufw allow from ${containers} to any port 53`,
+    hint: `allow both, as in: ufw allow from ${network}; ufw allow from ${containers} to any port 53`,
   })
 }
 

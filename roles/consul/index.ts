@@ -73,6 +73,6 @@ const oddServers = (host: Host, servers: readonly Host[]): readonly Finding[] =>
         {
           level: 'warning',
           message: `the group servers has ${servers.length} hosts, and an even number tolerates no more failures than one server fewer`,
-          hint: 'make it 1, 3 or 5; the others are clients',
+          hint: 'use 1, 3 or 5 servers; the remaining hosts are clients',
         },
       ]

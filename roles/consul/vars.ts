@@ -34,7 +34,7 @@ const schema = z.strictObject({
   settings: z
     .record(z.string(), z.unknown())
     .default({})
-    .meta({ description: 'Further keys of the agent’s configuration; they win over ours' }),
+    .meta({ description: "Further keys of the agent’s configuration, which override Caravan's" }),
   keep: keptFiles,
 })
 

@@ -33,7 +33,7 @@ kill $!`
 export const CorednsVars = z.strictObject({
   version: versionSchema.optional().meta({ description: 'Default: from `versions`' }),
   upstreams: upstreamsSchema.default(OF_HETZNER).meta({
-    description: 'Resolvers that are asked for all other names, in this order; these are those of Hetzner',
+    description: "Resolvers for all other names, in this order. The default is Hetzner's",
   }),
   // an address in its place would always be "resolved"
   publicName: z
@@ -41,7 +41,7 @@ export const CorednsVars = z.strictObject({
     .regex(/^([a-z\d]([a-z\d-]*[a-z\d])?\.)+[a-z]([a-z\d-]*[a-z\d])?$/i, 'must be a name such as example.com')
     .default('example.com')
     .meta({ description: 'A name with an IPv4 address that the upstreams must resolve' }),
-  log: z.boolean().default(false).meta({ description: 'Write every query to the journal, to look for a fault' }),
+  log: z.boolean().default(false).meta({ description: 'Write every query to the journal, for debugging' }),
   keep: keptFiles,
 })
 

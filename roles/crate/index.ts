@@ -27,7 +27,7 @@ export default defineRole(
       tasks: [TASK],
       // nodes are taken one after the other; an apply may take an hour
       within: `${Math.min(vars.nodes * vars.healthyDeadline + 300, 3540)}s`,
-      again: 'raise crate.attempt, as by --vars crate.attempt=1',
+      again: 'raise crate.attempt, as in --vars crate.attempt=1',
       isOurs: isOurJob,
       release: { ...program, of: versionOf },
       // up to 1.7 Nomad had only the older one of the two

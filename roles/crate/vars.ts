@@ -20,7 +20,7 @@ export const CrateVars = z
       .meta({ description: 'The image of CrateDB; without a tag it has the version from the inventory' }),
     heap: size.default('1g').meta({ description: 'Size of the Java heap; a quarter to a half of the memory is good' }),
     memory: z.int().min(64).default(4096).meta({ description: 'MiB that a node may use in all' }),
-    cpu: z.int().min(1).default(2000).meta({ description: 'MHz that a node is given at least' }),
+    cpu: z.int().min(1).default(2000).meta({ description: 'MHz reserved for a node' }),
     clusterName: z
       .string()
       .regex(/^[A-Za-z0-9._-]+$/, 'must be letters, digits, ., _ and -')
@@ -44,7 +44,7 @@ export const CrateVars = z
         z.union([z.string(), z.number(), z.boolean()]),
       )
       .default({})
-      .meta({ description: 'Further settings of CrateDB; they win over ours' }),
+      .meta({ description: "Further settings of CrateDB, which override Caravan's" }),
     volume: z
       .string()
       .default('crate-data')
@@ -65,10 +65,10 @@ export const CrateVars = z
       )
       .max(600)
       .default(15)
-      .meta({ description: 'Seconds between leaving Consul and stopping, in which requests stop to come' }),
+      .meta({ description: 'Seconds between leaving Consul and stopping, so that requests can drain' }),
     outage: z.enum(['refuse', 'accept']).default('refuse').meta({
       description:
-        'accept: a node is taken also while another one is out, or data has no other copy; requests fail meanwhile',
+        '`accept` replaces a node even while another one is down or data has no other copy. Requests fail meanwhile',
     }),
     minHealthyTime: z
       .int()
@@ -82,18 +82,14 @@ export const CrateVars = z
       .max(86_400)
       .default(900)
       .meta({ description: 'Seconds in which a node must become healthy, with all copies of data that it keeps' }),
-    attempt: z
-      .int()
-      .min(0)
-      .default(0)
-      .meta({ description: 'Raise it to have a deployment that failed tried once more' }),
+    attempt: z.int().min(0).default(0).meta({ description: 'Raise it to retry a failed deployment' }),
   })
   .superRefine(({ heap, memory }, { addIssue }) => {
     if (mib(heap) > memory * 0.75)
       addIssue({
         code: 'custom',
         path: ['heap'],
-        message: `must leave a quarter of the memory (${memory} MiB) to what is not heap: ${Math.floor(memory * 0.75)}m at most`,
+        message: `must leave a quarter of the memory (${memory} MiB) outside of the heap: ${Math.floor(memory * 0.75)}m at most`,
       })
   })
   .meta({ title: 'crate' })

@@ -29,7 +29,7 @@ const schema = z.strictObject({
     .meta({ description: 'Size at which a container log is rotated' }),
   logMaxFiles: z.int().min(1).default(3).meta({ description: 'How many files of a container log are kept' }),
   settings: z.record(key, setting).default({}).meta({
-    description: 'Further keys of /etc/docker/daemon.json; they win over ours, and null leaves one out',
+    description: "Further keys of /etc/docker/daemon.json, which override Caravan's, and null leaves one out",
   }),
   keep: keptFiles,
 })

@@ -109,7 +109,7 @@ const clashes = (input: Input): readonly Finding[] => {
     all.slice(index + 1).flatMap((other): Finding[] => {
       const [a, b] = [endpointOf(one.bind), endpointOf(other.bind)]
       if (a.port !== b.port || (a.address !== b.address && a.address !== '*' && b.address !== '*')) return []
-      const message = `port ${a.port} is wanted twice: by ${one.of} (${one.bind}) and by ${other.of} (${other.bind})`
+      const message = `port ${a.port} is used twice: by ${one.of} (${one.bind}) and by ${other.of} (${other.bind})`
       return [{ level: 'error', message, hint: 'give haproxy.httpBind or haproxy.pgBind another port' }]
     }),
   )

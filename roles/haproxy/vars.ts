@@ -53,13 +53,12 @@ export const HaproxyVars = z.strictObject({
     .min(0)
     .max(20)
     .default(3)
-    .meta({ description: 'How often another instance is tried when one cannot be reached' }),
+    .meta({ description: 'Number of retries on other instances when one cannot be reached' }),
   httpTimeout: duration.default('5m').meta({ description: 'How long a query over HTTP may take' }),
-  pgTimeout: duration.default('1h').meta({ description: 'How long a connection of PostgreSQL may be silent' }),
+  pgTimeout: duration.default('1h').meta({ description: 'Idle timeout of PostgreSQL connections' }),
   log: z.boolean().default(false).meta({ description: 'Whether each request is logged, to the journal' }),
   extra: z.string().default('').meta({
-    description:
-      'Further lines of haproxy.cfg under the heads of their sections; those of a section that there is already are added to it',
+    description: 'Further sections of haproxy.cfg. Lines of an existing section are appended to it',
   }),
   foreign: z.enum(['keep', 'replace']).default('keep').meta({
     description: 'Whether foreign changes in haproxy.cfg are kept or replaced',

@@ -35,7 +35,7 @@ export const findings = ({ host, cluster, vars }: RoleInput<NomadVars>): readonl
     found.push({
       level: 'warning',
       message:
-        'containers reach nothing outside of the cluster: they have IPv4 alone, and the host has no way out by it',
+        'containers reach nothing outside of the cluster: they have only IPv4, and the host has no IPv4 route out',
       hint: 'give the host an IPv4 address, or a gateway in the private network',
     })
   return found

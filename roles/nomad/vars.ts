@@ -28,7 +28,7 @@ const schema = z.strictObject({
     .meta({ description: 'The region, a part of the names in certificates' }),
   heartbeatGrace: duration
     .default('60s')
-    .meta({ description: 'How long a node may be silent beyond its heartbeat; an agent restarts within it' }),
+    .meta({ description: 'Grace period for missed heartbeats. It must cover a restart of the agent' }),
   maxKillTimeout: duration.default('10m').meta({ description: 'The longest kill_timeout that a job may ask for' }),
   reserved: z
     .strictObject({ cpu: z.int().min(0), memory: z.int().min(0), disk: z.int().min(0) })
@@ -56,12 +56,12 @@ const schema = z.strictObject({
   consulKeys: z
     .array(z.string().regex(/^[\w./-]*$/, 'must be the beginning of a key such as apps/web/'))
     .default([])
-    .meta({ description: "Beginnings of the keys in Consul that jobs may read; '' is all of them" }),
+    .meta({ description: "Prefixes of the Consul keys that jobs may read; '' is all of them" }),
   adopt,
   settings: z
     .record(z.string(), z.unknown())
     .default({})
-    .meta({ description: 'Further keys of the agent’s configuration; they win over ours' }),
+    .meta({ description: "Further keys of the agent’s configuration, which override Caravan's" }),
   keep: keptFiles,
   checkImage: image
     .default('busybox:1.36')

@@ -9,7 +9,7 @@ export const blankOnly = (device: string, fsType: string) => {
     unless: `[ -b ${device} ] && { ${known} || ! ${zeros}; }`,
     run: `
 [ -b ${device} ] || { echo 'there is no ${device}: attach the volume to this host'; exit 1; }
-if ${known} || ! ${zeros}; then echo '${device} holds something, and is not formatted'; exit 1; fi
+if ${known} || ! ${zeros}; then echo '${device} holds data, so Caravan does not format it'; exit 1; fi
 mkfs.${fsType} -q ${device} </dev/null`,
   }
 }

@@ -71,7 +71,7 @@ test.serial('the message names the URL, what was expected and what came; nothing
     else t.regex(error.message, message)
     t.deepEqual(inCache(), [])
   }
-  await fails('/x.zip', `is not what was pinned: expected sha256 ${other}, got ${sum} (300000 bytes)`)
+  await fails('/x.zip', `does not match its pin: expected sha256 ${other}, got ${sum} (300000 bytes)`)
   await fails('/portal.zip', /expected sha256 a{64}, got [0-9a-f]{64} \(42 bytes, an HTML page\)$/)
   await fails('/empty.zip', /\(0 bytes\)$/)
   await fails('/none.zip', 'could not be downloaded: the server answered 404 Not Found')

@@ -65,7 +65,9 @@ test('what was resolved once is kept in versions.lock; what cannot be is a warni
   t.is(first.image('gone/x:1').name, 'gone/x:1')
   t.deepEqual(
     first.warnings.map(({ message }) => message),
-    [`gone/x:1: ${mirror}/registry-1.docker.io/v2/gone/x/manifests/1 was answered 404; so its tag decides what runs`],
+    [
+      `gone/x:1: ${mirror}/registry-1.docker.io/v2/gone/x/manifests/1 was answered 404, so the image is pulled by its tag`,
+    ],
   )
   await first.save()
   t.regex(readFileSync(lock, 'utf8'), new RegExp(`^images:\n {2}crate:6.4.3: ${DIGEST}$`, 'm'))

@@ -29,7 +29,7 @@ const BAD: readonly [
       void files.set(paths.sums, Buffer.from(sums.toString().replace(/^./, (digit) => (digit === 'f' ? '0' : 'f')))),
     (url, { sums }) =>
       `${url}${sums} cannot be trusted: it is not what ${fingerprintOf(key)} signed: Signed digest did not match`,
-    /compare both with what the publisher has/,
+    /compare both files with the publisher/,
   ],
   [
     'sums of another signer',
@@ -65,7 +65,7 @@ const BAD: readonly [
     'a signature that is none',
     ({ files, paths }) => void files.set(paths.signature, Buffer.from('hello')),
     (url, { signature, sums }) =>
-      new RegExp(`^${url}${signature} should be the signature of ${url}${sums}, but is none: `),
+      new RegExp(`^${url}${signature} should be the signature of ${url}${sums}, but is not a signature: `),
     /open http/,
   ],
   [

@@ -337,5 +337,5 @@ test.serial('user-data has a host key that the inventory knows, and nothing that
   t.regex(data.ssh_keys.ed25519_private, /^-----BEGIN OPENSSH PRIVATE KEY-----\n/)
   t.is(`${parse(read()).hosts['node-1'].hostKeys[0]} node-1`, data.ssh_keys.ed25519_public)
   t.deepEqual(data.ssh_authorized_keys, ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAdmin anna@laptop'])
-  t.regex((await run('cloud-init', ['node-1'])).text, /node-1 has a host key already/)
+  t.regex((await run('cloud-init', ['node-1'])).text, /node-1 already has a host key/)
 })

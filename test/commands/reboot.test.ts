@@ -90,8 +90,8 @@ test('a host that is needed is not rebooted, nor are those after it', async (t) 
   t.is(await rebootAll(input, 'all', QUICK), 1)
   t.deepEqual(errors(), [
     'node-2: the cluster cannot lose this host now: it has the only copy (waited 1 s)',
-    'node-3: left alone, since the play stopped at node-2',
-    'node-1: left alone, since the play stopped at node-2',
+    'node-3: not changed, because the play stopped at node-2',
+    'node-1: not changed, because the play stopped at node-2',
   ])
   t.deepEqual(toys.map(boot), ['first', 'first', 'first'])
 })

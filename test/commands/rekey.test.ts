@@ -83,6 +83,6 @@ test('rejects removals that would shut out yourself or nobody', async (t) => {
   const mistyped = colleague.recipient.replace(/.$/, (last) => (last === 'q' ? 'p' : 'q'))
   const typo = await rekey('--recipient', mistyped)
   t.is(typo.code, 1)
-  t.notRegex(typo.said, /defect of Caravan/)
+  t.notRegex(typo.said, /bug in Caravan/)
   t.deepEqual(readFileSync(file), before)
 })

@@ -24,7 +24,7 @@ test('all events go on to the screen, and the report is there at the end', async
   const exit = await withReport(
     reporting('plan.md', (event) => seen.push(event)),
     async (emit) => {
-      t.regex(read('plan.md'), /did not come to its end/)
+      t.regex(read('plan.md'), /did not finish/)
       for (const event of events) emit(event)
       return 2
     },

@@ -46,7 +46,7 @@ test('a step back is refused, with what can be done instead', (t) => {
     t.throws(() => stepsTo(catalogue, 'nomad', on('1.6.2', '1.8.4'), '1.6.10')),
     {
       message: 'nomad 1.8.4 is installed, and 1.6.10 is older: upgrade.mjs cannot downgrade',
-      details: { host: 'node-2', hint: 'keep 1.8.4, or take a newer one: its publisher supports no way back' },
+      details: { host: 'node-2', hint: 'keep 1.8.4, or use a newer one: its publisher does not support downgrades' },
     },
   )
   t.like(
@@ -173,7 +173,7 @@ test('without a whole snapshot nothing is upgraded', async (t) => {
     const { input } = toyInput([toy], {})
     const error = await t.throwsAsync<CaravanError>(
       keepSnapshots([own], noProviders.secrets, {} as SecretsFile, { ...input, dir: toy.dir }),
-      { message: 'toy gives no snapshot, and without one nothing is upgraded' },
+      { message: 'toy returned no snapshot, so nothing is upgraded' },
     )
     t.is(error?.details.detail, reason)
   }

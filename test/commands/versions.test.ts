@@ -84,7 +84,7 @@ test('outdated: a list that cannot be read is an error, and the others are told 
   const { status, stdout, stderr } = await run('outdated')
   t.is(status, 1)
   t.true(stdout.includes(`consul ${used.consul}: nothing is newer`))
-  t.regex(stdout, /^nomad \S+: what is newer is not known\n {2}\S.*proved in the lab.*\n {2}known vulnerability: /m)
+  t.regex(stdout, /^nomad \S+: newer releases are unknown\n {2}\S.*proved in the lab.*\n {2}known vulnerability: /m)
   t.true(
     stderr.includes(`${url}/releases.hashicorp.com/nomad/index.json should be the list of releases of nomad`),
     stderr,

@@ -109,7 +109,7 @@ test('things of a host and things behind an API are not mixed up', async (t) => 
   const { text } = await vendor(t)
   const toy = toyHost(t)
   const onController = await runOn([toy], () => [note('/tmp/a', '1')])
-  t.regex(onController.errors.join(), /note is a thing on a host: it cannot be declared for controller/)
+  t.regex(onController.errors.join(), /note is a resource of a host, and cannot be declared for controller/)
   const onHost = await runOn([toy], () => [text('a', 'one')], 'all')
   t.regex(onHost.errors.join(), /text is behind an API: declare it in a play on controller/)
 })

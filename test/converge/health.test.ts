@@ -89,7 +89,7 @@ test('a host whose answer is garbage is an error that names the check', async (t
   const error = await t.throwsAsync(examine('node-1', transport, questions(check('x', ':', ''))), {
     instanceOf: ProbeError,
   })
-  t.regex(error?.message ?? '', /nothing came back about "x"/)
+  t.regex(error?.message ?? '', /the host returned nothing about "x"/)
 })
 
 const health = (host: string, answer: string, more: Partial<Health> = {}): Health => ({

@@ -26,7 +26,7 @@ const applying = async ({ dir, transport }: ReturnType<typeof toyHost>) => {
 // a host takes no lease for longer than a minute from when it reads it
 const inSeconds = (seconds: number) => Math.floor(Date.now() / 1000) + seconds
 const soon = () => inSeconds(3600)
-const LOST = 'the lease of this run is gone: it slept too long, the host was rebooted, or another run took over'
+const LOST = 'this run lost its lease: it was paused too long, the host was rebooted, or another run took over'
 const roles = { first: (dir: string) => [note(`${dir}/a`, '1')] }
 
 test('a run that holds a host stops another one, which says who it is and changes nothing anywhere', async (t) => {
@@ -64,7 +64,7 @@ test('a lease that has expired is taken over, but not while its apply is at work
   const end = await applying(host)
   // the probe waits for an apply that is at work, so the lease is asked for by itself
   const claim = { run: 'test', holder: 'me@here' }
-  await t.throwsAsync(takeLease('node-1', host.transport, claim), { message: /its apply is still at work/ })
+  await t.throwsAsync(takeLease('node-1', host.transport, claim), { message: /its apply is still running/ })
   await end()
   const { exit, events } = await toyRun([host], roles)
   t.is(exit, 0)
@@ -84,7 +84,7 @@ test('a lease whose process has ended on this computer is taken over at once, bu
   const end = await applying(host)
   const claim = { run: 'test', holder: 'me@here' }
   await t.throwsAsync(takeLease('node-1', host.transport, claim), {
-    message: /^mary@desk is changing it since .*; that run has died, but its apply is still at work$/,
+    message: /^mary@desk is changing it since .*; that run has died, but its apply is still running$/,
   })
   await end()
   t.is((await toyRun([host], roles)).exit, 0)

@@ -115,5 +115,5 @@ export const holds = async (t: ExecutionContext, generation: number): Promise<Ra
 /** No failure may look like a defect of the program. */
 export const civil = (t: ExecutionContext, { stderr, said }: Ran): void => {
   const all = [stderr, ...said].join('\n')
-  t.notRegex(all, /^\s+at \S+ \(|node:internal|TypeError|defect of Caravan/m, all)
+  t.notRegex(all, /^\s+at \S+ \(|node:internal|TypeError|bug in Caravan/m, all)
 }

@@ -47,7 +47,7 @@ for (const [phase, when] of Object.entries({
     await sleep(ASLEEP - (Date.now() - began))
     first.child.kill('SIGCONT')
     t.is(await ended(first), 1, first.said.join('\n'))
-    t.regex(first.said.join('\n'), /the lease of this run is gone/)
+    t.regex(first.said.join('\n'), /this run lost its lease/)
     const [one = '', two = ''] = hosts
     t.deepEqual([readFileSync(join(one, 'a'), 'utf8'), readFileSync(join(two, 'b'), 'utf8')], ['other', 'other'])
   })

@@ -120,5 +120,5 @@ test('what fails without an answer does not tell the token', async (t) => {
   const open = (token: string) =>
     openHetzner({ endpoint: 'http://127.0.0.1:65001', token: Secret.of('HCLOUD_TOKEN', token), patience: 1 })
   await t.throwsAsync(open('secret').list('servers'), { message: /was not reached: .*ECONNREFUSED/ })
-  t.throws(() => open('sec\nret'), { message: 'HCLOUD_TOKEN is not a token of Hetzner: it has other characters' })
+  t.throws(() => open('sec\nret'), { message: 'HCLOUD_TOKEN is not a Hetzner token: it has invalid characters' })
 })

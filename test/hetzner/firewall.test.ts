@@ -128,7 +128,7 @@ test.serial('one that is managed by a selector is refused, and so is another pro
   const apply_to = [{ type: 'label_selector', label_selector: { selector: 'role=web' } }]
   const { thing } = await hetzner.create('firewalls', { ...{ name: 'prod', rules: [], apply_to } })
   const [selector] = (await converge(MANAGEMENT)).errors
-  t.regex(selector ?? '', /^it guards whatever server has the labels role=web/)
+  t.regex(selector ?? '', /^it protects every server with the labels role=web/)
   await hetzner.act('firewalls', thing.id, 'remove_from_resources', { remove_from: apply_to })
   await hetzner.remove('servers', server.id)
   const [other] = (await converge(MANAGEMENT)).errors

@@ -34,7 +34,7 @@ test('a host that stands elsewhere is refused, and nothing is written', async (t
   const file = join(room, 'inventory.yaml')
   writeFileSync(file, text)
   for (const edit of [withoutHost('c'), renamedHost('c', 'd')])
-    await t.throwsAsync(editNames(file, edit), { message: 'c does not stand under hosts of the inventory' })
+    await t.throwsAsync(editNames(file, edit), { message: 'c is not listed under hosts in the inventory' })
   t.is(readFileSync(file, 'utf8'), text)
   await editNames(file, withoutHost('a'))
   t.false(readFileSync(file, 'utf8').includes('slot: 0'))

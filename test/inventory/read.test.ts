@@ -115,17 +115,17 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
   [
     'management for everybody',
     `cluster: { expose: management, management: [203.0.113.4, '::/0'] }\nhosts:\n  a: { ${host} }`,
-    'inventory.yaml:1:58: ::/0 is everybody, and expose: management opens pages and APIs to it',
+    'inventory.yaml:1:58: ::/0 is everybody, and expose: management opens web UIs and APIs to it',
   ],
   [
     "Hetzner's firewall without the section",
     `cluster: { firewall: hetzner }\nhosts:\n  a: { ${host} }`,
-    'inventory.yaml:1:22: nothing is asked at Hetzner without a section of its own: add "hetzner: {}"',
+    'inventory.yaml:1:22: this setting requires the section hetzner: add "hetzner: {}"',
   ],
   [
     "Hetzner's firewall without management addresses",
     `cluster: { firewall: hetzner }\nhetzner: {}\nhosts:\n  a: { ${host} }`,
-    'inventory.yaml:1:22: it lets SSH in from management addresses alone: add "management: [203.0.113.4]"',
+    'inventory.yaml:1:22: it allows SSH only from management addresses: add "management: [203.0.113.4]"',
   ],
   [
     'a management network with host bits',
@@ -159,7 +159,7 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
     [
       ['10.33.0.5/16', '10.33.0.5/16 does not begin with its first address: write 10.33.0.0/16'],
       ['10.33.77.0/20', '10.33.77.0/20 does not begin with its first address: write 10.33.64.0/20'],
-      ['0.0.0.0/0', /^inventory\.yaml:1:21: network: 0\.0\.0\.0\/0 is every address there is: write /],
+      ['0.0.0.0/0', /^inventory\.yaml:1:21: network: 0\.0\.0\.0\/0 covers all addresses: write /],
       ['8.0.0.0/5', /^inventory\.yaml:1:21: network: 8\.0\.0\.0\/5 is not private, /],
     ] as const
   ).map(([network, message]): (typeof bad)[number] => [
@@ -230,8 +230,8 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
   [
     'a reserved name',
     `hosts:\n  controller: { ${host} }\ngroups: { all: [controller] }`,
-    'inventory.yaml:3:11: "all" has a meaning of its own: choose another name',
-    'inventory.yaml:2:3: "controller" has a meaning of its own: choose another name',
+    'inventory.yaml:3:11: "all" is a reserved name: choose another one',
+    'inventory.yaml:2:3: "controller" is a reserved name: choose another one',
   ],
   [
     'an unknown role',
@@ -256,13 +256,9 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
   ...(
     [
       ['a mode without quotes', '0750', /:1:31: logMaxSize: must be text: write it in quotes, as in "0750"$/],
-      ['a tag of another program', '!vault x', /:1:31: !vault means nothing here: write the value itself; /],
-      ['a whole file of another program', '!include x.yaml', /:1:31: !include means nothing here: /],
-      [
-        'an object of another language',
-        '!!python/name:x y',
-        /:1:31: tag:yaml\.org,2002:python\S+ means nothing here: /,
-      ],
+      ['a tag of another program', '!vault x', /:1:31: !vault is not supported: write the value itself, /],
+      ['a whole file of another program', '!include x.yaml', /:1:31: !include is not supported: /],
+      ['an object of another language', '!!python/name:x y', /:1:31: tag:yaml\.org,2002:python\S+ is not supported: /],
     ] as const
   ).map(([title, value, message]): (typeof bad)[number] => [
     title,

@@ -67,7 +67,7 @@ test('one server takes a backup, which can be restored; where one byte is change
   bytes.writeUInt8(bytes.readUInt8(bytes.length - 100) ^ 1, bytes.length - 100)
   writeFileSync(file, bytes)
   const damaged = await refusalOf(t, 'backup', 'verify', name)
-  t.regex(damaged, new RegExp(`the backup ${name} is damaged: it is not what was written`))
+  t.regex(damaged, new RegExp(`the backup ${name} is damaged: its content has changed`))
   await askConsul('node-1', token, '/v1/kv/backup-test', '-X DELETE')
 })
 
@@ -140,8 +140,8 @@ slow('restores that are cut off at five moments bring back what there was', asyn
   const there = await content()
   const moments: readonly (readonly [after: RegExp, seconds: number])[] = [
     [/can be restored/, 1],
-    [/has what was there/, 2],
-    [/has what was there/, 12],
+    [/holds the previous data/, 2],
+    [/holds the previous data/, 12],
     [/keys and jobs are back/, 1],
     [/keys and jobs are back/, 4],
   ]
@@ -151,7 +151,7 @@ slow('restores that are cut off at five moments bring back what there was', asyn
     t.notRegex(told, /restored in/, 'it ended before it was cut off')
     // a timer in the middle of it
     await trigger('caravan-backup')
-    const [, kept] = /(lab-\S+) has what was there/.exec(told) ?? []
+    const [, kept] = /(lab-\S+) holds the previous data/.exec(told) ?? []
     // the program on the host may still be at work, for which a restore has to wait
     const again = await patiently(() => playbook('restore', '--over', 'lab', ...(kept ? [] : [first])), 600)
     t.log(told, again)

@@ -193,7 +193,7 @@ slow('an image that cannot be pulled: the reason, and never again by itself', as
   const again = await site(['--yes', '--roles', 'crate', ...vars])
   t.is(again.exit, 1)
   t.is(again.summary?.hosts['node-1']?.changed, 0)
-  t.regex(again.errors.join(), /the same job is not submitted again by itself: change it, or raise crate\.attempt/)
+  t.regex(again.errors.join(), /Caravan does not submit the same job again: change it, or raise crate\.attempt/)
   await converged(t)
   t.is((await nodes()).length, 3)
 })

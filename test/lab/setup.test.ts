@@ -80,7 +80,7 @@ test('from nothing to a green site, by keys alone, however often it is left', as
     ['Which machines?', ''],
     ['Machines ‣', addresses.join(' ')],
     ['SSH user ‣ root', ''],
-    ['Private key for SSH ‣ what ssh uses by itself', key],
+    ['Private key for SSH ‣ the default of ssh', key],
     ['Are the new ones the keys of your machines? (y/N)', 'y'],
     ['Private network ‣ 10.33.0.0/16', ''],
     ['Names ‣ node-1 node-2 node-3', ''],

@@ -79,7 +79,7 @@ test('a Consul that others set up on one machine is named, and nothing is change
     t.is(ran.errors.length, 1)
     t.regex(
       ran.errors.join(),
-      /^node-1 › consul › agent consul: others set it up \(consul\.service runs, data in \/opt\/consul\)\n.*rm -rf.*\ntry: .*docs\/adopt\.md$/,
+      /^node-1 › consul › agent consul: it was set up without Caravan \(consul\.service runs, data in \/opt\/consul\)\n.*rm -rf.*\ntry: .*docs\/adopt\.md$/,
     )
   }
   t.deepEqual(differing(before, await treesOf('/etc /usr/local /var/lib/dpkg')), [])

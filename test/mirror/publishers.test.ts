@@ -45,7 +45,7 @@ test('an archive comes from its publisher, byte for byte', async (t) => {
 test('one that is not what its publisher signed is refused', async (t) => {
   const { at, fetch } = await publisher(t)
   writeFileSync(at('site', ARCHIVE), 'something else')
-  await t.throwsAsync(fetch(NOMAD), { message: /is not what was pinned/ })
+  await t.throwsAsync(fetch(NOMAD), { message: /does not match its pin/ })
   const sums = at('site', `releases.hashicorp.com/nomad/1.6.1/nomad_1.6.1_SHA256SUMS`)
   writeFileSync(sums, `${'0'.repeat(64)}  nomad_1.6.1_linux_${ARCH}.zip\n`)
   await t.throwsAsync(fetch(NOMAD), { message: /cannot be trusted/ })

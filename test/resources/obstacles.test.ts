@@ -143,8 +143,8 @@ const disk = (source: string) => mount('/mnt/v', { source, fsType: 'ext4', optio
 
 /** What else an apply needs, and cannot bring itself. */
 const LACKING: readonly (readonly [resource: Resource, script: string, words: RegExp])[] = [
-  [sysctl('net.no.such', 1), ':', /^the kernel has no such key, and nothing before it in this run brings it$/],
-  [kernelModule('no_such_module'), ':', /^the kernel that runs has no such module, /],
+  [sysctl('net.no.such', 1), ':', /^the kernel has no such key, and nothing before it in this run provides it$/],
+  [kernelModule('no_such_module'), ':', /^the running kernel has no such module, /],
   [group('another', { gid: 4322 }), 'groupadd --gid 4322 other', /^the gid 4322 is other's already$/],
   [user('another', { uid: 4323 }), 'useradd --uid 4323 other', /^the uid 4323 is other's already$/],
   [user('another', { groups: ['no-such-group', 'adm'] }), ':', /^there is no group no-such-group, /],

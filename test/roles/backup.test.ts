@@ -94,7 +94,7 @@ test('a system whose curl cannot sign is refused, where that is needed', (t) => 
 
 test('vars that name no place, or two, are refused', (t) => {
   for (const [vars, problem] of [
-    [{ ...S3, directory: '/mnt/x' }, /backups have one place/],
+    [{ ...S3, directory: '/mnt/x' }, /backups have one location/],
     [{ s3: { ...S3.s3, url: 'https://fsn1.example.com' } }, /a bucket/],
     [{ s3: { ...S3.s3, url: 'https://fsn1.example.com/a b' } }, /a bucket/],
     [{ directory: 'mnt' }, /absolute/],

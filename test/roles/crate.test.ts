@@ -232,7 +232,7 @@ test('more nodes than slots', (t) => {
 })
 
 const REFUSED: readonly [vars: Record<string, unknown>, message: RegExp][] = [
-  [{ heap: '5g' }, /must leave a quarter of the memory \(4096 MiB\) to what is not heap: 3072m at most/],
+  [{ heap: '5g' }, /must leave a quarter of the memory \(4096 MiB\) outside of the heap: 3072m at most/],
   [{ heap: '800m', memory: 1024 }, /768m at most/],
   [{ heap: '1' }, /a size such as/],
   [{ shutdownDelay: 8 }, /HAProxy uses a node for up to 8 s after it left Consul/],

@@ -44,7 +44,7 @@ wrongTable([
   [() => haproxyConfig('/etc/x', { content: '\0' }), /NUL/],
   [() => haproxyConfig('/etc/x', { content: '', state: 'x' }), /relative/],
   [() => haproxyConfig('/etc/x', { content: '', validate: 'true' }), /never looks at/],
-  [() => haproxyConfig('/etc/x', { content: Secret.of('s', 'global\n'), mode: '0644' }), /gives a secret/],
+  [() => haproxyConfig('/etc/x', { content: Secret.of('s', 'global\n'), mode: '0644' }), /read a secret/],
   [
     () => haproxyConfig('/etc/x', { content: Secret.of('s', 'user a key', [Secret.of('k', 'key')]), mode: '0640' }),
     /would be shown/,
@@ -259,7 +259,7 @@ test('others write between the probe and the apply: it fails and theirs stays', 
   theyWrite(directory, withServer)
   const { code, stderr } = await fragment(text)
   t.is(code, 1)
-  t.regex(stderr, /others changed it since it was looked at: run again/)
+  t.regex(stderr, /it was changed since it was observed: run again/)
   t.true(readFileSync(join(directory, 'haproxy.cfg'), 'utf8').includes('server x'))
 })
 

@@ -396,10 +396,10 @@ test('what cannot be is said before anything is changed', (t) => {
   t.deepEqual(messages({}), [])
   t.deepEqual(messages({ slots: 2 }), ['error: haproxy.slots is 2, but CrateDB has 3 nodes: some would never be used'])
   t.deepEqual(messages({ httpBind: ['10.33.0.2:5432'] }), [
-    'error: port 5432 is wanted twice: by httpBind (10.33.0.2:5432) and by pgBind (10.33.0.2:5432)',
+    'error: port 5432 is used twice: by httpBind (10.33.0.2:5432) and by pgBind (10.33.0.2:5432)',
   ])
   t.deepEqual(messages({ httpBind: ['*:8404'] }), [
-    'error: port 8404 is wanted twice: by httpBind (*:8404) and by the page of statistics (127.0.0.1:8404)',
+    'error: port 8404 is used twice: by httpBind (*:8404) and by the page of statistics (127.0.0.1:8404)',
   ])
   t.deepEqual(messages({ httpBind: ['10.33.0.2:80', '*:80'] }).length, 1)
   t.deepEqual(messages({ pgBind: ['0.0.0.0:5555'] }).length, 1)

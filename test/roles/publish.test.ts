@@ -101,7 +101,7 @@ test('publish opens ports 80 and 443 to everybody, and these alone', (t) => {
 test('publish refuses a port that another setting has', (t) => {
   const vars = { publish: { 'a.example.com': { service: 'shop' } }, httpBind: ['*:443'] }
   const [finding] = found(haproxy, facts.debian12, { skew: 0, timeSynchronised: true }, vars, more)
-  t.is(finding?.message, 'port 443 is wanted twice: by httpBind (*:443) and by publish (*:443)')
+  t.is(finding?.message, 'port 443 is used twice: by httpBind (*:443) and by publish (*:443)')
 })
 
 test('publish names what has port 80 or 443 already', async (t) => {

@@ -48,7 +48,7 @@ test('a device that holds anything is never formatted', async (t) => {
     // as it would end where somebody wrote to it after the plan was made
     const { code, stdout } = await fragment(String(resource.want.run), options)
     t.is(code, 1)
-    t.regex(stdout, /holds something, and is not formatted\n$/)
+    t.regex(stdout, /holds data, so Caravan does not format it\n$/)
     t.true(readFileSync(path).equals(Buffer.from(content)))
   }
 })

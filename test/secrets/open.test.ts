@@ -207,7 +207,7 @@ test('each kind that is made is one', async (t) => {
     new X509Certificate(one.certificate).validFromDate.getTime() < Date.now() - 1e11,
     'years ago, whatever the clock says',
   )
-  t.is(unfit('ca', { ...one, key: other.key }), 'has a key that is not of its certificate')
+  t.is(unfit('ca', { ...one, key: other.key }), 'has a key that does not match its certificate')
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'secp384r1' })
   const key = privateKey.export({ type: 'sec1', format: 'pem' }).toString()
   t.is(unfit('ca', { ...one, key }), 'has a key that is not ECDSA P-256')

@@ -148,14 +148,10 @@ const WRONG: readonly (readonly [title: string, declare: () => Resource, message
   [
     'a mode that lets everybody read it',
     () => file('/x', { content: token, mode: '0644' }),
-    /mode 0644 gives a secret to everybody/,
+    /mode 0644 lets every user of the host read a secret/,
   ],
-  [
-    'the same of sensitive content',
-    () => file('/x', { content: 'a', sensitive: true, mode: '0604' }),
-    /gives a secret/,
-  ],
-  ['the same of JSON', () => json('/x', { merge: { token }, mode: '0644' }), /gives a secret/],
+  ['the same of sensitive content', () => file('/x', { content: 'a', sensitive: true, mode: '0604' }), /read a secret/],
+  ['the same of JSON', () => json('/x', { merge: { token }, mode: '0644' }), /read a secret/],
   ['both a secret and a source', () => file('/x', { content: token, source: '/y' }), /exactly one/],
   [
     'a block of bytes that are not text',

@@ -91,7 +91,7 @@ const wrong: readonly [title: string, content: () => Promise<Uint8Array>, messag
     async () => (await encrypted('secrets: {}')).fill(0, -20),
     /encrypted to other recipients, or is damaged/,
   ],
-  ['not YAML', () => encrypted('a: [hidden-value'), /not a store of secrets: it is not YAML/],
+  ['not YAML', () => encrypted('a: [hidden-value'), /does not contain secrets of Caravan: it is not YAML/],
   ['another shape', () => encrypted('recipients: []\nsecrets: { a: 1 }'), /secrets\.a is not as it should be/],
   ['a list', () => encrypted('[hidden-value]'), /the whole is not as it should be/],
 ]

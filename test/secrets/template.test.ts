@@ -27,7 +27,7 @@ for (const [title, data, message] of refused) {
 test('a template that is missing, or of a syntax that nobody knows, is an error that names it', (t) => {
   t.throws(() => template('base/none.service.ejs'), { message: /template base\/none\.service\.ejs: .*no such file/i })
   t.throws(() => template('base/x.toml.ejs'), { message: /base\/x\.toml\.ejs/ })
-  t.throws(() => render('base/x.toml.ejs', '', {}), { message: /no way is known to write values into \.toml/ })
+  t.throws(() => render('base/x.toml.ejs', '', {}), { message: /Caravan cannot escape values for \.toml/ })
 })
 
 test('a value that cannot be written is named by its line, also in a loop', (t) => {

@@ -160,14 +160,10 @@ test('a command has the flags that mean something to it, and no others', (t) => 
 
 test('the help cuts no word on 80 columns, however long an example is', (t) => {
   const command = "'df -h / | tail -n 1' --limit node-1,node-2"
-  const summary = 'Runs a command on hosts, as root. By itself it changes nothing, and it takes no lease.'
+  const summary = 'Runs a command on hosts as root, without a plan or a lease.'
   const help = helpText({ playbook: 'exec', summary, examples: [`${command}   on two of them`, 'uptime  on all'] })
   t.true(help.includes(`  npx zx playbooks/exec.mjs ${command}\n      on two of them\n`))
-  t.true(
-    help.startsWith(
-      'exec: Runs a command on hosts, as root. By itself it changes nothing, and it\n  takes no lease.\n',
-    ),
-  )
+  t.true(help.startsWith('exec: Runs a command on hosts as root, without a plan or a lease.\n'))
   const long = help.split('\n').filter((line) => line.length > 80)
   t.deepEqual(long, [])
   t.is(unknownCommand([], ['init', 'show'], 'init | show').message, 'a command is missing')

@@ -68,7 +68,7 @@ for (const [name, thrown, text] of cases) test(`error: ${name}`, (t) => t.is(pri
 test('a defect of ours says so, and shows its stack only when asked to', (t) => {
   for (const thrown of [new TypeError('x is not a function'), 'a text', undefined]) {
     const text = printed(thrown)
-    t.true(text.includes('this is a defect of Caravan'))
+    t.true(text.includes('this is a bug in Caravan'))
     t.false(text.includes('  | '))
   }
   t.regex(

@@ -53,6 +53,6 @@ test('what a host says cannot leave its block', (t) => {
 })
 
 test('a run that was killed, or that never began, has a report that says so', (t) => {
-  t.regex(reportOf('site', [], false), /^### site: the run did not come to its end\n/)
-  t.regex(reportOf('site', recorded('apply').slice(0, -1), false), /did not come to its end\n\n33 changes on 3 hosts/)
+  t.regex(reportOf('site', [], false), /^### site: the run did not finish\n/)
+  t.regex(reportOf('site', recorded('apply').slice(0, -1), false), /did not finish\n\n33 changes on 3 hosts/)
 })

@@ -45,7 +45,7 @@ export const sequentially = async (
     await eachActive(step, input, apply)
     const failed = step.find(({ failures }) => failures.length > 0)
     if (failed === undefined) continue
-    const reason = `left alone, since the play stopped at ${failed.host.name}`
+    const reason = `not changed, because the play stopped at ${failed.host.name}`
     for (const other of active(steps.slice(index + 1).flat()))
       leaveRun(other, new CaravanError(reason, { hint: 'run again' }), input.emit)
     return
@@ -85,7 +85,7 @@ const isWhole = (
   if (missing.length === 0) return true
   const error = new ApplyError(
     `the first boot of ${cluster.name} needs all of its servers: ${missing.join(', ')} missing`,
-    { role: play.role.name, hint: 'select them too, and fix what keeps them out of the run' },
+    { role: play.role.name, hint: 'select them too, and fix their errors' },
   )
   for (const hostRun of active(busy)) leaveRun(hostRun, error, input.emit)
   return false
@@ -120,7 +120,7 @@ const oneByOne = async (run: ClusterRun, { busy, apply, disrupts }: Work, first:
 /** Waits until the cluster can do without a server; a leader hands over to another one first. */
 export const waitUntilRemovable = async (run: ClusterRun, hostRun: HostRun): Promise<ClusterHealth> => {
   const { name } = hostRun.host
-  const hint = 'bring back what is missing, then run again; a change that restarts nothing is made without it'
+  const hint = 'restore the missing servers, then run again; changes that restart nothing do not need them'
   const health = await waitUntil(run, (now) => canDisrupt(name, now), hint)
   const hasHeir = [...health.servers].some(([other, server]) => other !== name && isVoting(server))
   if (health.servers.get(name)?.leader && hasHeir) await handOver(run, hostRun)
@@ -137,7 +137,9 @@ export const handOver = async (
   if (fragment === undefined) return
   const { code, stderr } = await transport.run(String(revealed(fragment)))
   if (code !== 0)
-    throw new ApplyError(`it leads ${cluster.name} and could not hand over: ${stderr.trim()} (exit ${code})`)
+    throw new ApplyError(
+      `the leader of ${cluster.name} could not hand over its leadership: ${stderr.trim()} (exit ${code})`,
+    )
 }
 
 /** What a person does about a gate that stays closed. */

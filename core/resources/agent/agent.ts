@@ -88,16 +88,19 @@ const refuseForeign = (want: AgentWant, { signed, keys, units, data, peers }: Ag
   if (keys.length > 0 && !isOurs && (signed || adopt))
     refuse(
       `its data in ${want.data} has another gossip key than secrets.age`,
-      'bring in the secrets of its cluster, or, where the key was changed by hand, put the old one back (docs/day-2/rotation.md)',
+      'import the secrets of its cluster, or restore the old key if it was changed by hand (docs/day-2/rotation.md)',
     )
   if (signed || found === '') return
   if (units.some((unit) => unit !== `${name}.service`) || data.some((path) => path !== want.data))
-    refuse(`others set it up in another place (${found})`, `move it to ${name}.service and ${want.data} first`)
-  if (!adopt && !isOurs) refuse(`others set it up (${found})`, 'take it over')
+    refuse(
+      `it was set up without Caravan, in another place (${found})`,
+      `move it to ${name}.service and ${want.data} first`,
+    )
+  if (!adopt && !isOurs) refuse(`it was set up without Caravan (${found})`, 'take it over')
   const missing = peers.filter((peer) => !want.servers.includes(peer))
   if (adopt && missing.length > 0)
     refuse(
-      `its servers ${missing.join(', ')} are not servers of the inventory, so that it would lose them`,
+      `its servers ${missing.join(', ')} are not servers in the inventory, so it would lose them`,
       'add them to the group servers by these addresses',
     )
 }

@@ -75,7 +75,7 @@ const refuseOther = (want: NamedWant, have: AgentName): void => {
     throw new ForeignError(
       `its cluster is the datacenter ${have.datacenter}, and the inventory says ${want.datacenter}`,
       {
-        hint: `say datacenter: ${have.datacenter} in the inventory; a cluster keeps its own for ever: ${docs}`,
+        hint: `set datacenter: ${have.datacenter} in the inventory, because a cluster cannot change it: ${docs}`,
       },
     )
 }

@@ -68,7 +68,7 @@ export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
   },
   diff: (want, have) => {
     if (have.twice !== undefined)
-      throw new ForeignError(`${have.twice} has this repository too, and apt reads nothing where one has two keys`, {
+      throw new ForeignError(`${have.twice} has this repository too, and apt rejects a repository with two keys`, {
         hint: `remove it from ${have.twice}`,
       })
     return [...partChanges('key', want.keyring, have.keyring), ...partChanges('source', want.sources, have.sources)]

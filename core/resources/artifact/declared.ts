@@ -27,7 +27,7 @@ export const checkArtifact = (
   if (!/^[0-9a-f]{64}$/i.test(sha256)) throw declarationError(resource, 'its sha256 is not 64 hexadecimal digits')
   // a stamp has one line for each file
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is refused
-  if (/[\0-\x1f\x7f]/.test(to)) throw declarationError(resource, 'the path that it goes to holds a control character')
+  if (/[\0-\x1f\x7f]/.test(to)) throw declarationError(resource, 'the target path contains a control character')
   if (to.endsWith('/')) checkPath(resource, to.slice(0, -1))
   else checkFilePath('artifact', to)
   checkShape(resource, { url, to, member, strip })
@@ -58,8 +58,8 @@ const checkShape = (resource: string, { url, to, member, strip = 0 }: Omit<Decla
   if (!bare && !whole && member === undefined)
     throw declarationError(
       resource,
-      'which file of the archive goes there?',
-      'name it by member, or end the path with / for all files',
+      'the archive member to install is not named',
+      'set member, or end the path with / for all files',
     )
   if (whole && member !== undefined) throw declarationError(resource, 'member is one file, and the path is a directory')
   if (!Number.isInteger(strip) || strip < 0 || (strip > 0 && !whole))

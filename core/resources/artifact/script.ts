@@ -63,8 +63,8 @@ fi
 case $to in
   */) [ -d "$to" ] || ${failWith(`the directory ${want.to} does not exist`)} ;;
   *)
-    [ -d "\${to%/*}/" ] || ${failWith('the directory that it goes to does not exist')}
-    [ -L "$to" ] || [ -p "$to" ] || [ -f "$to" ] || [ ! -e "$to" ] || ${failWith('what is in its place is not a file')}
+    [ -d "\${to%/*}/" ] || ${failWith('the target directory does not exist')}
+    [ -L "$to" ] || [ -p "$to" ] || [ -f "$to" ] || [ ! -e "$to" ] || ${failWith('the existing path is not a file')}
     ;;
 esac
 ${OPEN_WORK}
@@ -126,7 +126,7 @@ check_sum() {
     *'<!doctype html'* | *'<html'*) html=', an HTML page' ;;
     *) html= ;;
   esac
-  die "$url is not what was pinned: expected sha256 $2, got $sum ($(($(wc -c <"$1"))) bytes$html)"
+  die "$url does not match its pin: expected sha256 $2, got $sum ($(($(wc -c <"$1"))) bytes$html)"
 }`
 
 // A server need not say how much it sends, so that the file itself has a limit too, in blocks of 512 bytes.
@@ -136,7 +136,7 @@ const getArchive = (want: Installation): string =>
     ? `archive=${quote(want.uploaded)}\ncheck_sum "$archive" ${want.sha256}`
     : `
 archive=$work/archive
-command -v curl >/dev/null || die 'curl is not installed on the host: install it before, or let the controller download (by: controller)'
+command -v curl >/dev/null || die 'curl is not installed on the host: install it first, or let the controller download (by: controller)'
 said=$(
   trap '' XFSZ
   ulimit -f ${Math.ceil(want.maxSize / 512)} 2>/dev/null || :
@@ -161,7 +161,7 @@ tar -x -f "$archive" -C "$work/out" --no-same-owner --no-same-permissions || die
 if command -v unzip >/dev/null; then unzip -q -o "$archive" -d "$work/out"
 elif command -v bsdtar >/dev/null; then bsdtar -x -f "$archive" -C "$work/out"
 elif command -v python3 >/dev/null; then python3 -m zipfile -e "$archive" "$work/out"
-else die 'the host can unpack no zip archive: install unzip before'
+else die 'the host cannot unpack zip archives: install unzip first'
 fi || die "$url is not a zip archive that can be read"`,
 }
 

@@ -132,7 +132,7 @@ export const certificate = (path: string, options: CertificateOptions): Resource
   if (!/^[A-Za-z0-9.*_ -]{1,64}$/.test(subject))
     throw declarationError(resource, `${JSON.stringify(subject)} is not a common name`)
   if (names.length === 0)
-    throw declarationError(resource, 'it needs at least one DNS name or IP address', 'no client looks at the subject')
+    throw declarationError(resource, 'it needs at least one DNS name or IP address', 'clients ignore the subject')
   for (const name of names) {
     if (isIP(name) === 0 && !/^(\*\.)?([A-Za-z0-9_-]{1,63}\.)*[A-Za-z0-9_-]{1,63}$/.test(name))
       throw declarationError(resource, `${JSON.stringify(name)} is neither a DNS name nor an IP address`)

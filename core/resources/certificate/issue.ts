@@ -20,7 +20,7 @@ const EARLIER = 600 * SECOND
 export const endOf = (ca: CertificateAuthority, now: number): Date => {
   const end = new X509Certificate(ca.certificate).validToDate
   if (end.getTime() - now >= DAY) return end
-  throw new ApplyError(`the CA is valid until ${end.toISOString()} and signs nothing any more`, {
+  throw new ApplyError(`the CA is valid until ${end.toISOString()} and can no longer sign`, {
     hint: 'make a new CA',
   })
 }

@@ -30,7 +30,11 @@ export const ownershipOf = (resource: string, options: OwnershipOptions, mode: s
 export const ownershipOfFile = (resource: string, options: OwnershipOptions, secret: boolean): Ownership => {
   const ownership = ownershipOf(resource, options, secret ? '0600' : '0644')
   if (secret && /[^0]$/.test(ownership.mode))
-    throw declarationError(resource, `mode ${ownership.mode} gives a secret to everybody on the host`, "such as '0640'")
+    throw declarationError(
+      resource,
+      `mode ${ownership.mode} lets every user of the host read a secret`,
+      "such as '0640'",
+    )
   return ownership
 }
 

@@ -49,7 +49,7 @@ export const beginReplace = (path: string): string => `
 path=${quote(path)} tmp=${quote(temporaryOf(path))} check=
 [ -d ${quote(parentOf(path))} ] || ${failWith(`the directory ${parentOf(path)} does not exist`)}
 if [ -L "$path" ] || [ -p "$path" ] || [ -f "$path" ] || [ ! -e "$path" ]; then :
-else ${failWith('what is in its place is not a file, and is not replaced: move it away by hand')}
+else ${failWith('the existing path is not a file, and is not replaced: move it away by hand')}
 fi
 rm -rf -- "$tmp"
 trap 'rm -f -- "$tmp"; [ -z "$check" ] || rm -rf -- "$check"' EXIT
@@ -63,7 +63,7 @@ const inScript = (content: Uint8Array): string => `set -C\n{\n${printBytes(conte
 
 const fromUpload = (content: Uint8Array, source: string): string => `
 sum=$(sha256sum <${quote(source)})
-[ "\${sum%% *}" = ${sha256Of(content)} ] || ${failWith('the upload did not arrive whole: run again')}
+[ "\${sum%% *}" = ${sha256Of(content)} ] || ${failWith('the upload is incomplete: run again')}
 cp -- ${quote(source)} "$tmp"`
 
 // CARAVAN_RUN_DIRECTORY is for tests that are not root

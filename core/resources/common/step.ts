@@ -9,7 +9,7 @@ export const checkStep = ({ version, upgrades }: Wanted, from: string | undefine
   if (from === undefined || version === undefined || upgrades === undefined) return
   const way = wayTo(upgrades, from, version)
   if (way.length === 1) return
-  throw new ApplyError(`its publisher allows no step from ${from}, which is installed, to ${version}`, {
+  throw new ApplyError(`its publisher does not support an upgrade from ${from}, which is installed, to ${version}`, {
     hint:
       way.length === 0
         ? `keep ${from} or a newer version`

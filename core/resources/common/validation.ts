@@ -12,7 +12,7 @@ export const checkValidation = (
   if (!/\$(1|\{1)/.test(validate))
     throw declarationError(
       resource,
-      'the validator never looks at the new content',
+      'the validator never reads the new content',
       'its path is "$1", as in: visudo -cf "$1"',
     )
   const names = [path, ...siblings].map(nameOf)

@@ -80,7 +80,7 @@ const haveOf = (id: string, state: PathState): BlockHave => {
   if (state.kind === 'absent') return state
   if (state.kind !== 'file') return unfit(`it is a ${state.kind}, not a file`, 'put the block where the file really is')
   if (state.size > LIMIT) return unfit('the file is over 1 MiB', 'put the block into a file of its own')
-  if (state.content === undefined) return unfit('the file changed while it was looked at', 'run again')
+  if (state.content === undefined) return unfit('the file changed while it was read', 'run again')
   return bodyIn(state.content.toString('latin1').split('\n'), markers(id))
 }
 

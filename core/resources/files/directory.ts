@@ -45,7 +45,7 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
   apply: ({ id, want }) => `
 path=${quote(id)}
 if [ -L "$path" ] || { [ -e "$path" ] && [ ! -d "$path" ]; }; then
-  ${failWith('what is in its place is not a directory, and is not replaced: move it away by hand')}
+  ${failWith('the existing path is not a directory, and is not replaced: move it away by hand')}
 fi
 ${want.parents ? `(umask 022; mkdir -p -- ${quote(parentOf(id))})` : ''}
 [ -d ${quote(parentOf(id))} ] || ${failWith(`the directory ${parentOf(id)} does not exist`)}

@@ -157,7 +157,7 @@ const haveOf = (state: PathState, stamp: PathState, want: JsonWant): JsonHave =>
   if (state.kind === 'absent') return state
   if (state.kind !== 'file') return unfit(`it is a ${state.kind}, not a file`, 'move it away by hand')
   if (state.size > LIMIT) return unfit('the file is over 1 MiB', 'is this the right path?')
-  if (state.content === undefined) return unfit('the file changed while it was looked at', 'run again')
+  if (state.content === undefined) return unfit('the file changed while it was read', 'run again')
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(state.content)
     objectIn(text)
@@ -165,7 +165,7 @@ const haveOf = (state: PathState, stamp: PathState, want: JsonWant): JsonHave =>
   } catch (error) {
     // the message quotes the text
     const reason = isSecret(want.merge) ? '' : `: ${(error as Error).message}`
-    return unfit(`it does not hold a JSON object${reason}`, 'fix it by hand; nothing in it is thrown away')
+    return unfit(`it does not hold a JSON object${reason}`, 'fix it by hand; Caravan does not discard its content')
   }
 }
 

@@ -33,6 +33,6 @@ export const noOthersIn = (
   return precondition(`no files of others in ${directory}`, {
     check: `found=$(find ${quote(directory)} -maxdepth 1 ! -type d \\( ${read} \\) ${known} 2>/dev/null | sort)
 [ -z "$found" ] || { printf '%s\\n' "$found" | sed 's/$/ is not of Caravan, and ${role} reads it too/'; exit 1; }`,
-    hint: `move it away, or let it stay: vars: { ${role}: { keep: [NAME] } }`,
+    hint: `move it away, or keep it: vars: { ${role}: { keep: [NAME] } }`,
   })
 }

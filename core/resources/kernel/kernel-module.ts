@@ -67,7 +67,7 @@ grep -HsE -D skip -d skip '^[[:blank:]]*(blacklist[[:blank:]]+(${spelledAs(all)}
     })
   },
   diff: (_, { loaded, persisted, unknown, denied }, plan) => {
-    need(plan, !unknown, 'the kernel that runs has no such module')
+    need(plan, !unknown, 'the running kernel has no such module')
     const [file, line] = denied ?? []
     if (file !== undefined)
       throw new ForeignError(`a boot does not load it: ${file} says "${line}"`, {

@@ -87,9 +87,9 @@ const haveIn = (line: string): NftTableHave | Unknown => {
 }
 
 const refusal = (reason: string): ProbeError =>
-  new ProbeError(`nft does not take these rules: ${reason.split('\n')[0]}`, {
+  new ProbeError(`nft rejects these rules: ${reason.split('\n')[0]}`, {
     detail: reason,
     hint: /not supported|not permitted|initialize/i.test(reason)
       ? 'the kernel lacks nf_tables, or does not let this machine use it: boot the kernel of the distribution'
-      : 'look at what the role was given',
+      : 'check the vars of the role',
   })

@@ -122,7 +122,7 @@ const applySysctl = (key: string, { value, atLeast }: SysctlWant): string => `
 live=${liveOf(key)} value=${quote(value)}
 [ -e "$live" ] || ${failWith(`the kernel has no key ${key}: is the module that brings it loaded?`)}
 ${atLeast ? `now=$(cat "$live")\nif [ "$now" -ge "$value" ] 2>/dev/null; then value=$now; fi` : ''}
-printf '%s\\n' "$value" >"$live" || ${failWith(`the kernel does not take this value for ${key}`)}
+printf '%s\\n' "$value" >"$live" || ${failWith(`the kernel rejects this value for ${key}`)}
 ${beginReplace(fileOf(key))}
 printf '%s = %s\\n' ${key} "$value" >"$tmp"
 chmod 0644 -- "$tmp"

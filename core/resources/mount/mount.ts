@@ -103,7 +103,7 @@ ${all.map(lookAtMount).join('\n')}`,
 export const mount = (path: string, options: MountOptions): Resource<MountWant> => {
   const resource = `mount ${path}`
   checkPath('mount', path)
-  if (path === '/') throw declarationError(resource, 'the root is mounted long before')
+  if (path === '/') throw declarationError(resource, 'the root file system cannot be managed as a mount')
   const { source, fsType } = options
   checkText(resource, 'its source', source)
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is refused

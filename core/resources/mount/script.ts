@@ -31,7 +31,7 @@ ${HINDRANCE}
 source=${quote(source)} where=${quote(path)}
 hindrance "$where" ${isNow(fields) ? 'now' : 'later'}
 [ -z "$why" ] || { printf '%s\\n' "$why" >&2; exit 1; }
-[ ! -e "$where" ] || [ -d "$where" ] || ${failWith('what is at its path is not a directory')}
+[ ! -e "$where" ] || [ -d "$where" ] || ${failWith('the existing path is not a directory')}
 is_mounted() { mountpoint -q -- "$where"; }
 ${isNow(fields) ? mountNow(fsType, options) : ''}
 ${remount ? `if is_mounted; then timeout 60 mount -o ${quote(`remount,${options}`)} -- "$where"; fi` : ''}

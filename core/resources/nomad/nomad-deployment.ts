@@ -41,7 +41,7 @@ export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploym
     if (have.status === 'failed')
       throw new ProbeError(failureOf(job, have), {
         detail: have.lines.join('\n'),
-        hint: `fix the cause; the same job is not submitted again by itself: change it, or ${again}`,
+        hint: `fix the cause; Caravan does not submit the same job again: change it, or ${again}`,
       })
     return UNDER_WAY.includes(have.status) ? [settles(have, within)] : []
   },

@@ -58,7 +58,7 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
   diff: ({ release, notWorthRestart = [] }, have) => {
     if (have.kind === 'foreign')
       throw new ForeignError('a foreign job of this name is running', {
-        hint: 'stop it, or take over what it keeps: docs/adopt.md',
+        hint: 'stop it, or take over its data: docs/adopt.md',
       })
     if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: 'change the job' })
     const isMinor = (property: string) =>
@@ -80,7 +80,8 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
 export const nomadJob = (name: string, options: NomadJobOptions): readonly Resource[] => {
   const resource = `nomadJob ${name}`
   checkNomadName(resource, name)
-  if (isSecret(options.hcl)) throw declarationError(resource, 'the job holds a secret, and Nomad would show it to many')
+  if (isSecret(options.hcl))
+    throw declarationError(resource, 'the job contains a secret, which Nomad would show to every reader of jobs')
   checkText(resource, 'the job', options.hcl)
   const access = nomadAccess(resource, options)
   for (const task of options.tasks) checkNomadName(resource, task)

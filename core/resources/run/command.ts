@@ -68,7 +68,7 @@ export const command = (
     throw declarationError(resource, 'there is nothing to run')
   const guard = checkText(resource, 'unless', revealed(unless) as string).trim()
   if (/^(|true|:|false|exit( \d+)?)$/.test(guard))
-    throw declarationError(resource, 'its guard always has the same result', 'ask for what the command brings about')
+    throw declarationError(resource, 'its guard always has the same result', 'check for the effect of the command')
   return declare(commandType, name, {
     ...{ run, unless, within: checkSeconds(resource, 'within', within) },
     ...(loses !== undefined && { loses }),

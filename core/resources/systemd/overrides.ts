@@ -51,7 +51,7 @@ export const parseOverrides = (output: string): readonly Override[] => {
     const [, kind, path = '', key = ''] =
       /^(mask|unit|sets)\t([^\t]+)\t([\w-]+)$/.exec(line) ?? unexpectedOutput('service', line)
     if (kind === 'mask') found.push({ path, does: MASKS, matters: true })
-    else if (kind === 'unit') found.push({ path, does: 'stands in place of the unit of its package', matters: true })
+    else if (kind === 'unit') found.push({ path, does: 'replaces the unit of its package', matters: true })
     else settings.set(path, (settings.get(path) ?? new Set()).add(key))
   }
   const dropIns = [...settings].map(([path, keys]) => ({

@@ -111,7 +111,7 @@ const refuseOverrides = ({ keep }: ServiceOptions, { overrides }: Have): void =>
     throw new ProbeError(`it needs ${names}, which is masked`, { hint: `systemctl unmask ${names} on the host` })
   }
   const names = refused.map(({ path }) => nameOf(path)).join(', ')
-  const kept = keep && `; or, if it is right, let it stay by a var of the role: keep: [${names}]`
+  const kept = keep && `; or keep it with a var of the role: keep: [${names}]`
   throw new ProbeError(
     `foreign settings change how it runs: ${refused.map(({ path, does }) => `${path} ${does}`).join('; ')}`,
     {

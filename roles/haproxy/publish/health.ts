@@ -13,7 +13,7 @@ export const publishHealth = ({ publish }: Pick<HaproxyVars, 'publish'>): readon
 const certificateOf = (domain: string): HealthCheck => ({
   name: `certificate of ${domain}`,
   ask: `${PROGRAM} state '${domain}'`,
-  expect: 'one that lasts another three weeks; it is renewed a month before its end',
+  expect: 'valid for another three weeks; renewal starts a month before it expires',
   judge: (_, status) => status === 0,
 })
 

@@ -212,7 +212,7 @@ sum=absent
 if [ -f ${quote(path)} ]; then sum=$(sha256sum <${quote(path)}) && sum=\${sum%% *}; fi
 case $sum in
   absent | ${seen} | ${next}) ;;
-  *) ${first ? `packaged ${words([path, stamp])} ||` : ''} ${failWith('others changed it since it was looked at: run again')} ;;
+  *) ${first ? `packaged ${words([path, stamp])} ||` : ''} ${failWith('it was changed since it was observed: run again')} ;;
 esac`
 }
 

@@ -73,10 +73,10 @@ const haveOf = (file: PathState, stamp: PathState, answer: string): HaproxyConfi
   const base = stamp.kind === 'file' ? baseIn(stamp.content?.toString() ?? '') : undefined
   if (file.kind === 'absent') return { kind: 'absent', base }
   if (file.kind !== 'file') return unfit(`it is a ${file.kind}, not a file`, 'move it away by hand')
-  if (file.size > LIMIT) return unfit('the file is over 1 MiB', 'look at what writes it')
-  if (file.content === undefined) return unfit('the file changed while it was looked at', 'run again')
+  if (file.size > LIMIT) return unfit('the file is over 1 MiB', 'check which program writes it')
+  if (file.content === undefined) return unfit('the file changed while it was read', 'run again')
   const text = file.content.toString()
-  if (!Buffer.from(text).equals(file.content)) return unfit('it is not UTF-8', 'look at what writes it')
+  if (!Buffer.from(text).equals(file.content)) return unfit('it is not UTF-8', 'check which program writes it')
   const isPackaged = answer === 'packaged'
   if (isPackaged || answer === '-') return { kind: 'file', state: file, text, base, isPackaged }
   if (!/^[\w+/]+=*$/.test(answer)) return unexpectedOutput('haproxyConfig', answer)

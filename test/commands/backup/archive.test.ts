@@ -30,7 +30,7 @@ test('one byte that was changed is found, wherever it is', async (t) => {
     changed[at] = (changed[at] ?? 0) ^ 1
     // in the line that says whom it is for, it is for nobody
     await t.throwsAsync(openArchive('lab-1', changed, identity), {
-      message: /^the backup lab-1 is (damaged: it is not what was written|not encrypted to)/,
+      message: /^the backup lab-1 is (damaged: its content has changed|not encrypted to)/,
     })
   }
   await t.throwsAsync(openArchive('lab-1', encrypted.subarray(0, -1), identity), { message: /is damaged/ })

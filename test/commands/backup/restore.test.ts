@@ -115,7 +115,7 @@ for (const agreed of [{ typed: 'lab' }, { over: 'lab' }])
     const { heard, said, error } = await trial(t, { ...FULL, ...agreed })
     t.is(error, undefined)
     t.is(heard, 'try restoring list get state verify now begin restore tables accept state')
-    t.regex(said, /lab-2 has what was there until now/)
+    t.regex(said, /lab-2 holds the previous data/)
   })
 
 test('data that cannot be backed up is not replaced, unless a flag says so', async (t) => {

@@ -25,7 +25,7 @@ test('puts what a host says into the page as text', (t) => {
   const page = pageOfRun('site', timed(events), 0)
   t.notRegex(page, /<b>|<script|<i>|<u>/)
   t.regex(page, /&#60;b&#62;no&#60;\/b&#62;/)
-  t.regex(page, /The run did not come to its end/)
+  t.regex(page, /The run did not finish/)
 })
 
 test('counts for each role of a host what was planned and made', (t) => {

@@ -75,7 +75,7 @@ test('kept answers are for their person alone; after the inventory was edited, t
   const kept = readKept(path) ?? t.fail()
   const same = person(ENTER)
   t.is(await resume(same.ui, path, kept, 'x'), kept)
-  t.deepEqual(same.asked, ['You were here 3 h ago ‣ go on from there'])
+  t.deepEqual(same.asked, ['You were here 3 h ago ‣ continue from there'])
   const edited = person(ENTER)
   t.is(await resume(edited.ui, path, kept, 'y'), undefined)
   t.deepEqual(edited.asked, ['You were here 3 h ago ‣ begin anew'])

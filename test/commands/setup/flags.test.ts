@@ -68,7 +68,7 @@ test('all that is wrong with flags is said at once', (t) => {
     `--identity-file: ${join(room, 'id.pub')} is the public key; the private one is beside it, without .pub`,
     `--sudo-password-file: ${join(room, 'none')} does not exist`,
     '--network: "10/8" is not an IPv4 network such as 10.33.0.0/16',
-    '--names: 2 names are wanted, one for each machine in their order',
+    '--names: 2 names are required, one for each machine in their order',
     '--servers: there are 2 machines',
     '--set: one of current, open-source, seed',
   ])

@@ -115,7 +115,7 @@ test('the token of another project: none of its servers is the one', async (t) =
   use(t, url, 'reader')
   const error = await t.throwsAsync<CaravanError>(hetznerProject().choose(silently('nobody', { hetzner: 'web-1' })))
   t.is(error?.message, 'the project of HCLOUD_TOKEN has no servers')
-  t.is(error?.details.hint, 'is the token that of another project?')
+  t.is(error?.details.hint, 'does the token belong to another project?')
 })
 
 test('a rate limit in the middle is waited for', async (t) => {

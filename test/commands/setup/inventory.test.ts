@@ -134,6 +134,6 @@ test('where nothing can be written, that is said before the questions', (t) => {
   t.notThrows(() => refuseUnwritable(file()))
   t.throws(() => refuseUnwritable(join(room, 'none', 'inventory.yaml')), {
     instanceOf: CaravanError,
-    message: /^cannot write .*: .*none does not exist or is not yours to write$/,
+    message: /^cannot write .*: .*none does not exist or is not writable$/,
   })
 })

@@ -23,7 +23,7 @@ const addresses: readonly (readonly [string, string | undefined])[] = [
   ['', 'at least one machine'],
   ['203.0.113.300', '203.0.113.300 is not an IPv4 address'],
   ['203.0.113', '203.0.113 is not an IPv4 address'],
-  ['root@203.0.113.1', 'root@203.0.113.1: only 203.0.113.1; the user is a question of its own (--user)'],
+  ['root@203.0.113.1', 'root@203.0.113.1: only 203.0.113.1; give the user separately (--user)'],
   ['203.0.113.1:2222', '203.0.113.1:2222: without the port; --port 2222 gives it for all machines'],
   ['-oProxyCommand=x', '-oProxyCommand=x is not an address, DNS name or alias of an ssh configuration'],
   ['-v', '-v is not an address, DNS name or alias of an ssh configuration'],
@@ -44,14 +44,14 @@ test('a user', (t) => {
 const names: readonly (readonly [string, number, RegExp | undefined])[] = [
   ['node-1 node-2 node-3', 3, undefined],
   ['a', 1, undefined],
-  ['node-1 node-2', 3, /^3 names are wanted, one for each machine/],
+  ['node-1 node-2', 3, /^3 names are required, one for each machine/],
   ['node-1 node-1', 2, /^node-1 was given twice$/],
   ['Node-1', 1, /^"Node-1" is not a DNS label/],
   ['node_1', 1, /not a DNS label/],
   ['-a', 1, /not a DNS label/],
   ['a-', 1, /not a DNS label/],
   ['a'.repeat(64), 1, /not a DNS label/],
-  ['servers', 1, /^"servers" means something else already$/],
+  ['servers', 1, /^"servers" is a reserved name$/],
   ['controller', 1, /means something else/],
   ['all', 1, /means something else/],
 ]
@@ -72,7 +72,7 @@ test('a network begins at its first address', (t) => {
 
 test('private addresses', (t) => {
   t.is(privateIpsProblem(['10.33.0.2', '10.33.0.3'], 2), undefined)
-  t.regex(privateIpsProblem(['10.33.0.2'], 2) ?? '', /^2 private addresses are wanted/)
+  t.regex(privateIpsProblem(['10.33.0.2'], 2) ?? '', /^2 private addresses are required/)
   t.is(privateIpsProblem(['10.33.0.2', 'fd00::1'], 2), '"fd00::1" is not an IPv4 address')
   t.is(privateIpsProblem(['10.33.0.2', '10.33.0.2'], 2), '10.33.0.2 was given twice')
 })

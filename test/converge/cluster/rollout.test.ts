@@ -378,7 +378,7 @@ test('no server is disrupted while another one is out and stays out', async (t) 
     result.errors[0],
     'node-2 cannot be disrupted: the cluster misses node-3, and 1 of 3 voters are not a quorum (waited 1 s)',
   )
-  t.deepEqual(result.errors.slice(1), ['left alone, since the play stopped at node-2'])
+  t.deepEqual(result.errors.slice(1), ['not changed, because the play stopped at node-2'])
   t.deepEqual(applies(result), [])
 })
 
@@ -399,7 +399,7 @@ test('a server that cannot be reached is not waited for', async (t) => {
   t.deepEqual(result.errors, [
     'nobody answers',
     'node-2 cannot be disrupted: the cluster misses node-3, and 1 of 3 voters are not a quorum',
-    'left alone, since the play stopped at node-2',
+    'not changed, because the play stopped at node-2',
   ])
   t.deepEqual(applies(result), [])
 })
@@ -479,7 +479,7 @@ test('a serial play stops at its first failure', async (t) => {
   ])
   t.is(result.exit, 1)
   t.deepEqual([...new Set(applies(result))], ['node-2'])
-  t.is(result.errors.filter((message) => message.startsWith('left alone')).length, 2)
+  t.is(result.errors.filter((message) => message.startsWith('not changed, because')).length, 2)
 })
 
 test('a serial play changes hosts at once where no program can end, and then the others one after the other', async (t) => {
@@ -510,7 +510,7 @@ test('a serial play changes hosts at once where no program can end, and then the
   t.deepEqual(applies(result).slice(2), ['node-3', 'node-4'])
   for (const { dir } of toys) rmSync(join(dir, 'new'))
   const stopped = await runSerial(third)
-  t.deepEqual(stopped.errors.slice(1), ['left alone, since the play stopped at node-3'])
+  t.deepEqual(stopped.errors.slice(1), ['not changed, because the play stopped at node-3'])
   t.false(existsSync(join(last ?? '', 'new')))
 })
 

@@ -26,7 +26,7 @@ const refused: readonly [title: string, have: { name: string; datacenter: string
     'another datacenter',
     { name: 'node-1', datacenter: 'fsn' },
     'its cluster is the datacenter fsn, and the inventory says dc1',
-    /^say datacenter: fsn in the inventory; /,
+    /^set datacenter: fsn in the inventory, /,
   ],
 ]
 for (const [title, have, message, hint] of refused)

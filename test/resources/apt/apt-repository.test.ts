@@ -276,7 +276,7 @@ test('the same repository in a foreign file is an error of the plan', async (t) 
     t.is(have?.twice, found ? path : undefined, title)
   }
   t.throws(() => aptRepositoryType.diff(want, { ...have, twice: '/x.list' }, { triggersRestart: () => false }), {
-    message: '/x.list has this repository too, and apt reads nothing where one has two keys',
+    message: '/x.list has this repository too, and apt rejects a repository with two keys',
   })
 })
 

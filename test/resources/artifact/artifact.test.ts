@@ -129,7 +129,7 @@ wrongTable([
     (member) => [declared({ member }), /not the name of a file in an archive/] as const,
   ),
   [declared({ to: '/opt/cni/bin/' }), /member is one file/],
-  [declared({ ...alone }), /which file of the archive/],
+  [declared({ ...alone }), /member to install is not named/],
   [declared({ url: 'https://example.com/nomad' }), /by its URL it is a file, not an archive/],
   [declared({ ...alone, url: 'https://example.com/nomad', to: '/opt/' }), /by its URL it is a file, not an archive/],
   [declared({ strip: 1 }), /strip/],
@@ -495,7 +495,7 @@ test.serial('by the controller: an upload that was changed on its way is not ins
     writeFileSync(sent[0] ?? '', 'changed')
     const { code, stderr } = await fragment(text, { env })
     t.is(code, 1)
-    t.regex(stderr, /is not what was pinned: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} \(7 bytes\)\n$/)
+    t.regex(stderr, /does not match its pin: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} \(7 bytes\)\n$/)
     t.false(existsSync(join(bin, 'x')))
   }
 })
@@ -527,7 +527,7 @@ test('fails, names the URL and what came, and leaves what is there', async (t) =
     )
     return stderr.trim().split('\n').at(-1)
   }
-  const wrongSum = `is not what was pinned: expected sha256 ${A}, got`
+  const wrongSum = `does not match its pin: expected sha256 ${A}, got`
   t.is(
     await reason(at('/x.zip', { member: 'nomad', sha256: A })),
     `${url}/x.zip ${wrongSum} ${sha256(ZIP)} (${ZIP.length} bytes)`,
@@ -566,9 +566,9 @@ test('fails, names the URL and what came, and leaves what is there', async (t) =
   t.is(await reason(at('/text.zip', { member: 'x' })), `${url}/text.zip is not a zip archive that can be read`)
   t.is(await reason(at('/text.tgz', { member: 'x' })), `${url}/text.tgz is not an archive that tar can read`)
   t.is(await reason(at('/x.tgz', { to: `${bin}/`, strip: 5 })), `${url}/x.tgz holds no file below 5 directories`)
-  t.is(await reason(at('/bare', { to: join(bin, 'directory') })), 'what is in its place is not a file')
+  t.is(await reason(at('/bare', { to: join(bin, 'directory') })), 'the existing path is not a file')
   t.regex((await reason(at('/bare', { owner: 'caravan-nobody' }))) ?? '', /^chown: invalid user/)
-  t.is(await reason(at('/bare', { to: join(bin, 'none/x') })), 'the directory that it goes to does not exist')
+  t.is(await reason(at('/bare', { to: join(bin, 'none/x') })), 'the target directory does not exist')
   t.regex((await reason(at('/x.tgz', { to: join(bin, 'none/') }))) ?? '', /the directory .*none\/ does not exist/)
   t.false(existsSync(join(directory, 'outside')))
 })
@@ -624,7 +624,7 @@ test('what the host lacks is named, with the way out', async (t) => {
   }
   const one = at('/x.zip', { member: 'nomad' })
   t.regex((await applyOnce(one, only())).stderr, /curl is not installed on the host: .*by: controller\)\n$/)
-  t.regex((await applyOnce(one, only('curl'))).stderr, /the host can unpack no zip archive: install unzip before\n$/)
+  t.regex((await applyOnce(one, only('curl'))).stderr, /the host cannot unpack zip archives: install unzip first\n$/)
   for (const program of ['unzip', 'bsdtar', 'python3']) {
     if (execFileSync('sh', ['-c', `command -v ${program} || :`]).length === 0) {
       t.log(`skipped: no ${program} here`)

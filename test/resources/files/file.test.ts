@@ -247,7 +247,7 @@ test('law: above 1 MiB it is uploaded, and not believed', async (t) => {
   writeFileSync(join(directory, 'x'), 'old')
   const torn = await fragment(await unobserved(resource, async () => resource.id))
   t.is(torn.code, 1)
-  t.regex(torn.stderr, /upload did not arrive whole/)
+  t.regex(torn.stderr, /upload is incomplete/)
   t.deepEqual(readdirSync(directory), ['x'])
 })
 

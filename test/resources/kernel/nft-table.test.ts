@@ -57,7 +57,7 @@ test('what cannot be seen, and what nft refuses', (t) => {
       instanceOf: ProbeError,
     })
   t.regex(refused('netlink: Error: cache initialization failed: Operation not supported').details.hint ?? '', /kernel/)
-  t.is(refused('Error: syntax error\nmore').message, 'nft does not take these rules: Error: syntax error')
+  t.is(refused('Error: syntax error\nmore').message, 'nft rejects these rules: Error: syntax error')
 })
 
 test('law: on a private host, beside the tables of others', async (t) => {
@@ -90,5 +90,5 @@ test('law: on a private host, beside the tables of others', async (t) => {
   t.is((await fragment(still, world.options)).code, 0)
   await nft('insert rule inet web in accept')
   t.is((await fragment(still, world.options)).code, 1)
-  await t.throwsAsync(differences(table('nonsense'), world.options), { message: /does not take these rules: .*syntax/ })
+  await t.throwsAsync(differences(table('nonsense'), world.options), { message: /rejects these rules: .*syntax/ })
 })

@@ -137,5 +137,5 @@ test('law: on a private host', async (t) => {
   t.is(stderr, 'the kernel has no key net.no.such: is the module that brings it loaded?\n')
   const refused = await applyOnce(sysctl('net.ipv4.ip_default_ttl', 999), world.options)
   t.not(refused.code, 0)
-  t.regex(refused.stderr, /the kernel does not take this value for net.ipv4.ip_default_ttl/)
+  t.regex(refused.stderr, /the kernel rejects this value for net.ipv4.ip_default_ttl/)
 })

@@ -221,11 +221,11 @@ test('a step that the publisher does not allow is refused, unless the job was st
     return [message, details.hint]
   }
   t.deepEqual(await refused('ours 5.10.16', '6.2.11'), [
-    'its publisher allows no step from 5.10.16, which is installed, to 6.2.11',
+    'its publisher does not support an upgrade from 5.10.16, which is installed, to 6.2.11',
     'install one after the other: 6.0.8, 6.1.6, 6.2.11; npx zx playbooks/upgrade.mjs does that',
   ])
   t.deepEqual(await refused('ours 6.4.3', '6.3.7'), [
-    'its publisher allows no step from 6.4.3, which is installed, to 6.3.7',
+    'its publisher does not support an upgrade from 6.4.3, which is installed, to 6.3.7',
     'keep 6.4.3 or a newer version',
   ])
   for (const raw of ['ours 6.1.6', 'ours 6.2.6', 'ours', 'ours 5.10.16, stopped'])
@@ -362,7 +362,7 @@ test('a deployment that fails tells of events and output; the same job is not su
   const error = await t.throwsAsync<ProbeError>(differences(deployment), { instanceOf: ProbeError })
   t.is(error?.message, reason)
   t.deepEqual(error?.details.detail?.split('\n'), events)
-  t.regex(error?.details.hint ?? '', /the same job is not submitted again by itself: change it, or raise toy.attempt$/)
+  t.regex(error?.details.hint ?? '', /Caravan does not submit the same job again: change it, or raise toy.attempt$/)
   t.false(nomad.asked.some((line) => line === 'POST /v1/jobs'))
   // a job that is about to change is another one
   const [have] = await observe([deployment])

@@ -106,7 +106,7 @@ const rows: [title: string, over: string, options: ServiceOptions, known: string
     'unit\t/etc/systemd/system/toy.service\t-',
     {},
     '',
-    refused('/etc/systemd/system/toy.service stands in place of the unit of its package'),
+    refused('/etc/systemd/system/toy.service replaces the unit of its package'),
   ],
   [
     'files that a role declares',
@@ -148,7 +148,7 @@ test('what stands over units is read from the disk, by the names of its settings
   t.deepEqual(
     parseOverrides(stdout).map(({ path, does }) => `${path} ${does}`),
     [
-      '/etc/systemd/system/toy.service stands in place of the unit of its package',
+      '/etc/systemd/system/toy.service replaces the unit of its package',
       '/etc/systemd/system/toy.socket is masked',
       '/etc/systemd/system/toy.service.d/a b.conf sets ExecStart, LimitNOFILE',
       '/run/systemd/system/toy.service.d/run.conf sets Environment',
