@@ -66,7 +66,7 @@ for (const [kind, outcome, more] of [
   ],
   ['onHosts', /it runs/, []],
 ] as const)
-  it(`${kind} asks for what a connection wants: host key, passphrase, password of sudo`, async (t) => {
+  it(`${kind} prompts for the host key, the passphrase and the sudo password`, async (t) => {
     const { code, text, screen } = await run(kind, [HOST_KEY, ...UNLOCK, ...more])
     t.regex(text, outcome)
     t.is(code, 0, text)
@@ -76,7 +76,7 @@ for (const [kind, outcome, more] of [
 
 const LOGINS = ['Which machines?', 'SSH user', 'Private key'].map((text): Answer => [text, '\r'])
 
-it('the set-up asks for a passphrase and the password of sudo', async (t) => {
+it('setup prompts for a passphrase and the sudo password', async (t) => {
   const answers: readonly Answer[] = [...LOGINS, ...UNLOCK, ['Private network', CTRL_C]]
   const { code, text } = await run('setup', answers, ['--port', String(sshd.port)])
   t.regex(text, /Machines:\n {2}127\.0\.0\.1 {2}.*(Debian|Ubuntu)/)
@@ -85,7 +85,7 @@ it('the set-up asks for a passphrase and the password of sudo', async (t) => {
   t.false(text.includes(PASSPHRASE) || text.includes(PASSWORD))
 })
 
-it('Ctrl-C ends the set-up where ssh asks, too', async (t) => {
+it('Ctrl-C also ends setup at a prompt of ssh', async (t) => {
   // between its question and its reading ssh only notes a signal, and obeys once the line ends: no person is so quick
   const answers: readonly Answer[] = [...LOGINS, ['Enter passphrase for key', `${CTRL_C}\r`]]
   const { code, text } = await run('setup', answers, ['--port', String(sshd.port)])

@@ -7,7 +7,7 @@ import { claimDir, clusterDir } from '../../commands/cluster-dir.ts'
 const room = mkdtempSync(join(tmpdir(), 'caravan-dir-'))
 test.after.always(() => rmSync(room, { recursive: true }))
 
-test('what was kept so far belongs to the first cluster that runs; any other one has a place of its own', (t) => {
+test('gives the existing state directory to the first cluster, and a subdirectory to later ones', (t) => {
   const root = join(room, '.caravan')
   t.is(clusterDir(root, 'production'), root)
   t.false(existsSync(root), 'who only looks claims nothing')
@@ -18,7 +18,7 @@ test('what was kept so far belongs to the first cluster that runs; any other one
   t.is(clusterDir(root, undefined), root)
 })
 
-test('reports a place that cannot be written only when a command writes to it', (t) => {
+test('reports an unwritable directory only when a command writes to it', (t) => {
   writeFileSync(join(room, 'file'), '')
   t.notThrows(() => claimDir(join(room, 'file'), 'production'))
   t.is(clusterDir(join(room, 'file'), 'production'), join(room, 'file'))

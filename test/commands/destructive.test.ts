@@ -49,7 +49,7 @@ const scriptOf = async ({ type, id, want }: Resource): Promise<string> =>
       : ''
 
 for (const [name, playsOf] of Object.entries(commands))
-  test(`${name} reports every directory that it deletes with all that is in it`, async (t) => {
+  test(`${name} reports every directory that it deletes recursively`, async (t) => {
     let deleted = 0
     for (const host of [inventory.hosts[0], inventory.hosts[4]] as readonly Host[]) {
       const all = playsOf(host)

@@ -60,14 +60,14 @@ const isOver = async () => {
 /** The number of the host. */
 const NUMBER = `n=$(echo "$SSH_CONNECTION" | sed 's/.*127.0.0.\\(.\\) .*/\\1/')`
 
-it('equal answers are shown once, others by themselves', async (t) => {
+it('prints identical output once, and different output separately', async (t) => {
   const same = { status: 0, stdout: '2 hosts say (node-1, node-2)\n  a\n   b\n', stderr: '' }
   t.deepEqual(await exec("printf 'a\\n b\\n'"), same)
   t.is((await exec(`${NUMBER}; echo $n`)).stdout, 'node-1 says\n  1\nnode-2 says\n  2\n')
   t.is((await exec(':')).stdout, '2 hosts say nothing (node-1, node-2)\n')
 })
 
-it('streams are kept apart, and one failure is exit 1', async (t) => {
+it('keeps stdout and stderr apart, and exits 1 when one host fails', async (t) => {
   t.deepEqual(await exec(`echo fine; ${NUMBER}; [ $n = 1 ] || { echo 'not here' >&2; exit 3; }`), {
     status: 1,
     stdout: '2 hosts say (node-1, node-2)\n  fine\n',
@@ -77,14 +77,14 @@ it('streams are kept apart, and one failure is exit 1', async (t) => {
   t.deepEqual(await exec('echo careful >&2'), warned)
 })
 
-it('a host that cannot be reached is told, and does not hide the others', async (t) => {
+it('reports an unreachable host and still prints the output of the other hosts', async (t) => {
   const { status, stdout, stderr } = await exec('echo here', '--limit', 'node-3,node-1')
   t.is(status, 1)
   t.is(stdout, 'node-1 says\n  here\n')
   t.regex(stderr, /^node-3: 127\.0\.0\.3 refuses connections on port 1\n/)
 })
 
-it('programs read a line for each host', async (t) => {
+it('prints one machine-readable line per host', async (t) => {
   const { status, stdout } = await exec(`printf 'a\\033[2J'; echo b >&2; exit 2`, '--json', '--limit', 'node-1,node-3')
   t.is(status, 1)
   t.false(stdout.includes('\u001b'))
@@ -96,14 +96,14 @@ it('programs read a line for each host', async (t) => {
   t.like(error, { event: 'error', error: { host: 'node-3' } })
 })
 
-it('what a host prints moves no cursor, and a command has nothing to read', async (t) => {
+it('escapes control characters in host output, and gives the command no input', async (t) => {
   t.is(
     (await exec(`cat; printf '\\033]0;mine\\007\\033[1mbold\\033[0m\\n'`)).stdout.split('\n')[1],
     '  \\x1b]0;mine\\x07bold',
   )
 })
 
-it('a command that takes too long is ended on the host', async (t) => {
+it('kills a command on the host when it times out', async (t) => {
   const { status, stderr } = await exec(`echo began >&2; ${SLEEP}; :`, '--timeout', '1')
   t.is(status, 1)
   t.is(stderr, '2 hosts ran out of time (node-1, node-2)\n  began\n')

@@ -12,7 +12,7 @@ for (const [servers, refused] of [
   [['node-1', 'node-2'], undefined],
   [['node-1'], /^toy: node-2, node-3 cannot become a client: the remaining servers are not a quorum of its 3 voters$/],
 ] as const)
-  test(`of three servers ${servers.length} may stay at once: ${refused === undefined}`, async (t) => {
+  test(`shrinks three servers to ${servers.length} in one run: ${refused === undefined}`, async (t) => {
     // the host that leaves leads
     let leader = 'node-3'
     const asking: string[] = []

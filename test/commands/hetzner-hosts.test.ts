@@ -33,7 +33,7 @@ const prepare = async (t: ExecutionContext) => {
 }
 const GROUPS = 'hetzner: { groups: { servers: "role in (web,db)", clients: role=web } }\n'
 
-test.serial('servers become hosts of groups by their labels; what the file says wins', async (t) => {
+test.serial('assigns servers to groups by label, and lets the inventory file override them', async (t) => {
   const { read } = await prepare(t)
   const { inventory } = await read(`${GROUPS}hosts: { db-1: { address: db.example.org, user: ops } }\n`)
   t.like(
@@ -48,7 +48,7 @@ test.serial('servers become hosts of groups by their labels; what the file says 
   )
 })
 
-test.serial('without the section, or without its groups, nothing is asked', async (t) => {
+test.serial('sends no API request without the hetzner section or its groups', async (t) => {
   const { read, requests } = await prepare(t)
   requests.length = 0
   const hosts = 'hosts: { a: { address: a.example.org, privateIp: 10.33.0.2 } }\n'
@@ -57,31 +57,28 @@ test.serial('without the section, or without its groups, nothing is asked', asyn
   t.deepEqual(requests, [])
 })
 
-test.serial(
-  'where the API is silent, or there is no token, the hosts are those of before, and their age is told',
-  async (t) => {
-    const { read, state } = await prepare(t)
-    const { inventory } = await read(GROUPS)
-    process.env.HCLOUD_TOKEN = ''
-    const offline = await read(GROUPS)
-    t.regex(offline.warning ?? '', /^no token: the hosts at Hetzner are those of \d\.\d s ago$/)
-    t.deepEqual(offline.inventory.hosts, inventory.hosts)
-    Object.assign(process.env, { HCLOUD_TOKEN: 'writer', HCLOUD_ENDPOINT: 'http://127.0.0.1:65001' })
-    t.regex((await read(GROUPS)).warning ?? '', /was not reached.*those of/)
-    // other labels are another question
-    await t.throwsAsync(read(GROUPS.replace('role=web', 'role=db')), { message: /was not reached/ })
-    t.is(state.things.servers?.length, 2)
-  },
-)
+test.serial('uses cached hosts and reports their age when the API or the token is unavailable', async (t) => {
+  const { read, state } = await prepare(t)
+  const { inventory } = await read(GROUPS)
+  process.env.HCLOUD_TOKEN = ''
+  const offline = await read(GROUPS)
+  t.regex(offline.warning ?? '', /^no token: the hosts at Hetzner are those of \d\.\d s ago$/)
+  t.deepEqual(offline.inventory.hosts, inventory.hosts)
+  Object.assign(process.env, { HCLOUD_TOKEN: 'writer', HCLOUD_ENDPOINT: 'http://127.0.0.1:65001' })
+  t.regex((await read(GROUPS)).warning ?? '', /was not reached.*those of/)
+  // other labels are another question
+  await t.throwsAsync(read(GROUPS.replace('role=web', 'role=db')), { message: /was not reached/ })
+  t.is(state.things.servers?.length, 2)
+})
 
-test.serial('a token that is refused is not hidden by what was known', async (t) => {
+test.serial('reports a rejected token even when hosts are cached', async (t) => {
   const { read } = await prepare(t)
   await read(GROUPS)
   process.env.HCLOUD_TOKEN = 'x'
   await t.throwsAsync(read(GROUPS), { message: /rejects this token/ })
 })
 
-test.serial('a label that nothing has, and a server without a private address, are told', async (t) => {
+test.serial('reports a label without servers, and a server without a private address', async (t) => {
   const { read, add } = await prepare(t)
   const error = await t.throwsAsync(read('hetzner: { groups: { servers: role=wep } }\n'), {
     message: 'no server at Hetzner fits hetzner.groups.servers: role=wep',
@@ -91,7 +88,7 @@ test.serial('a label that nothing has, and a server without a private address, a
   await t.throwsAsync(read(GROUPS), { message: /server lonely has no address in the private network 10\.33\.0\.0\/16/ })
 })
 
-test.serial('status holds a static inventory to what Hetzner has', async (t) => {
+test.serial('status compares a static inventory with the servers at Hetzner', async (t) => {
   const { read } = await prepare(t)
   const { inventory } = await read(`hetzner: {}
 hosts:

@@ -41,7 +41,7 @@ const json = async (...flags: readonly string[]) => {
   return stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
 }
 
-test('people read lines', async (t) => {
+test('prints human-readable lines', async (t) => {
   t.deepEqual(await history(), { status: 0, stdout: 'one  site  2 hosts  2 changes  exit 0, 2.0 s\n', stderr: '' })
   t.is((await history('--path', '/etc/z')).stdout, 'nothing is on record\n')
   t.regex(
@@ -50,7 +50,7 @@ test('people read lines', async (t) => {
   )
 })
 
-test('programs read a run a line, with the changes that were asked for', async (t) => {
+test('prints one machine-readable line per run, with the requested changes', async (t) => {
   const [run, ...others] = await json()
   t.deepEqual(others, [])
   const { applied, ...rest } = run
@@ -62,13 +62,13 @@ test('programs read a run a line, with the changes that were asked for', async (
   t.deepEqual(await json('--path', '/etc/z'), [])
 })
 
-test('a reader that leaves early, such as head, gets no error', (t) => {
+test('prints no error when a reader such as head closes the pipe early', (t) => {
   const command = '"$0" "$1" --lab --json | head -c 1; "$0" "$1" --help | true'
   const ran = spawnSync('sh', ['-c', command, process.execPath, 'test/commands/asked.mjs'], { encoding: 'utf8' })
   t.deepEqual([ran.stdout, ran.stderr], ['{', ''])
 })
 
-test('a run that is not on record is an error, and says where the names are', async (t) => {
+test('rejects an unknown run and shows where to find the run names', async (t) => {
   const { status, stderr } = await history('--run', 'two')
   t.is(status, 1)
   t.is(stderr, 'no run "two" is on record\n  try: npx zx playbooks/history.mjs --lab lists them\n')

@@ -79,7 +79,7 @@ const cluster = (t: ExecutionContext, toys: readonly ToyHost[], lock: object | u
 
 const three = (t: ExecutionContext) => ['node-1', 'node-2', 'node-3'].map((name) => toyHost(t, name))
 
-test('what runs keeps its release until somebody asks for another one', async (t) => {
+test('keeps the running release until another release is requested', async (t) => {
   const toys = three(t)
   for (const toy of toys.slice(0, 2)) install(toy, 'nomad', '1.6.5')
   const { run, installed } = cluster(t, toys)
@@ -98,7 +98,7 @@ test('what runs keeps its release until somebody asks for another one', async (t
   t.deepEqual(installed(), ['1.10.5', '1.10.5', '1.10.5'], 'nor does it go back without the key')
 })
 
-test('once versions.lock has what runs, no host is asked for it', async (t) => {
+test('does not query hosts when versions.lock has the running release', async (t) => {
   const toys = three(t)
   for (const toy of toys) install(toy, 'nomad', '1.6.5')
   const { run, lock } = cluster(t, toys)
@@ -114,14 +114,14 @@ test('once versions.lock has what runs, no host is asked for it', async (t) => {
   )
 })
 
-test('a new cluster gets the set, and so does what no host has yet', async (t) => {
+test('uses the version set for a new cluster, and for a product that no host has yet', async (t) => {
   const toys = three(t)
   const { run, installed } = cluster(t, toys)
   const { warnings } = await run()
   t.deepEqual([installed()[0], warnings], [sets.current.nomad, []])
 })
 
-test('Nomad that comes later is of the set whose Consul is nearest to the one that runs', async (t) => {
+test('takes a Nomad added later from the set whose Consul is nearest to the running one', async (t) => {
   const toys = three(t)
   for (const toy of toys) install(toy, 'consul', '1.15.4')
   const own = cluster(t, toys, { ...OLD_LOCK, installed: { consul: '1.15.4' } })
@@ -129,7 +129,7 @@ test('Nomad that comes later is of the set whose Consul is nearest to the one th
   t.deepEqual(own.installed(), ['1.6.5', '1.6.5', '1.6.5'])
 })
 
-test('--limit: a host that joins alone gets what the others run', async (t) => {
+test('--limit: a joining host gets the releases that the other hosts run', async (t) => {
   const toys = three(t)
   for (const toy of toys.slice(0, 2)) install(toy, 'nomad', '1.6.5')
   const { run } = cluster(t, toys)
@@ -138,7 +138,7 @@ test('--limit: a host that joins alone gets what the others run', async (t) => {
   t.is(readFileSync(join(toys[2]?.dir ?? '', 'version'), 'utf8'), '1.6.5')
 })
 
-test('a vulnerability that becomes known stops no cluster that runs the release', async (t) => {
+test('a new vulnerability does not block a cluster that already runs the release', async (t) => {
   const toys = three(t)
   for (const toy of toys) install(toy, 'nomad', '1.6.5')
   const { run } = cluster(t, toys)
@@ -149,7 +149,7 @@ test('a vulnerability that becomes known stops no cluster that runs the release'
   t.is(pinned.exit, 0, 'also where the inventory names it')
 })
 
-test('an old versions.lock takes no host back', (t) => {
+test('an old versions.lock does not downgrade a host', (t) => {
   const release = {
     url: 'https://example.com/coredns_1.14.7_linux_amd64.tgz',
     sha256: '1'.repeat(64),

@@ -61,7 +61,7 @@ const converge = async (
   return { exit, lines }
 }
 
-test.serial('a plan shows what three lines ask for, and makes nothing', async (t) => {
+test.serial('plans the resources for a three-line inventory, and creates nothing', async (t) => {
   const { url, state, requests } = await project(t)
   const { file, read } = inventory(t, url, THREE_LINES)
   const { exit, lines } = await converge(t, url, file, { yes: false })
@@ -77,34 +77,31 @@ test.serial('a plan shows what three lines ask for, and makes nothing', async (t
   t.is(read(), THREE_LINES)
 })
 
-test.serial(
-  'what is there is adopted with its addresses; comments stay, and a second run changes nothing',
-  async (t) => {
-    const { url, hetzner, requests } = await project(t)
-    await fill(hetzner, ['node-1', 'node-2'])
-    const { run, read } = inventory(
-      t,
-      url,
-      '# ours\nhetzner: {identityFile: id}\ngroups:\n  servers: [node-1, node-2] # both\n',
-    )
-    const { exit, text } = await run('machines', ['apply', '--yes'])
-    t.is(exit, 0, text)
-    t.regex(text, /server node-1 {2}label caravan: - → caravan/)
-    t.regex(read(), /^# ours\n[\s\S]* {2}servers: \[node-1, node-2\] # both\n/)
-    const login = { user: 'root', identityFile: 'id' }
-    t.deepEqual(parse(read()).hosts, {
-      'node-1': { address: '198.51.100.1', privateIp: '10.33.0.2', slot: 0, ...login },
-      'node-2': { address: '198.51.100.2', privateIp: '10.33.0.3', slot: 1, ...login },
-    })
-    requests.length = 0
-    const [before, again] = [read(), await run('machines', ['apply', '--yes'])]
-    t.is(again.exit, 0, again.text)
-    t.is(read(), before)
-    t.true(requests.every((request) => request.startsWith('GET ')))
-  },
-)
+test.serial('adopts existing machines with their addresses, keeps comments, and is idempotent', async (t) => {
+  const { url, hetzner, requests } = await project(t)
+  await fill(hetzner, ['node-1', 'node-2'])
+  const { run, read } = inventory(
+    t,
+    url,
+    '# ours\nhetzner: {identityFile: id}\ngroups:\n  servers: [node-1, node-2] # both\n',
+  )
+  const { exit, text } = await run('machines', ['apply', '--yes'])
+  t.is(exit, 0, text)
+  t.regex(text, /server node-1 {2}label caravan: - → caravan/)
+  t.regex(read(), /^# ours\n[\s\S]* {2}servers: \[node-1, node-2\] # both\n/)
+  const login = { user: 'root', identityFile: 'id' }
+  t.deepEqual(parse(read()).hosts, {
+    'node-1': { address: '198.51.100.1', privateIp: '10.33.0.2', slot: 0, ...login },
+    'node-2': { address: '198.51.100.2', privateIp: '10.33.0.3', slot: 1, ...login },
+  })
+  requests.length = 0
+  const [before, again] = [read(), await run('machines', ['apply', '--yes'])]
+  t.is(again.exit, 0, again.text)
+  t.is(read(), before)
+  t.true(requests.every((request) => request.startsWith('GET ')))
+})
 
-test.serial('a run that was killed in the middle goes on', async (t) => {
+test.serial('resumes a run that was killed midway', async (t) => {
   const { url, state } = await project(t)
   const { file, run, read } = inventory(t, url, THREE_LINES)
   const killed = run('machines', ['apply', '--yes'], {}, () => (state.things.servers?.length ?? 0) >= 2)
@@ -123,7 +120,7 @@ test.serial('a run that was killed in the middle goes on', async (t) => {
   t.deepEqual(parse(read()).hosts['node-1'], hosts['node-1'])
 })
 
-test.serial('volumes are made for new machines', async (t) => {
+test.serial('creates volumes for new machines', async (t) => {
   const { url, hetzner } = await project(t)
   const { file } = inventory(t, url, 'hetzner: { identityFile: id, volume: 50 }\ngroups: { clients: [a] }\n')
   t.is((await converge(t, url, file)).exit, 0)
@@ -132,7 +129,7 @@ test.serial('volumes are made for new machines', async (t) => {
   t.is(server?.placement_group, null)
 })
 
-test.serial('types and deletions wait for the name to be typed', async (t) => {
+test.serial('requires the typed name before it resizes or deletes a server', async (t) => {
   const { url, hetzner, state } = await project(t)
   await fill(hetzner, ['node-1', 'old'], { caravan: 'caravan' })
   const host = 'hosts: { node-1: { address: 198.51.100.1, privateIp: 10.33.0.2, slot: 0 } }'
@@ -179,7 +176,7 @@ test.serial('types and deletions wait for the name to be typed', async (t) => {
   )
 })
 
-test.serial('a server that its cluster needs keeps its type and stays on', async (t) => {
+test.serial('does not resize or power off a server that its cluster needs', async (t) => {
   const { url, hetzner, state, requests } = await project(t)
   await fill(hetzner, ['node-1', 'node-2'], { caravan: 'caravan' })
   const hosts = [1, 2].map(
@@ -207,7 +204,7 @@ test.serial('a server that its cluster needs keeps its type and stays on', async
   t.true(requests.every((request) => request.startsWith('GET ')))
 })
 
-test.serial('an inventory that was edited since is told what Hetzner has', async (t) => {
+test.serial('reports where an edited inventory differs from Hetzner', async (t) => {
   const { url, hetzner } = await project(t)
   await fill(hetzner, ['a', 'b'], { caravan: 'caravan' })
   const { file } = inventory(
@@ -231,7 +228,7 @@ hosts:
   )
 })
 
-test.serial('a machine is known by its address, whatever Hetzner calls it, and not by its name alone', async (t) => {
+test.serial('identifies a machine by its address, not by its name alone', async (t) => {
   const { url, hetzner } = await project(t)
   await fill(hetzner, ['prod-a', 'b'], { caravan: 'caravan' })
   const a = 'hetzner: {}\nhosts:\n  a: { address: 198.51.100.1, privateIp: 10.33.0.2 }\n'
@@ -280,7 +277,7 @@ const cases: readonly Case[] = [
   ['no key', THREE_LINES.replace(' id ', ' none '), /there is no .*none\.pub/],
 ]
 for (const [what, text, told, token = 'writer', options] of cases)
-  test.serial(`${what} is told, with what to do`, async (t) => {
+  test.serial(`reports ${what}, with a hint`, async (t) => {
     const { url, hetzner } = await project(t, options)
     if (what === 'another range') await fill(hetzner, [])
     process.env.HCLOUD_TOKEN = token
@@ -294,7 +291,7 @@ for (const [what, text, told, token = 'writer', options] of cases)
     t.regex(said, told)
   })
 
-test.serial('a server stays on when the type that it is to get is sold out', async (t) => {
+test.serial('leaves a server on when its new type is sold out', async (t) => {
   const { url, hetzner, requests } = await project(t, { soldOut: { nbg1: ['cx43'] } })
   await fill(hetzner, ['a'], { caravan: 'caravan' })
   const { file } = inventory(
@@ -309,13 +306,13 @@ test.serial('a server stays on when the type that it is to get is sold out', asy
   t.false(requests.some((request) => request.includes('/actions/')))
 })
 
-test.serial('the API refuses a server type that is sold out', async (t) => {
+test.serial('the API rejects a server type that is sold out', async (t) => {
   const { hetzner } = await project(t, { soldOut: { nbg1: ['cx33'] } })
   await t.throwsAsync(hetzner.create('servers', { name: 'a', ...ORDER }), { message: /error during placement/ })
   await hetzner.create('servers', { name: 'a', ...ORDER, location: 'fsn1' })
 })
 
-test.serial('new machines get Debian 13, or what the cluster has', async (t) => {
+test.serial('new machines get Debian 13, or the system that the cluster runs', async (t) => {
   const { url, hetzner } = await project(t)
   const { file, write } = inventory(t, url, THREE_LINES)
   const systems = async () =>
@@ -327,7 +324,7 @@ test.serial('new machines get Debian 13, or what the cluster has', async (t) => 
   t.deepEqual(await systems(), ['server node-3: server → cx33 in nbg1 with ubuntu-24.04'])
 })
 
-test.serial('user-data has a host key that the inventory knows, and nothing that the site does', async (t) => {
+test.serial('user-data has only SSH settings, and its host key is recorded in the inventory', async (t) => {
   const { run, read } = inventory(t, '', 'hetzner: { identityFile: id }\ngroups: { servers: [node-1] }\n')
   const { exit, text } = await run('cloud-init', ['node-1'])
   t.is(exit, 0, text)

@@ -6,7 +6,7 @@ import { inventoryOf } from '../roles/fixtures.ts'
 
 const inventory = { ...inventoryOf([], 2), groups: { web: ['node-2'] } }
 
-test('a host is named by one word', (t) => {
+test('requires exactly one known host name', (t) => {
   t.like(hostNamed('remove', ['node-2'], inventory), { name: 'node-2' })
   const refused: readonly [words: readonly string[], message: string][] = [
     [[], 'this command requires the name of one host'],
@@ -21,7 +21,7 @@ test('a host is named by one word', (t) => {
   }
 })
 
-test('a new name is one that a host can have, and nobody has', (t) => {
+test('rejects a new name that is invalid or already in use', (t) => {
   t.like(namesIn(['node-1', 'alpha'], inventory), { host: { name: 'node-1' }, next: 'alpha' })
   const refused: readonly [words: readonly string[], message: string | RegExp][] = [
     [['node-1'], 'this command requires the name of a host, and its new one'],

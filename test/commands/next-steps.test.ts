@@ -19,7 +19,7 @@ const everywhere = (...all: readonly PlannedEvent[]) => Object.fromEntries(hosts
 const options = { lab: true, inventory: undefined }
 const plain = createStyle(false)
 
-test('a new cluster ends with what there is, each with a command for the same inventory', (t) => {
+test('lists the services of a new cluster, each with a command for the same inventory', (t) => {
   const job = planned(
     'crate',
     'nomadJob crate',
@@ -40,7 +40,7 @@ test('a new cluster ends with what there is, each with a command for the same in
   ])
 })
 
-test('no command is broken, however narrow the terminal and long the path', (t) => {
+test('never wraps a command, even with a narrow terminal and a long path', (t) => {
   const inventoryPath = `a/path/${'long/'.repeat(20)}inventory.yaml`
   const plan = everywhere(service('consul'), service('nomad'))
   const next = nextStepsOf(plan, plays, inventory, { lab: false, inventory: inventoryPath }, '/home/me/identity.txt')
@@ -53,7 +53,7 @@ test('no command is broken, however narrow the terminal and long the path', (t) 
   )
 })
 
-test('a later run ends with what is new, and one that fixes or adds a host with nothing', (t) => {
+test('a later run lists only new services, and nothing when it fixes or adds a host', (t) => {
   const of = (plan: Readonly<Record<string, readonly PlannedEvent[]>>) =>
     nextLines(nextStepsOf(plan, [play(haproxy)], inventory, options, undefined), 80, plain)
   t.deepEqual(of(everywhere(service('haproxy'))), ['', 'New in this cluster:', '  HAProxy  npx caravan tunnel --lab'])

@@ -25,7 +25,7 @@ for (const [title, roles, limit, token, firewall, extra, expected] of [
   ['one host', ['haproxy'], ['node-1'], 'x', 'hetzner', WEB, 'warning'],
   ['one host of the whole site', [], ['node-1'], 'x', 'hetzner', WEB, 'warning'],
 ] as const)
-  test.serial(`Hetzner's firewall learns of a public port in the run that opens it: ${title}`, (t) => {
+  test.serial(`adds a public port to Hetzner's firewall in the run that opens it: ${title}`, (t) => {
     const { HCLOUD_TOKEN, HCLOUD_CONFIG } = process.env
     Object.assign(process.env, { HCLOUD_TOKEN: token, HCLOUD_CONFIG: '/nowhere/cli.toml' })
     t.teardown(() => {

@@ -63,14 +63,14 @@ const three = (t: ExecutionContext) => {
 
 const QUICK = { spared: 1, back: 1, whole: 1 }
 
-test('all are rebooted one after the other, the leader last', async (t) => {
+test('reboots all hosts one at a time, the leader last', async (t) => {
   const { toys, input, errors, order } = three(t)
   t.is(await rebootAll(input, 'all', QUICK), 0, errors().join('\n'))
   t.deepEqual(order(), ['node-2 true', 'node-3 true', 'node-1 true'])
   t.deepEqual(toys.map(boot), ['first+', 'first+', 'first+'])
 })
 
-test('a host hands over right before it goes; one that cannot is told of, and goes', async (t) => {
+test('hands over just before the reboot, and reboots with a warning when the handover fails', async (t) => {
   const { toys, input, errors, dirOf } = three(t)
   writeFileSync(join(dirOf('node-2'), 'alone'), '')
   const warnings: string[] = []
@@ -84,7 +84,7 @@ test('a host hands over right before it goes; one that cannot is told of, and go
   t.deepEqual(toys.map(boot), ['first+', 'first+', 'first+'])
 })
 
-test('a host that is needed is not rebooted, nor are those after it', async (t) => {
+test('stops before a host that the cluster cannot lose', async (t) => {
   const { toys, input, errors, dirOf } = three(t)
   writeFileSync(join(dirOf('node-2'), 'needed'), '')
   t.is(await rebootAll(input, 'all', QUICK), 1)
@@ -96,7 +96,7 @@ test('a host that is needed is not rebooted, nor are those after it', async (t) 
   t.deepEqual(toys.map(boot), ['first', 'first', 'first'])
 })
 
-test('one that does not come back whole, or not at all, is the last', async (t) => {
+test('stops when a host comes back unhealthy or does not come back', async (t) => {
   for (const [script, message] of [
     ['rm well', 'node-2: the host is back, but these checks fail: toy: is well (waited 1 s)'],
     ['echo first >boot', 'node-2: the host was rebooted, and is not back after 1 s'],
@@ -110,7 +110,7 @@ test('one that does not come back whole, or not at all, is the last', async (t) 
   }
 })
 
-test('a server whose loss would end the quorum stays; the one that is out may go', async (t) => {
+test('does not reboot a server that the quorum needs, but reboots the failed server', async (t) => {
   const { toys, input, errors } = three(t)
   const [, second, third] = toys as [ToyHost, ToyHost, ToyHost]
   rmSync(join(third.dir, 'up'))
@@ -121,7 +121,7 @@ test('a server whose loss would end the quorum stays; the one that is out may go
   t.deepEqual(toys.map(boot), ['first', 'first', 'first+'])
 })
 
-test('a host is turned off and stays off, once the cluster can do without it; a second one is not', async (t) => {
+test('powers off a host that the cluster can lose, but not a second host', async (t) => {
   const { toys, input, errors, order } = three(t)
   const [first, second, third] = toys as [ToyHost, ToyHost, ToyHost]
   t.is(await rebootAll({ ...input, hosts: [second.host] }, 'off', QUICK), 0, errors().join('\n'))
@@ -135,7 +135,7 @@ test('a host is turned off and stays off, once the cluster can do without it; a 
   )
 })
 
-test('only hosts that are named are turned off', (t) => {
+test('powers off only hosts that are named', (t) => {
   t.throws(() => dueBy({ off: true, positionals: [] }), {
     instanceOf: UsageError,
     message: '--off needs the names of hosts',
@@ -145,7 +145,7 @@ test('only hosts that are named are turned off', (t) => {
   t.is(dueBy({ off: false, positionals: [] }), 'required')
 })
 
-test('work is done on a host that is off only once its cluster can do without it, and ends when it votes again', async (t) => {
+test('powers a host off for maintenance only when that is safe, and waits until it votes again', async (t) => {
   const { toys, input, dirOf } = three(t)
   const own = (name: string) => ({ ...input, hosts: input.hosts.filter((host) => host.name === name) })
   const done: string[] = []

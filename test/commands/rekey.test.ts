@@ -34,7 +34,7 @@ const place = async (key: FileKey = { kind: 'identities', identities: ownIdentit
   return { file, opens, rekey: (...words: readonly string[]) => secrets(dir, ['rekey', ...words]).ended }
 }
 
-test('keeps everybody who can open the file when it adds somebody', async (t) => {
+test('keeps all existing recipients when it adds a recipient', async (t) => {
   const { rekey, opens } = await place()
   t.false(await opens(colleague.identity))
   const { code, said } = await rekey('--recipient', colleague.recipient)
@@ -58,7 +58,7 @@ test('removes only a recipient that is named, and reports it first', async (t) =
   for (const identity of ownIdentities) t.true(await opens(identity))
 })
 
-test('warns where a single identity opens the file', (t) => {
+test('warns when only one identity can decrypt the file', (t) => {
   const events: RunEvent[] = []
   const emit = (event: RunEvent) => void events.push(event)
   // a passphrase, or no secret in use
@@ -69,7 +69,7 @@ test('warns where a single identity opens the file', (t) => {
   t.regex((events[0] as { hint: string }).hint, /secrets.* rekey --recipient/)
 })
 
-test('rejects removals that would shut out yourself or nobody', async (t) => {
+test('rejects the removal of your own identity or of an unknown recipient', async (t) => {
   const { rekey, file } = await place()
   const before = readFileSync(file)
   for (const [recipient, message] of [

@@ -18,7 +18,7 @@ const reporting = (name: string, emit: (event: RunEvent) => void = () => {}) => 
 })
 const read = (name: string) => readFileSync(join(dir, name), 'utf8')
 
-test('all events go on to the screen, and the report is there at the end', async (t) => {
+test('forwards all events to the screen, and writes the report at the end', async (t) => {
   const seen: RunEvent[] = []
   const events = recorded('check')
   const exit = await withReport(
@@ -34,7 +34,7 @@ test('all events go on to the screen, and the report is there at the end', async
   t.regex(read('plan.md'), /^### site: 3 hosts · drift, nothing applied/)
 })
 
-test('what ends the run is in the report', async (t) => {
+test('includes the error that ends the run in the report', async (t) => {
   const error = new AggregateError([new CaravanError('secrets.age is locked'), new CaravanError('so is the door')])
   await t.throwsAsync(
     withReport(reporting('failed.md'), () => Promise.reject(error)),
@@ -43,7 +43,7 @@ test('what ends the run is in the report', async (t) => {
   t.regex(read('failed.md'), /secrets\.age is locked\n(.*\n)*so is the door/)
 })
 
-test('a report that cannot be written changes no host', async (t) => {
+test('changes no host when the report cannot be written', async (t) => {
   const work = () => t.fail() as never
   await t.throwsAsync(withReport(reporting('missing/plan.md'), work), { message: /plan\.md cannot be written: ENOENT/ })
 })

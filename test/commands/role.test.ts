@@ -40,7 +40,7 @@ for (const [columns, TERM, first] of [
   [60, 'xterm-256color', ' \r'],
   [60, 'dumb', '1\r'],
 ] as const)
-  it(`the chosen roles run on the chosen hosts, on ${columns} columns of ${TERM}`, async (t) => {
+  it(`runs the chosen roles on the chosen hosts, on ${columns} columns of ${TERM}`, async (t) => {
     const answers: Answer[] = [
       ['Which roles?', first],
       ['On which hosts?', first],
@@ -51,13 +51,13 @@ for (const [columns, TERM, first] of [
     t.is(code, 0)
   })
 
-it('Ctrl-C at a question names the command of the site', async (t) => {
+it('prints the site command after Ctrl-C at a prompt', async (t) => {
   const { code, text } = await onTerminal(argv, [['Which roles?', CTRL_C]], { env })
   t.true(text.endsWith(`try: ${SITE} --roles NAMES --limit NAMES\n`), text)
   t.is(code, 1)
 })
 
-it('without a terminal it says which flags the site takes', (t) => {
+it('prints the flags for the site when there is no terminal', (t) => {
   const [program = '', ...words] = argv
   const { status, stderr } = spawnSync(program, words, { encoding: 'utf8', env: { ...process.env, ...env } })
   t.is(stderr, `roles and hosts are required without a terminal\n  try: ${SITE} --roles NAMES --limit NAMES\n`)

@@ -10,7 +10,7 @@ test.after.always(() => rmSync(own, { recursive: true }))
 
 const read = ({ dir }: ToyHost, name: string): string => readFileSync(join(dir, name), 'utf8')
 
-test('a secret gets a new value by way of both', async (t) => {
+test('rotates a secret through a phase in which both values are valid', async (t) => {
   const { toy, dirs, token } = clones(t)
   const [dir = ''] = dirs
   const site = secretSite(toy, { dir })
@@ -30,7 +30,7 @@ test('a secret gets a new value by way of both', async (t) => {
 
 // the scripts of a rotation, from the first look to the last one
 for (const cut of [2, 5, 8, 11, 14])
-  test(`cut off at script ${cut} it goes on, and no value is in use that the service or secrets.age does not have`, async (t) => {
+  test(`resumes after a failure at script ${cut}; the service and secrets.age have every value in use`, async (t) => {
     const { toy, dirs, token } = clones(t)
     const [dir = ''] = dirs
     const site = secretSite(toy, { dir })
@@ -54,7 +54,7 @@ for (const cut of [2, 5, 8, 11, 14])
     t.not(token(), before)
   })
 
-test('what is not as the inventory says is fixed first', async (t) => {
+test('rotates nothing while a host differs from the inventory', async (t) => {
   const { toy, dirs, token } = clones(t)
   const [dir = ''] = dirs
   const site = secretSite(toy, { dir })
@@ -67,7 +67,7 @@ test('what is not as the inventory says is fixed first', async (t) => {
   t.deepEqual([token(), readFileSync(join(dir, 'secrets.age'))], [before, file])
 })
 
-test('what cannot be rotated is refused before any host is asked', async (t) => {
+test('rejects a secret that cannot be rotated before it contacts any host', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
   const site = secretSite(toy, { dir })

@@ -9,7 +9,7 @@ import { clones, holdLease, home, secretSite, storeIn } from './secret-site.ts'
 const own = await home()
 test.after.always(() => rmSync(own, { recursive: true }))
 
-test('who does not get the leases writes no secrets', async (t) => {
+test('writes no secrets when it does not get the leases', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
   holdLease(toy)
@@ -17,7 +17,7 @@ test('who does not get the leases writes no secrets', async (t) => {
   t.false(existsSync(join(dir, 'secrets.age')))
 })
 
-test('of two first runs the second one changes nothing: neither the file nor a host', async (t) => {
+test('the second of two first runs changes neither the file nor a host', async (t) => {
   const { toy, dirs, token } = clones(t)
   const [dir = ''] = dirs
   const first = secretSite(toy, { dir })
@@ -26,7 +26,7 @@ test('of two first runs the second one changes nothing: neither the file nor a h
   t.is((await storeIn(dir)).secrets['toy-token'], token())
 })
 
-test('a run adds its secrets to what others added meanwhile', async (t) => {
+test('merges its new secrets with secrets that were added in the meantime', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
   t.is(await secretSite(toy, { dir }).run(), 0)
@@ -35,7 +35,7 @@ test('a run adds its secrets to what others added meanwhile', async (t) => {
   t.deepEqual(Object.keys((await storeIn(dir)).secrets).sort(), ['one', 'other', 'toy-ca', 'toy-token'])
 })
 
-test('a run that changes nothing still looks once at each host', async (t) => {
+test('a run without changes still probes each host only once', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
   t.is(await secretSite(toy, { dir }).run(), 0)
@@ -76,7 +76,7 @@ test('an older file stops a run before it plans anything, also under --check, an
   t.is(await secretSite(toy, { dir: behind }, 'one').run(), 0)
 })
 
-test('a file that went another way is refused, however many generations it has', async (t) => {
+test('rejects a file with a diverged history, however many generations it has', async (t) => {
   const { toy, dirs } = clones(t, 2)
   const [dir = '', other = ''] = dirs
   t.is(await secretSite(toy, { dir }).run(), 0)
@@ -88,7 +88,7 @@ test('a file that went another way is refused, however many generations it has',
   })
 })
 
-test('a server of another cluster is named as one, whatever the files say', async (t) => {
+test('reports a server that belongs to another cluster, regardless of the files', async (t) => {
   const { toy, dirs } = clones(t, 2)
   const [dir = '', other = ''] = dirs
   t.is(await secretSite(toy, { dir, name: 'staging' }).run(), 0)
@@ -153,7 +153,7 @@ for (const [title, { directory, ...answer }] of unclear)
     t.is(toy.scripts.length, 1)
   })
 
-test('two clusters in one directory have a file each', async (t) => {
+test('keeps a separate file for each of two clusters in one directory', async (t) => {
   const [one, other] = [clones(t), clones(t)]
   const [dir = ''] = one.dirs
   t.is(await secretSite(one.toy, { dir, name: 'production' }).run(), 0)
@@ -173,7 +173,7 @@ test('two clusters in one directory have a file each', async (t) => {
   })
 })
 
-test('a file from before it had the name of its cluster goes on to work, and gets it when something changes', async (t) => {
+test('accepts an old file without a cluster name, and adds the name at the next change', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
   t.is(await secretSite(toy, { dir, name: 'production' }).run(), 0)
@@ -185,7 +185,7 @@ test('a file from before it had the name of its cluster goes on to work, and get
   t.is((await storeIn(dir)).cluster, 'production')
 })
 
-test('a cluster that got another name is told where its secrets are', async (t) => {
+test('reports where the secrets are after a cluster was renamed', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
   t.is(await secretSite(toy, { dir, name: 'old' }).run(), 0)

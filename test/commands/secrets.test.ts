@@ -45,7 +45,7 @@ for (const [signal, toAll] of [
 /** For an editor: to go on only when the file `go` is there. */
 const untilGo = (dir: string): string => `while [ ! -e ${quote(join(dir, 'go'))} ]; do sleep 0.1; done`
 
-test('an editor that takes Ctrl-C for itself goes on, and what it writes counts', async (t) => {
+test('saves the edit when the editor handles Ctrl-C itself', async (t) => {
   const { dir } = await place()
   const { child, ended, plain } = await beginEdit(dir, `trap '' INT; ${untilGo(dir)}; sed -i s/old/new/ "$0"`)
   process.kill(-(child.pid ?? 0), 'SIGINT')
@@ -68,7 +68,7 @@ const editDuring = async (t: ExecutionContext, change: string, others: Store['se
   return { ...result, dir, store: await storeIn(dir) }
 }
 
-test('what a run adds while the editor is open stays', async (t) => {
+test('keeps secrets that a run adds while the editor is open', async (t) => {
   const { code, said, store } = await editDuring(t, 'sed -i "s/a: old/a: mine/" "$0"', {
     a: 'old',
     b: 'old',
@@ -79,7 +79,7 @@ test('what a run adds while the editor is open stays', async (t) => {
   t.is(store.history?.length, 3)
 })
 
-test('what both change is named, both values are kept, and the next edit settles it', async (t) => {
+test('reports a conflicting change and keeps both values until the next edit', async (t) => {
   const { code, said, store, dir } = await editDuring(t, 'sed -i "s/: old/: mine/" "$0"', { a: 'theirs', b: 'old' })
   t.is(code, 1)
   t.regex(said, /two sides changed a, and both values are in it/)
@@ -89,7 +89,7 @@ test('what both change is named, both values are kept, and the next edit settles
   t.is((await storeIn(dir)).undecided, undefined)
 })
 
-test('an editor that fails changes nothing, and neither does one that changes nothing', async (t) => {
+test('changes nothing when the editor fails or makes no edit', async (t) => {
   const { dir, file } = await place()
   const before = readFileSync(file)
   t.regex((await secrets(dir, ['edit'], 'exit 3').ended).said, /ended with 3; nothing was changed/)
@@ -97,7 +97,7 @@ test('an editor that fails changes nothing, and neither does one that changes no
   t.deepEqual(readFileSync(file), before)
 })
 
-test('secrets that a cluster has already are brought in before there is a file', async (t) => {
+test('imports the existing secrets of a cluster before the file exists', async (t) => {
   const { dir, file } = await place()
   rmSync(file)
   t.is((await secrets(dir, ['edit'], 'true').ended).said, 'nothing was changed\n')
@@ -123,7 +123,7 @@ const mergeByGit = async (ours: Store['secrets'], theirs: Store['secrets']) => {
   return { said, store: await storeIn(dir), status: git('status', '--porcelain') }
 }
 
-test('git merges what two branches added', async (t) => {
+test('git merges secrets that two branches added', async (t) => {
   const { said, store, status } = await mergeByGit({ a: 'old', b: 'ours' }, { a: 'new', c: 'theirs' })
   t.is(said, '')
   t.deepEqual(store.secrets, { a: 'new', b: 'ours', c: 'theirs' })
@@ -131,7 +131,7 @@ test('git merges what two branches added', async (t) => {
   t.is(status, '')
 })
 
-test('what two branches changed is a conflict for git, names it, and keeps both values', async (t) => {
+test('reports a git conflict and keeps both values when two branches change a secret', async (t) => {
   const { said, store, status } = await mergeByGit({ a: 'ours' }, { a: 'theirs', b: 'x' })
   t.regex(said, /two sides changed a, and both values are in it/)
   t.regex(said, /CONFLICT/)

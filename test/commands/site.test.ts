@@ -1,7 +1,7 @@
 import test from 'ava'
 import { runId } from '../../commands/site.ts'
 
-test('runs that begin in the same second, as in fresh containers, have ids of their own', (t) => {
+test('gives different ids to runs that start in the same second, as in fresh containers', (t) => {
   const ids = Array.from({ length: 1000 }, runId)
   t.is(new Set(ids.map((id) => id.split('-').at(-1))).size, ids.length)
   for (const id of ids) t.regex(id, /^\d{8}T\d{6}-[0-9a-f]{12}$/)

@@ -66,7 +66,7 @@ const told = ({ causes }: Readonly<{ causes: readonly Cause[] }>) =>
   causes.map(({ hosts, problem, followers, command }) => [hosts.join(), problem, followers.join(), command])
 const plain = { columns: 80, style: createStyle(false), details: 'details: npx caravan status --lab --verbose' }
 
-test('a service that is stopped is the cause, and what fails without it follows', (t) => {
+test('reports a stopped service as the cause, and dependent failures as its effects', (t) => {
   const overview = overviewOf(
     seen(
       [
@@ -88,7 +88,7 @@ test('a service that is stopped is the cause, and what fails without it follows'
   t.like(overview.cells['node-1'], { haproxy: 'broken', docker: 'well' })
 })
 
-test('a host that is off explains what its neighbours miss', (t) => {
+test('reports a host that is off as the cause of failures on its neighbours', (t) => {
   const overview = overviewOf(
     seen(
       [
@@ -111,7 +111,7 @@ test('a host that is off explains what its neighbours miss', (t) => {
   ])
 })
 
-test('the same failure of several hosts is one cause, with a command for all of them', (t) => {
+test('groups the same failure on several hosts into one cause with one command', (t) => {
   const more = { remedy: ['exec', '--limit', 'HOSTS', 'apt-get clean'] } as const
   const failures = ['node-1', 'node-3'].map((host) => ({ host, role: 'base', problem: 'a disk is full', more }))
   t.deepEqual(told(overviewOf(seen(failures))), [
@@ -119,7 +119,7 @@ test('the same failure of several hosts is one cause, with a command for all of 
   ])
 })
 
-test('a certificate that has expired is named by what the site would renew', (t) => {
+test('detects an expired certificate from the renewal in the plan', (t) => {
   const due = change(
     'consul',
     'certificate /etc/consul.d/tls/agent.pem',
@@ -133,7 +133,7 @@ test('a certificate that has expired is named by what the site would renew', (t)
   ])
 })
 
-test('a host that is not as declared is the cause of what the same role misses elsewhere', (t) => {
+test('reports drift on a host as the cause when the same role fails elsewhere', (t) => {
   const due = change('consul', 'certificate /etc/x.pem', 'valid until', '2026-01-01T00:00:00Z', 'renewed')
   const failures = ['node-1', 'node-2', 'node-3'].map((host) => ({ host, role: 'consul', problem: 'no leader' }))
   const overview = overviewOf(seen(failures, { planned: { 'node-3': [due] } }))
@@ -187,7 +187,7 @@ test('50 hosts share rows, and no line but a command is wider than the terminal'
   }
 })
 
-test('roles without checks are not said to be well', (t) => {
+test('does not report roles without checks as healthy', (t) => {
   const [role] = seen([]).roles
   const lines = statusLines(overviewOf({ ...seen([]), roles: role ? [role] : [], found: [] }), plain)
   t.is(lines.at(-1), '3 hosts · 0 checks · nothing to check')

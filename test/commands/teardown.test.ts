@@ -11,7 +11,7 @@ import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
 import { declared, facts, inventoryOf, releasesOf, secretsOf } from '../roles/fixtures.ts'
 
-test('what was made goes, and what others have stays as it was', async (t) => {
+test('removes what Caravan created, and leaves foreign resources unchanged', async (t) => {
   const room = sandbox(t)
   const path = (name: string) => join(room, name)
   mkdirSync(path('theirs'))
@@ -40,7 +40,7 @@ test('what was made goes, and what others have stays as it was', async (t) => {
   )
 })
 
-test('a service ends with its unit; others start again without what was made', (t) => {
+test('stops a service whose unit is removed, and restarts other services without the removed files', (t) => {
   const unit = file('/etc/systemd/system/own.service', { content: 'x' })
   const conf = file('/etc/other/x.conf', { content: 'x' })
   const all = [
@@ -59,7 +59,7 @@ test('a service ends with its unit; others start again without what was made', (
   ])
 })
 
-test('every role of the site has an opposite, on each kind of machine', (t) => {
+test('every role of the site can be torn down on each kind of machine', (t) => {
   for (const { role, on } of plays.filter((play) => play.on !== 'controller'))
     for (const machine of Object.values(facts))
       for (const purge of [false, true]) {
@@ -78,7 +78,7 @@ test('every role of the site has an opposite, on each kind of machine', (t) => {
       }
 })
 
-test('--purge deletes the data of the cluster, and no directory that others may write to', (t) => {
+test('--purge deletes the cluster data, but no directory that other users can write to', (t) => {
   const vars = {
     nomad: { hostVolumes: { backups: { path: '/mnt/backups/crate' }, shared: { path: '/srv/shared' } } },
     storage: {
@@ -106,7 +106,7 @@ test('--purge deletes the data of the cluster, and no directory that others may 
   ])
 })
 
-test('--purge keeps the files of somebody else on a shared mount', async (t) => {
+test('--purge keeps foreign files on a shared mount', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const { options } = world

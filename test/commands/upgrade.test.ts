@@ -24,7 +24,7 @@ import { toyHost, toyInput } from '../converge/toy.ts'
 const catalogue = readCatalogue(join(projectRoot, 'versions.yaml'))
 const on = (...versions: readonly string[]) => new Map(versions.map((version, index) => [`node-${index + 1}`, version]))
 
-test('an upgrade goes from the oldest release by those that its publisher wants between', (t) => {
+test('upgrades from the oldest release through the intermediate releases that the publisher requires', (t) => {
   t.deepEqual(
     stepsTo(catalogue, 'nomad', on('1.6.1', '1.8.4', '1.6.1'), '1.9.7').map(({ from, to, hosts }) => [from, to, hosts]),
     [
@@ -41,7 +41,7 @@ test('an upgrade goes from the oldest release by those that its publisher wants 
   )
 })
 
-test('a step back is refused, with what can be done instead', (t) => {
+test('rejects a downgrade and suggests an alternative', (t) => {
   t.like(
     t.throws(() => stepsTo(catalogue, 'nomad', on('1.6.2', '1.8.4'), '1.6.10')),
     {
@@ -61,7 +61,7 @@ test('a step back is refused, with what can be done instead', (t) => {
   )
 })
 
-test('the words of the command line say what the inventory is to have', (t) => {
+test('derives the target versions from the command line arguments', (t) => {
   const pinned = { set: 'open-source', accept: ['CVE-2024-1329'], nomad: '1.6.2' } as const
   t.is(goalOf([], pinned as never).versions, pinned as never)
   t.deepEqual(goalOf(['current'], pinned as never).versions, { set: 'current', accept: ['CVE-2024-1329'] } as never)
@@ -78,7 +78,7 @@ test('the words of the command line say what the inventory is to have', (t) => {
     t.is(t.throws(() => goalOf(words, pinned as never))?.message, message)
 })
 
-test('each stage changes one program; what comes later stays as it is, also where a play has to do with both', async (t) => {
+test('each stage changes one program and leaves later ones unchanged, even in a shared play', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'caravan-upgrade-'))
   t.teardown(() => rmSync(dir, { recursive: true }))
   const signature = `signature ${[catalogue.signers.hashicorp.fingerprint].flat()[0]?.replaceAll(' ', '')}`
@@ -116,7 +116,7 @@ test('each stage changes one program; what comes later stays as it is, also wher
   )
 })
 
-test('a release that must come between and cannot be had is named as that', async (t) => {
+test('reports a required intermediate release that is unavailable', async (t) => {
   const { inventory, hosts } = toyInput([toyHost(t, 'node-1')], {}).input
   const role = defineRole('agent', z.strictObject({}), () => [], { products: () => ({ nomad: undefined }) })
   const file = join(mkdtempSync(join(tmpdir(), 'caravan-upgrade-')), 'inventory.yaml')
@@ -150,7 +150,7 @@ const server = (t: ExecutionContext, name: string, script: string) => {
   }
 }
 
-test('snapshots are kept encrypted, for their owner alone; the newest ten and the first of a day stay', async (t) => {
+test('keeps snapshots encrypted and private: the newest ten and the first of each day', async (t) => {
   const { toy, play: own } = server(t, 'node-1', 'echo what it keeps | gzip')
   const { input } = toyInput([toy], {})
   const file = { encrypt: async (content: Uint8Array) => Buffer.from(content).reverse() } as unknown as SecretsFile
@@ -164,7 +164,7 @@ test('snapshots are kept encrypted, for their owner alone; the newest ten and th
   t.is(readdirSync(join(toy.dir, 'snapshots')).length, 11)
 })
 
-test('without a whole snapshot nothing is upgraded', async (t) => {
+test('upgrades nothing without a complete snapshot', async (t) => {
   for (const [script, reason] of [
     ["echo 'no leader' >&2; exit 22", 'node-1: no leader'],
     ['echo what it keeps | gzip | head -c 20', 'node-1: the snapshot is incomplete'],
@@ -179,7 +179,7 @@ test('without a whole snapshot nothing is upgraded', async (t) => {
   }
 })
 
-test('warns of what an upgrade breaks, by the word of the first server that answers', async (t) => {
+test('warns of incompatibilities, as reported by the first server that answers', async (t) => {
   const toys = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   const { input, events } = toyInput(toys, {})
   const warn = (scripts: readonly (string | undefined)[]) => {

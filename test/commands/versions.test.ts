@@ -55,7 +55,7 @@ const place = async (t: ExecutionContext) => {
   return { dir, files, url, run }
 }
 
-test('outdated: what is newer, the way there, and the known vulnerabilities', async (t) => {
+test('outdated: lists newer releases, the upgrade path and the known vulnerabilities', async (t) => {
   const { run } = await place(t)
   const { status, stdout, stderr } = await run('outdated')
   t.deepEqual([status, stderr], [0, ''])
@@ -77,7 +77,7 @@ test('outdated: what is newer, the way there, and the known vulnerabilities', as
   t.true(lines.includes(`crate ${used.crate}: the newest is 6.5.0, Apache-2.0; the newest of its series is 6.4.10`))
 })
 
-test('outdated: a list that cannot be read is an error, and the others are told all the same', async (t) => {
+test('outdated: reports an unreadable list as an error, and still prints the other lists', async (t) => {
   const { files, url, run } = await place(t)
   files.delete('/releases.hashicorp.com/nomad/index.json')
   files.set('/api.github.com/repos/coredns/coredns/releases', json({ message: 'API rate limit exceeded' }))
@@ -92,7 +92,7 @@ test('outdated: a list that cannot be read is an error, and the others are told 
   t.true(stderr.includes('/coredns/releases should be the list of releases of coredns, but is not'), stderr)
 })
 
-test('lock: versions.lock is written without any host', async (t) => {
+test('lock: writes versions.lock without contacting a host', async (t) => {
   const { dir, files, run } = await place(t)
   for (const product of PRODUCTS) {
     const { proof, archives } = offerOf(catalogue, { by: 'host', keys: {} }, product, used[product])
@@ -108,7 +108,7 @@ test('lock: versions.lock is written without any host', async (t) => {
   for (const product of PRODUCTS) t.true(lock.includes(`\n  ${used[product]}:\n`), product)
 })
 
-test('anything else is not a command', async (t) => {
+test('rejects an unknown command', async (t) => {
   const { run } = await place(t)
   const { status, stderr } = await run('outdatet')
   t.is(status, 1)

@@ -10,7 +10,7 @@ const shared =
   (dir: string): readonly Resource[] =>
     onOne(tool(file, `${dir}/program`, 'v'))
 
-test('a cluster resource is changed by one host, and the next run costs one round trip for each', async (t) => {
+test('one host changes a cluster resource, and the next run costs one round trip per host', async (t) => {
   const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   for (const { dir } of hosts) writeFileSync(join(dir, 'program'), '')
   const roles = { one: shared(join(hosts[0]?.dir ?? '', 'thing')) }
@@ -23,7 +23,7 @@ test('a cluster resource is changed by one host, and the next run costs one roun
   t.like(second.summary.hosts, { 'node-1': { changed: 0, roundTrips: 1 }, 'node-2': { changed: 0, roundTrips: 1 } })
 })
 
-test('the first host that can observe it owns it', async (t) => {
+test('the first host that can observe a cluster resource owns it', async (t) => {
   const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   writeFileSync(join(hosts[1]?.dir ?? '', 'program'), '')
   const result = await toyRun(hosts, { one: shared(join(hosts[0]?.dir ?? '', 'thing')) })
@@ -32,7 +32,7 @@ test('the first host that can observe it owns it', async (t) => {
   t.is(planned(result, 'node-2').length, 1)
 })
 
-test('when nobody can observe it yet it is provisional, and becomes the first one’s that can', async (t) => {
+test('a cluster resource is provisional until a host can observe it, and that host owns it', async (t) => {
   const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   const file = join(hosts[0]?.dir ?? '', 'thing')
   const roles = {
@@ -46,7 +46,7 @@ test('when nobody can observe it yet it is provisional, and becomes the first on
   t.is(result.summary.hosts['node-2']?.changed, 2)
 })
 
-test('when its owner leaves the run another host takes it over', async (t) => {
+test('another host takes over a cluster resource when its owner leaves the run', async (t) => {
   const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   for (const { dir } of hosts) writeFileSync(join(dir, 'program'), '')
   const roles = {

@@ -75,7 +75,7 @@ const runOn = (
   return toyRun(toys, {}, { plays, selected: new Set([0, 1]), hosts, ...more })
 }
 
-test('what is behind an API is planned, changed and verified, without a round trip', async (t) => {
+test('plans, applies and verifies API resources without a round trip', async (t) => {
   const { text, texts } = await vendor(t)
   const toy = toyHost(t)
   const resources = () => [text("a $(b) 'c'", 'one'), text('two', 'zwei')]
@@ -96,7 +96,7 @@ test('--check only reads', async (t) => {
   t.is(texts.size, 0)
 })
 
-test('a vendor that does not answer fails the controller, and the hosts go on', async (t) => {
+test('fails the controller when a vendor does not answer, and continues on the hosts', async (t) => {
   const { text, setRefuse } = await vendor(t)
   setRefuse(true)
   const result = await runOn([toyHost(t)], () => [text('a', 'one')])
@@ -105,7 +105,7 @@ test('a vendor that does not answer fails the controller, and the hosts go on', 
   t.is(result.summary.hosts['node-1']?.changed, 1)
 })
 
-test('things of a host and things behind an API are not mixed up', async (t) => {
+test('does not mix host resources and API resources', async (t) => {
   const { text } = await vendor(t)
   const toy = toyHost(t)
   const onController = await runOn([toy], () => [note('/tmp/a', '1')])

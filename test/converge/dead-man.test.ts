@@ -20,13 +20,13 @@ const told = async (code: number, change: () => Promise<void>) => {
   return { error, keeps: scripts.map((script) => script.includes('echo kept')) }
 }
 
-test('a change is kept over a reboot once it is confirmed, and not when it failed', async (t) => {
+test('persists a confirmed change across a reboot, but not a failed change', async (t) => {
   t.deepEqual(await told(0, async () => {}), { error: undefined, keeps: [true] })
   const failed = new ApplyError('apply failed')
   t.deepEqual(await told(0, () => Promise.reject(failed)), { error: failed, keeps: [false] })
 })
 
-test('a change that cannot be kept is told as what it is', async (t) => {
+test('reports a working change that cannot be persisted', async (t) => {
   const { error } = await told(78, async () => {})
   t.is(error.message, 'the change works, and the next boot undoes it: No space left on device')
 })

@@ -6,7 +6,7 @@ import { host } from '../remote/hosts.ts'
 import { sandbox } from '../resources/law.ts'
 import { fragment } from '../resources/sh.ts'
 
-test('the port on which sshd took our connection', async (t) => {
+test('reads the port on which sshd accepted the connection', async (t) => {
   const portIn = async (connection: string) => {
     const { stdout } = await fragment(factsFragment, { env: { SSH_CONNECTION: connection } })
     return parseFacts(stdout, host('a', 'a')).facts.sshPort
@@ -25,7 +25,7 @@ const routes: readonly [title: string, v4: string, v6: string, name: string | un
   ['none', '', '', undefined, false],
 ]
 for (const [title, v4, v6, name, ipv6Only] of routes) {
-  test(`the default route: ${title}`, async (t) => {
+  test(`reads the default route: ${title}`, async (t) => {
     const tools = sandbox(t)
     const tool = (program: string, script: string) =>
       writeFileSync(join(tools, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 })

@@ -17,7 +17,7 @@ const config = (content: string) => (dir: string) => [
 const foreignIn = ({ events }: ToyRun) =>
   events.flatMap((event: RunEvent) => (event.event === 'plan' ? (event.foreign?.['node-1'] ?? []) : []))
 
-test('what others changed is shown, is not drift, and costs one round trip', async (t) => {
+test('shows a foreign change without counting it as drift, in one round trip', async (t) => {
   const host = toyHost(t)
   const cache = memoryCache()
   const path = join(host.dir, 'haproxy.cfg')
@@ -37,7 +37,7 @@ test('what others changed is shown, is not drift, and costs one round trip', asy
   t.regex(readFileSync(path, 'utf8'), /server x 10\.0\.0\.1:1\n {2}retries 3\n {2}server-template a 1-20 /)
 })
 
-test('both changed the same: the host leaves the run, and both versions are told', async (t) => {
+test('drops the host and reports both versions when a foreign change conflicts', async (t) => {
   const host = toyHost(t)
   const path = join(host.dir, 'haproxy.cfg')
   await toyRun([host], { first: config(CONTENT) })
@@ -49,7 +49,7 @@ test('both changed the same: the host leaves the run, and both versions are told
   t.is(readFileSync(path, 'utf8'), theirs)
 })
 
-test('what others set up on one host stops the run before anything is changed on any', async (t) => {
+test('a foreign installation on one host stops the run before any host is changed', async (t) => {
   const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   const theirs = declare(
     {

@@ -53,7 +53,7 @@ for (const [title, script, ...frames] of cases) {
   test(`frames: ${title}`, (t) => t.deepEqual(read([shell(script)]), frames))
 }
 
-test('frames are the same however the output is cut into pieces', (t) => {
+test('parses the same frames however the output is split', (t) => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), fc.integer({ min: 1, max: 7 }), (text, size) => {
       const bytes = Buffer.from(`${nonce} 0 begin\n${text}\n${nonce} 0 end 0\n`)
@@ -65,7 +65,7 @@ test('frames are the same however the output is cut into pieces', (t) => {
   )
 })
 
-test('what a fragment prints comes back byte for byte', (t) => {
+test('returns the output of a fragment byte for byte', (t) => {
   fc.assert(
     fc.property(
       fc.string({ unit: 'grapheme', maxLength: 40 }).filter((text) => !text.includes('\0')),
@@ -78,7 +78,7 @@ test('what a fragment prints comes back byte for byte', (t) => {
   )
 })
 
-test('a frame begins once and ends once, and there are no more of them than the script has', (t) => {
+test('requires one start and one end per frame, and no more frames than the script has', (t) => {
   const heard: (readonly [number, number | undefined])[] = []
   const reader = frameReader(nonce, 2, (...told) => void heard.push(told))
   const said = [
@@ -108,7 +108,7 @@ test('a frame begins once and ends once, and there are no more of them than the 
   )
 })
 
-test('a line without an end is read in time that grows with its length', (t) => {
+test('reads an unterminated line in linear time', (t) => {
   const spend = (pieces: number): number => {
     const reader = frameReader(nonce, 1)
     const began = process.cpuUsage()
@@ -120,7 +120,7 @@ test('a line without an end is read in time that grows with its length', (t) => 
   t.true(many < some * 40 + 100, `${some} ms for 1 MB, ${many} ms for 8 MB`)
 })
 
-test('too many lines are given up', (t) => {
+test('gives up on output with too many lines', (t) => {
   const reader = frameReader(nonce, 1)
   t.throws(() => reader.push(Buffer.alloc(600_000, '\n')), { instanceOf: UnfinishedError })
 })

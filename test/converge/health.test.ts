@@ -18,7 +18,7 @@ const check = (name: string, ask: string, good: string | number, more: Partial<H
 const questions = (...checks: readonly HealthCheck[]) => checks.map((one) => ({ role: 'toy', check: one }))
 const plain = { columns: 80, style: createStyle(false) }
 
-test('all questions are asked in one round trip, and each is judged by itself', async (t) => {
+test('runs all checks in one round trip, and evaluates each separately', async (t) => {
   const transport = localTransport()
   const found = await examine(
     'node-1',
@@ -41,7 +41,7 @@ test('all questions are asked in one round trip, and each is judged by itself', 
   t.like(found[2], { answer: 'why', status: 7 })
 })
 
-test('what an answer says is read from the whole of it; what cannot be read is shown as it came', async (t) => {
+test('parses the whole answer, and shows an unparsable answer unchanged', async (t) => {
   const read = (text: string) => `${JSON.parse(text).servers.length} servers`
   const page = `printf '{"servers":["a","b"],"more":"%s"}' "$(head -c 50000 /dev/zero | tr "\\0" x)"`
   const found = await examine(
@@ -61,7 +61,7 @@ test('what an answer says is read from the whole of it; what cannot be read is s
   )
 })
 
-test('all answers of a host together have an end', async (t) => {
+test('limits the total size of the answers from a host', async (t) => {
   const long = check('long', 'head -c 9000000 /dev/zero | tr "\\0" x', '')
   const found = await examine('node-1', localTransport(), questions(long, check('short', 'echo fine', 'fine'), long))
   t.deepEqual(
@@ -77,14 +77,14 @@ test('a secret question stands in no argument, and programs get its name', async
   t.like(JSON.parse(statusEvents([found as Health])), { asked: '[a question]' })
 })
 
-test('a question has the time that it says', async (t) => {
+test('applies the timeout of each check', async (t) => {
   const slow = { ask: 'sleep 5', within: 1 }
   const [found] = await examine('node-1', localTransport(), questions(check('slow', '', 0, slow)))
   t.is(found?.status, 124)
   t.true(checkLines([found as Health], plain).includes('      answer    nothing within 1 s'))
 })
 
-test('a host whose answer is garbage is an error that names the check', async (t) => {
+test('names the check in the error when a host returns unexpected output', async (t) => {
   const transport = { ...localTransport(), run: async () => ({ stdout: Buffer.from('0 0 ok'), stderr: '', code: 0 }) }
   const error = await t.throwsAsync(examine('node-1', transport, questions(check('x', ':', ''))), {
     instanceOf: ProbeError,
@@ -102,7 +102,7 @@ const health = (host: string, answer: string, more: Partial<Health> = {}): Healt
   ...more,
 })
 
-test('answers that must be the same are bad on every host when one differs', (t) => {
+test('fails a check on every host when answers that must match differ', (t) => {
   const two = [health('node-1', 'a'), health('node-2', 'a')]
   t.true(compared(two).every(({ well }) => well))
   t.deepEqual(
@@ -111,7 +111,7 @@ test('answers that must be the same are bad on every host when one differs', (t)
   )
 })
 
-test('the details: a line for each check, and for one that failed its answer and what was expected, without its script', (t) => {
+test('prints a line per check, with actual and expected answers for a failure, but no script', (t) => {
   const bad = health('node-2', 'b\u001b[31m\nc', { status: 4, well: false })
   t.deepEqual(checkLines([health('node-1', 'a'), bad], plain), [
     ...['', 'node-1', '  ✔ toy  has a leader  a'],
@@ -122,7 +122,7 @@ test('the details: a line for each check, and for one that failed its answer and
   t.like(JSON.parse(statusEvents([bad])), { event: 'health', host: 'node-2', well: false, came: bad.answer, status: 4 })
 })
 
-test('questions travel with the first script of a host, whose output stays as it is', async (t) => {
+test('sends the checks with the first script of a host, and keeps the output of that script', async (t) => {
   const local = localTransport()
   const heard: (readonly Health[])[] = []
   const transport = examining('node-1', local, questions(check('right', 'echo fine', 'fine')), (found) =>
@@ -139,7 +139,7 @@ test('questions travel with the first script of a host, whose output stays as it
   )
 })
 
-test('a script that ends early leaves its host without answers', async (t) => {
+test('returns no answers for a host whose script exits early', async (t) => {
   const transport = examining('node-1', localTransport(), questions(check('right', 'echo fine', 'fine')), () =>
     t.fail(),
   )
@@ -155,7 +155,7 @@ for (const [index, [answer, well]] of (
     ['false', [false, false]],
   ] as const
 ).entries())
-  test(`docker is judged by what it says: ${index}`, (t) => {
+  test(`evaluates the health of Docker from its output: ${index}`, (t) => {
     t.deepEqual(
       dockerHealth.map(({ judge }) => judge(answer, 0)),
       well,

@@ -18,13 +18,13 @@ const conf = (dir: string, content: string, validate = `grep -q good "$1" || { e
   file(configured(dir), { content, validate, ...ownership })
 
 if (!isRoot)
-  test('what a program refuses is in the plan', (t) => {
+  test('shows a validation error in the plan', (t) => {
     t.log('skipped: it takes root')
     t.pass()
   })
 else {
   for (const check of [true, false])
-    test(`what a program refuses ends the run of its host before anything is changed there, check: ${check}`, async (t) => {
+    test(`a validation error stops a host before any change, check: ${check}`, async (t) => {
       const [one, other] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
       const first = (dir: string) => {
         writeFileSync(join(dir, 'first'), 'was')
@@ -42,7 +42,7 @@ else {
       t.false(existsSync('/tmp/said'), 'nothing is left')
     })
 
-  test('what an earlier change may bring is judged by the apply alone', async (t) => {
+  test('defers validation to the apply when an earlier change may affect it', async (t) => {
     const host = toyHost(t)
     const needs = `[ -e ${join(host.dir, 'made')} ] || { echo error; exit 1; }; : "$1"`
     const ran = await toyRun([host], { toy: (dir) => [bringer(join(dir, 'made'), {}), conf(dir, 'new\n', needs)] })
@@ -50,7 +50,7 @@ else {
     t.is(planned(ran).length, 2)
   })
 
-  test('a program that is not there judges nothing', async (t) => {
+  test('skips validation when the validator is not installed', async (t) => {
     const host = toyHost(t)
     const ran = await toyRun([host], { toy: (dir) => [conf(dir, 'new\n', 'no-such-program "$1"')] }, { check: true })
     t.is(ran.exit, 2, ran.errors.join())

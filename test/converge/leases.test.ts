@@ -29,7 +29,7 @@ const soon = () => inSeconds(3600)
 const LOST = 'this run lost its lease: it was paused too long, the host was rebooted, or another run took over'
 const roles = { first: (dir: string) => [note(`${dir}/a`, '1')] }
 
-test('a run that holds a host stops another one, which says who it is and changes nothing anywhere', async (t) => {
+test('a run changes nothing and names the holder when another run has leased a host', async (t) => {
   const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   write(two.dir, 'other', soon())
   const error = await t.throwsAsync(toyRun([one, two], roles))
@@ -44,7 +44,7 @@ test('a run that holds a host stops another one, which says who it is and change
   t.false(existsSync(join(one.dir, 'run/lease')), 'what was taken before is given back')
 })
 
-test('a lease is given back at the end, and a run that changes nothing takes none', async (t) => {
+test('releases leases at the end, and takes none in a run without changes', async (t) => {
   const host = toyHost(t)
   t.is((await toyRun([host], roles)).exit, 0)
   t.false(existsSync(join(host.dir, 'run/lease')))
@@ -52,13 +52,13 @@ test('a lease is given back at the end, and a run that changes nothing takes non
   t.is((await toyRun([host], roles)).exit, 0)
 })
 
-test('hosts that --limit leaves out are leased too', async (t) => {
+test('also leases hosts that --limit excludes', async (t) => {
   const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   write(two.dir, 'other', soon())
   await t.throwsAsync(toyRun([one, two], roles, { hosts: [one.host] }), { message: /^mary@desk/ })
 })
 
-test('a lease that has expired is taken over, but not while its apply is at work', async (t) => {
+test('takes over an expired lease, but not while its apply is running', async (t) => {
   const host = toyHost(t)
   write(host.dir, 'other', inSeconds(-60))
   const end = await applying(host)
@@ -77,7 +77,7 @@ test('a lease that has expired is taken over, but not while its apply is at work
   )
 })
 
-test('a lease whose process has ended on this computer is taken over at once, but not while its apply is at work', async (t) => {
+test('takes over the lease of a dead local process at once, but not while its apply is running', async (t) => {
   const host = toyHost(t)
   const dead = (processName() ?? '').replace(/\d+$/, '1')
   write(host.dir, 'other', soon(), dead)
@@ -93,7 +93,7 @@ test('a lease whose process has ended on this computer is taken over at once, bu
   await t.throwsAsync(takeLease('node-1', host.transport, claim), { message: /unless it is renewed/ }, 'that one lives')
 })
 
-test('--lock-wait waits until the other run lets go', async (t) => {
+test('--lock-wait waits until the other run releases its lease', async (t) => {
   const host = toyHost(t)
   write(host.dir, 'other', soon())
   let waited = false
@@ -109,7 +109,7 @@ test('--lock-wait waits until the other run lets go', async (t) => {
   t.true(waited)
 })
 
-test('what another run applied between our probe and our lease is observed again', async (t) => {
+test('probes again when another run applied changes between the probe and the lease', async (t) => {
   const host = toyHost(t)
   writeFileSync(join(host.dir, 'b'), '2')
   const both = { first: (dir: string) => [note(`${dir}/a`, '1'), note(`${dir}/b`, '2')] }
@@ -125,7 +125,7 @@ test('what another run applied between our probe and our lease is observed again
   t.is(readFileSync(join(host.dir, 'b'), 'utf8'), 'of the other run')
 })
 
-test('what another run applied is observed again also when the host was rebooted since', async (t) => {
+test('probes again after another run, even when the host was rebooted since', async (t) => {
   const host = toyHost(t)
   const both = { first: (dir: string) => [note(`${dir}/a`, '1'), note(`${dir}/b`, '2')] }
   writeFileSync(join(host.dir, 'b'), '2')
@@ -159,20 +159,17 @@ const sleeper = async (t: ExecutionContext, meanwhile: (dir: string) => void) =>
   return { ...result, one, two }
 }
 
-test.serial(
-  'a run that slept past its lease does not take it back: what another run made in the meantime stays',
-  async (t) => {
-    const { exit, errors, two } = await sleeper(t, (dir) => {
-      rmSync(join(dir, 'run/lease'))
-      writeFileSync(join(dir, 'b'), 'of the other run')
-    })
-    t.is(exit, 1)
-    t.deepEqual([...new Set(errors)], [LOST])
-    t.is(readFileSync(join(two.dir, 'b'), 'utf8'), 'of the other run')
-  },
-)
+test.serial('a run that slept past its lease does not retake it or undo the changes of another run', async (t) => {
+  const { exit, errors, two } = await sleeper(t, (dir) => {
+    rmSync(join(dir, 'run/lease'))
+    writeFileSync(join(dir, 'b'), 'of the other run')
+  })
+  t.is(exit, 1)
+  t.deepEqual([...new Set(errors)], [LOST])
+  t.is(readFileSync(join(two.dir, 'b'), 'utf8'), 'of the other run')
+})
 
-test.serial('a lease that ended while its run slept, and that nobody took, is extended', async (t) => {
+test.serial('extends a lease that expired while its run slept, if no other run took it', async (t) => {
   const { errors, two } = await sleeper(t, (dir) => {
     const [run, , ...rest] = readFileSync(join(dir, 'run/lease'), 'utf8').split('\n')
     writeFileSync(join(dir, 'run/lease'), [run, 1_000_000_000, ...rest].join('\n'))
@@ -181,7 +178,7 @@ test.serial('a lease that ended while its run slept, and that nobody took, is ex
   t.is(readFileSync(join(two.dir, 'b'), 'utf8'), '2')
 })
 
-test('an apply under a lease that is gone changes nothing', async (t) => {
+test('an apply changes nothing when its lease is gone', async (t) => {
   const host = toyHost(t)
   host.before((script) => {
     if (script.includes('frame 0 end 0')) writeFileSync(join(host.dir, 'run/lease'), 'thief\n0\nx\ny\n')
@@ -199,7 +196,7 @@ for (const [what, text] of [
   ['ends at an octal number', 'other\n0099\nmary@desk\n\n'],
   ['ends after all numbers', `other\n${'9'.repeat(30)}\nmary@desk\n\n`],
 ] as const)
-  test(`a lease that ${what} has ended`, async (t) => {
+  test(`treats a lease that ${what} as expired`, async (t) => {
     const host = toyHost(t)
     mkdirSync(join(host.dir, 'run'), { recursive: true })
     writeFileSync(join(host.dir, 'run/lease'), text)
@@ -207,13 +204,13 @@ for (const [what, text] of [
     t.false(existsSync(join(host.dir, 'run/lease')))
   })
 
-test('a lease that is a directory makes way', async (t) => {
+test('replaces a directory at the path of the lease', async (t) => {
   const host = toyHost(t)
   mkdirSync(join(host.dir, 'run/lease/full'), { recursive: true })
   t.is((await toyRun([host], roles)).exit, 0)
 })
 
-test('a lease never ends later than a minute from now, whatever the clock was', async (t) => {
+test('a lease expires within a minute from now, even after a clock change', async (t) => {
   const host = toyHost(t)
   write(host.dir, 'other', soon() + 1_000_000)
   const error = await t.throwsAsync(toyRun([host], roles))
@@ -221,7 +218,7 @@ test('a lease never ends later than a minute from now, whatever the clock was', 
   t.true(Number(readFileSync(join(host.dir, 'run/lease'), 'utf8').split('\n')[1]) <= inSeconds(60))
 })
 
-test('a host whose lease cannot be written leaves the run, and the others go on', async (t) => {
+test('drops a host whose lease cannot be written, and continues with the other hosts', async (t) => {
   const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   mkdirSync(join(two.dir, 'run/lease.new'), { recursive: true })
   const { exit, errors } = await toyRun([one, two], roles, { lockWait: 60 })

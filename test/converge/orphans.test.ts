@@ -38,7 +38,7 @@ const found = (own: typeof left, ...lines: readonly string[]) =>
 
 const ALL = ['/etc/web/web.conf', '/etc/db.conf', '/opt/tools/a', '/var/lib/caravan/established-toy']
 
-test('what a role declares on a host is not an orphan there; what it had before it left a group is', (t) => {
+test('reports files left from a former group as orphans, but not declared files', (t) => {
   t.deepEqual(found(inventory.hosts[0], ...ALL, 'that is all'), [])
   t.deepEqual(
     found(left, ...ALL, 'that is all').map(({ role, path }) => [role, path]),
@@ -49,12 +49,12 @@ test('what a role declares on a host is not an orphan there; what it had before 
   )
 })
 
-test('a directory that is declared does not speak for what is in it', (t) =>
+test('reports an undeclared file inside a declared directory', (t) =>
   t.deepEqual(found(left, '/etc/web/other.conf', 'that is all'), [
     { host: 'node-2', role: undefined, path: '/etc/web/other.conf' },
   ]))
 
-test('an answer that was cut off is an error, and not a clean host', (t) => {
+test('treats truncated output as an error, not as a clean host', (t) => {
   for (const lines of [[], ['/etc/web/web.conf']])
     t.throws(() => found(left, ...lines), { message: 'the host did not report what Caravan installed' })
 })

@@ -13,7 +13,7 @@ const printing = (name: string, fragment: string, more: Partial<ResourceType<obj
     {},
   )
 
-test('runs its lanes at once, and keeps their output apart', async (t) => {
+test('runs its lanes in parallel, and keeps their output apart', async (t) => {
   const { host, dir, transport } = toyHost(t)
   execFileSync('mkfifo', ['a', 'b'], { cwd: dir })
   // each waits for the next, and prints more than a pipe holds
@@ -40,6 +40,6 @@ test('reports the time of a type on the host', async (t) => {
   t.true((parts.slow ?? 0) >= 0.2)
 })
 
-test('ignores times that make no sense', (t) => {
+test('ignores invalid times', (t) => {
   t.deepEqual(parseTimes('0 1.10 1.35\n1 9.00 2.00\n7 1.00 2.00\n1  \n', ['facts', 'file']), { facts: 0.25 })
 })

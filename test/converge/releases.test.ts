@@ -82,7 +82,7 @@ const place = async (t: ExecutionContext, by: 'host' | 'controller', trusted: Pr
 }
 
 for (const by of ['host', 'controller'] as const)
-  test.serial(`by ${by}: check, install, nothing to do, upgrade`, async (t) => {
+  test.serial(`downloads by ${by}: checks, installs, changes nothing, then upgrades`, async (t) => {
     const { toy, files, requests, nomad, lock, run, warnings } = await place(t, by)
     const old = await publishSigned(files, key, 'nomad', '1.6.1')
     await publishSigned(files, key, 'nomad', '1.6.2')
@@ -103,7 +103,7 @@ for (const by of ['host', 'controller'] as const)
   })
 
 for (const by of ['host', 'controller'] as const)
-  test.serial(`by ${by}: a tampered archive under the right sums`, async (t) => {
+  test.serial(`downloads by ${by}: rejects a tampered archive with valid checksum files`, async (t) => {
     const { files, url, nomad, run, errors } = await place(t, by)
     await publishSigned(files, key, 'nomad', '1.6.3')
     for (const path of files.keys()) if (path.endsWith('.zip')) files.set(path, Buffer.from('tampered'))
@@ -122,7 +122,7 @@ test.serial('sums that cannot be trusted end the run before any host is asked an
   t.deepEqual([toy.scripts, existsSync(lock), existsSync(nomad)], [[], false, false])
 })
 
-test.serial('a step that the publisher does not allow is refused before anything changes', async (t) => {
+test.serial('rejects an upgrade step that the publisher does not allow, before any change', async (t) => {
   const { files, nomad, run, errors } = await place(t, 'host')
   for (const version of ['1.6.1', '2.1.1']) await publishSigned(files, key, 'nomad', version)
   t.is(await run('1.6.1'), 0)

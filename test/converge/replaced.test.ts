@@ -40,7 +40,7 @@ for (const [resource, refusal, kind] of [
   [deployment, failed, 'wait'],
   [rules, { refused: 'it refuses it' }, 'provisional'],
 ] as const)
-  test(`a refusal counts only from the program that will be there: ${resource.type.name}`, (t) => {
+  test(`ignores a rejection from a program that will be replaced: ${resource.type.name}`, (t) => {
     for (const play of [0, 1])
       t.deepEqual(after(false, resource, refusal, play), { kinds: [kind], errors: [], unconfirmed: 0 })
     const kept = after(true, resource, refusal)
@@ -48,7 +48,7 @@ for (const [resource, refusal, kind] of [
     t.is(kept.errors?.length, 1)
   })
 
-test('what differs by the word of a program that is replaced is provisional, and what is right is not sure', (t) => {
+test('marks differences as provisional and matches as unconfirmed when the program will be replaced', (t) => {
   const planned = (changes: readonly object[]) => ({ kind: 'planned', changes, index: 1, replaces: true })
   const changes = [{ property: 'x', from: '1', to: '2' }]
   t.deepEqual(after(false, job, planned(changes)), { kinds: ['provisional'], errors: [], unconfirmed: 0 })
@@ -57,7 +57,7 @@ test('what differs by the word of a program that is replaced is provisional, and
   t.deepEqual(after(true, job, planned([])), { kinds: [], errors: [], unconfirmed: 0 })
 })
 
-test('a job that others submitted stays theirs, whichever Nomad is asked', (t) => {
+test('a foreign job stays foreign, whichever Nomad release is queried', (t) => {
   t.deepEqual(after(false, job, { kind: 'foreign' }).errors, ['a foreign job of this name is running'])
 })
 
@@ -70,17 +70,17 @@ for (const [resource, have] of [
   [service('apache2', { running: false }), stopped],
   [packages.absent(['apache2'])[0] as Resource, { state: 'absent' }],
 ] as const)
-  test(`what a package may bring is provisional: ${resource.type.name} ${JSON.stringify(resource.want)}`, (t) => {
+  test(`provisional when a package may create it: ${resource.type.name} ${JSON.stringify(resource.want)}`, (t) => {
     for (const play of [0, 1]) t.deepEqual(after(false, resource, have, play).kinds, ['provisional'])
     t.deepEqual(after(true, resource, have).kinds, [])
   })
 
-test('a change of a file that a package may bring is still shown as it is', (t) => {
+test('still shows a firm change for a file that a package may create', (t) => {
   t.deepEqual(after(false, file('/etc/x', { content: '' }), { kind: 'absent' }).kinds, ['firm'])
   t.deepEqual(after(false, ready('x', { check: 'x', within: '1s' }), false).kinds, ['wait'])
 })
 
-test('every type of the site that asks an API takes no refusal for final', (t) => {
+test('no API resource type of the site treats a rejection as final', (t) => {
   const roles = plays.map(({ role }) => role)
   const inventory = inventoryOf(roles, 4)
   const names = roles.flatMap(({ secrets }) => Object.entries(secrets))

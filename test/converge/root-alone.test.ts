@@ -9,7 +9,7 @@ import { me, sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
 import { note, planned, toyHost, toyRun } from './toy.ts'
 
-test('who can change a path: each directory on the way counts, and what links lead through', async (t) => {
+test('finds who can change a path, through every parent directory and link', async (t) => {
   const at = sandbox(t)
   const make = (path: string, mode: number): void => {
     mkdirSync(join(at, path))
@@ -54,7 +54,7 @@ test('who can change a path: each directory on the way counts, and what links le
   t.deepEqual(stdout.trim().split('\n'), Object.values(expected))
 })
 
-test('a path that others can lead elsewhere is an error of the plan, whatever else changes', async (t) => {
+test('fails the plan for a path that other users can redirect, whatever else changes', async (t) => {
   const host = toyHost(t)
   const open = join(host.dir, 'open')
   mkdirSync(open)
@@ -72,7 +72,7 @@ test('a path that others can lead elsewhere is an error of the plan, whatever el
   t.deepEqual([second.exit, existsSync(`${open}/x`)], [0, true])
 })
 
-test('what a run itself gives to a user is not a place for root: refused before anything is there', async (t) => {
+test('rejects a root-owned path in a directory that the same run gives to a user', async (t) => {
   const host = toyHost(t)
   const home = join(host.dir, 'home')
   const below = file(`${home}/.ssh/authorized_keys`, { content: 'x' })

@@ -28,7 +28,7 @@ test('a first run converges; a second one changes nothing and costs one round tr
   }
 })
 
-test('a later play is observed again on a host that was touched, and only there', async (t) => {
+test('probes a later play again only on hosts that were changed', async (t) => {
   const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   writeFileSync(join(two.dir, 'a'), '1')
   writeFileSync(join(two.dir, 'b'), '2')
@@ -50,7 +50,7 @@ test('--check applies nothing and exits 2 on drift, 0 without', async (t) => {
   t.is((await toyRun([host], roles, { check: true })).exit, 0)
 })
 
-test('what is done on all hosts or on none is not begun where one has left', async (t) => {
+test('does not start an all-or-nothing run when a host has dropped out', async (t) => {
   const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   const roles = {
     first: (dir: string) => {
@@ -65,7 +65,7 @@ test('what is done on all hosts or on none is not begun where one has left', asy
   t.is(read(one.dir, 'a'), '1')
 })
 
-test('a no means no: nothing is applied', async (t) => {
+test('applies nothing when the answer is no', async (t) => {
   const host = toyHost(t)
   const { exit } = await toyRun(
     [host],
@@ -76,7 +76,7 @@ test('a no means no: nothing is applied', async (t) => {
   t.throws(() => read(host.dir, 'a'), { code: 'ENOENT' })
 })
 
-test('what cannot be observed is provisional when something earlier changes', async (t) => {
+test('an unobservable resource is provisional when an earlier resource changes', async (t) => {
   const host = toyHost(t)
   const roles = { first: (dir: string) => [note(`${dir}/program`, 'x'), tool(`${dir}/t`, `${dir}/program`, 'v')] }
   const result = await toyRun([host], roles)
@@ -86,7 +86,7 @@ test('what cannot be observed is provisional when something earlier changes', as
   t.regex(JSON.stringify(result.events), /\(cannot be observed yet: no program\)/)
 })
 
-test('an earlier play on another host makes it provisional too; then it must be observable', async (t) => {
+test('an earlier play on another host also makes a resource provisional, until the apply', async (t) => {
   const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   writeFileSync(join(two.dir, 'a'), '1')
   const roles = {
@@ -99,7 +99,7 @@ test('an earlier play on another host makes it provisional too; then it must be 
   t.regex(result.errors.join(), /apply failed: tool: not found \(exit 127\)/)
 })
 
-test('what cannot be observed with nothing before it that changes is an error that names a way on', async (t) => {
+test('fails with a hint when a resource is unobservable and nothing earlier changes', async (t) => {
   const host = toyHost(t)
   const result = await toyRun([host], { first: (dir: string) => [tool(`${dir}/t`, `${dir}/program`, 'v')] })
   t.is(result.exit, 1)
@@ -111,7 +111,7 @@ test('what cannot be observed with nothing before it that changes is an error th
   t.like(error, { error: { host: 'node-1', role: 'first' } })
 })
 
-test('pyinfra #394: an earlier resource may create what a later one wants', async (t) => {
+test('pyinfra #394: an earlier resource may create what a later one requires', async (t) => {
   const host = toyHost(t)
   const group = (dir: string) => note(`${dir}/group`, 'docker')
   const roles = {
@@ -125,7 +125,7 @@ test('pyinfra #394: an earlier resource may create what a later one wants', asyn
   t.is(result.summary.hosts['node-1']?.changed, 1, 'the group was found already true')
 })
 
-test('what a package brings is removed or replaced in the same run, in its own play and in a later one', async (t) => {
+test('removes or replaces the files of a package in the same run, in the same or a later play', async (t) => {
   const host = toyHost(t)
   const brought = (dir: string) => ({
     [`${dir}/default`]: 'x',
@@ -149,7 +149,7 @@ test('what a package brings is removed or replaced in the same run, in its own p
   t.like((await toyRun([host], roles)).summary.hosts['node-1'], { changed: 0, unchanged: 4, failed: 0 })
 })
 
-test('pyinfra #387: remove it, then install it, is a conflict and not a plan that lies', async (t) => {
+test('pyinfra #387: reports remove followed by install as a conflict, not as a wrong plan', async (t) => {
   const host = toyHost(t)
   const roles = { remove: (dir: string) => [note(`${dir}/git`)], install: (dir: string) => [note(`${dir}/git`, 'git')] }
   for (const only of [['remove', 'install'], ['install']]) {
@@ -162,7 +162,7 @@ test('pyinfra #387: remove it, then install it, is a conflict and not a plan tha
   }
 })
 
-test('equal wants of two roles merge and belong to the first selected play', async (t) => {
+test('merges equal declarations of two roles into the first selected play', async (t) => {
   const host = toyHost(t)
   const roles = { one: (dir: string) => [note(`${dir}/a`, '1')], two: (dir: string) => [note(`${dir}/a`, '1')] }
   t.is((await toyRun([host], roles, { check: true })).summary.hosts['node-1']?.unchanged, 0)
@@ -172,7 +172,7 @@ test('equal wants of two roles merge and belong to the first selected play', asy
   t.is(result.summary.hosts['node-1']?.changed, 1)
 })
 
-test('two owners that undo each other are found by the last probe', async (t) => {
+test('the last probe detects two owners that undo each other', async (t) => {
   const host = toyHost(t)
   const roles = { one: (dir: string) => [note(`${dir}/a`, '1'), broken('undoer', `rm ${dir}/a`)] }
   const result = await toyRun([host], roles)
@@ -180,7 +180,7 @@ test('two owners that undo each other are found by the last probe', async (t) =>
   t.true(result.errors.includes('was applied and still differs: text: (absent) → 1'))
 })
 
-test('what was right in the approved plan and now differs is never applied', async (t) => {
+test('never applies a change to a resource that was correct in the approved plan', async (t) => {
   const host = toyHost(t)
   const roles = { one: (dir: string) => [note(`${dir}/a`, '1')], two: (dir: string) => [note(`${dir}/b`, '2')] }
   writeFileSync(join(host.dir, 'b'), '2')
@@ -192,7 +192,7 @@ test('what was right in the approved plan and now differs is never applied', asy
   t.is(read(host.dir, 'a'), '1')
 })
 
-test('a yes covers a change and not a thing: what somebody wrote since is not overwritten', async (t) => {
+test('does not overwrite an edit that was made after the plan was approved', async (t) => {
   const host = toyHost(t)
   const roles = { one: (dir: string) => [note(`${dir}/a`, '1')], two: (dir: string) => [note(`${dir}/b`, '2')] }
   host.before((script) => script.includes('flock -w') && writeFileSync(join(host.dir, 'b'), 'by hand'))
@@ -203,7 +203,7 @@ test('a yes covers a change and not a thing: what somebody wrote since is not ov
   t.is(read(host.dir, 'b'), 'by hand')
 })
 
-test('what is approved for a host that was not touched yet is checked there, before anything is changed', async (t) => {
+test('checks the approved plan on an untouched host before it changes anything', async (t) => {
   const host = toyHost(t)
   writeFileSync(join(host.dir, 'config'), 'as it was')
   const roles = {
@@ -220,7 +220,7 @@ test('what is approved for a host that was not touched yet is checked there, bef
   t.is(read(host.dir, 'config'), 'ours')
 })
 
-test('with a person at hand it is asked for, and a yes applies it', async (t) => {
+test('prompts again for a change made since the plan, and applies it after a yes', async (t) => {
   const host = toyHost(t)
   const roles = { one: (dir: string) => [note(`${dir}/a`, '1')], two: (dir: string) => [note(`${dir}/b`, '2')] }
   writeFileSync(join(host.dir, 'b'), '2')
@@ -234,7 +234,7 @@ test('with a person at hand it is asked for, and a yes applies it', async (t) =>
   t.is(read(host.dir, 'b'), '2')
 })
 
-test('a host stops at its first failed resource and leaves later plays; the others go on', async (t) => {
+test('a host stops at its first failed resource and skips later plays, while other hosts continue', async (t) => {
   const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
   const roles = {
     first: (dir: string) => [
@@ -251,7 +251,7 @@ test('a host stops at its first failed resource and leaves later plays; the othe
   t.is(read(two.dir, 'b'), '2')
 })
 
-test('a wait that does not come true: --check lists it and exits 2, a run waits and exits 1', async (t) => {
+test('an unmet wait: --check lists it and exits 2, a run waits and exits 1', async (t) => {
   const host = toyHost(t)
   const roles = { first: (dir: string) => [ready('the door opens', { check: `[ -e ${dir}/open ]`, within: '1s' })] }
   const check = await toyRun([host], roles, { check: true })
@@ -264,7 +264,7 @@ test('a wait that does not come true: --check lists it and exits 2, a run waits 
   t.is((await toyRun([host], roles, { check: true })).exit, 0)
 })
 
-test('why a wait failed is told by its type, from what is there by then', async (t) => {
+test('the resource type explains a failed wait from the current state', async (t) => {
   const host = toyHost(t, 'node-1', { banner: 'welcome' })
   const state = join(host.dir, 'state')
   writeFileSync(state, '')
@@ -287,7 +287,7 @@ test('why a wait failed is told by its type, from what is there by then', async 
   t.like(await errorOf(''), { error: { message: 'not in time', detail: undefined } })
 })
 
-test('a run that waits holds up nobody who only looks, and changes what comes after the wait', async (t) => {
+test('a waiting run does not block --check, and applies the changes after the wait', async (t) => {
   const host = toyHost(t)
   const roles = {
     first: (dir: string) => [
@@ -307,7 +307,7 @@ test('a run that waits holds up nobody who only looks, and changes what comes af
   t.deepEqual(planned((await looked) as ToyRun), ['wait ready the door opens', `firm note ${host.dir}/b`])
 })
 
-test('a wait that holds is evaluated again after a change of its play', async (t) => {
+test('evaluates a satisfied wait again after a change in its play', async (t) => {
   const host = toyHost(t)
   writeFileSync(join(host.dir, 'open'), '')
   const roles = {
@@ -325,7 +325,7 @@ test('a wait that holds is evaluated again after a change of its play', async (t
   )
 })
 
-test('facts that changed since they were kept discard the probe', async (t) => {
+test('discards the probe when the cached facts have changed', async (t) => {
   const host = toyHost(t)
   const cache = memoryCache()
   const roles = { first: (dir: string, facts: { cpus: number }) => [note(`${dir}/cpus`, String(facts.cpus))] }
@@ -337,7 +337,7 @@ test('facts that changed since they were kept discard the probe', async (t) => {
   t.is(result.exit, 0)
 })
 
-test('garbage instead of an answer is an error, a banner before it is not', async (t) => {
+test('rejects unexpected output, but accepts a banner before the answer', async (t) => {
   const garbage = await toyRun([toyHost(t, 'node-1', { garbage: 'hello\n\u001b[31mworld' })], { first: () => [] })
   t.is(garbage.exit, 1)
   t.deepEqual(garbage.errors, ['unexpected output from the host: nothing about facts came back'])
@@ -345,7 +345,7 @@ test('garbage instead of an answer is an error, a banner before it is not', asyn
   t.is((await toyRun([toyHost(t, 'node-1', { banner: 'Welcome!\n\nframe 0 begin' })], roles)).exit, 0)
 })
 
-test('a private address that the host does not have is refused', async (t) => {
+test('rejects a private address that the host does not have', async (t) => {
   const toy = toyHost(t)
   const elsewhere = { ...toy, host: { ...toy.host, privateIp: '127.9.9.9' } }
   const result = await toyRun([elsewhere], { first: () => [] })
@@ -353,7 +353,7 @@ test('a private address that the host does not have is refused', async (t) => {
   t.deepEqual(result.errors, ['no interface has the private address 127.9.9.9 that the inventory gives this host'])
 })
 
-test('a run that is stopped finishes what it applies, begins nothing else, and gives its leases back', async (t) => {
+test('a stopped run finishes the current apply, starts nothing else, and releases its leases', async (t) => {
   const host = toyHost(t)
   const stop = new AbortController()
   host.before((script) => script.includes('flock -w 600') && stop.abort())
@@ -386,7 +386,7 @@ for (const [victim, error] of [
   ['before', /differs|converge/],
   ['after', /^changed after the plan/],
 ] as const)
-  test(`finds what a change breaks in a play ${victim} it`, async (t) => {
+  test(`detects what a change breaks in a play ${victim} it`, async (t) => {
     const { exit, errors } = await toyRun([toyHost(t)], {
       before: (dir) => [note(`${dir}/before`)],
       change: (dir) => [bringer(`${dir}/package`, { [`${dir}/${victim}`]: 'x' })],

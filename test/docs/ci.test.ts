@@ -35,7 +35,7 @@ const plans: readonly [event: string, site: number, job: number][] = [
   ['schedule', 2, 2],
 ]
 for (const [event, site, job] of plans)
-  test(`GitHub: exit ${site} of the plan is exit ${job} on ${event}, and the report is shown`, async (t) => {
+  test(`GitHub: plan exit ${site} becomes job exit ${job} on ${event}, and the report is shown`, async (t) => {
     const dir = directory(t)
     const npx = `npx() { echo "$*" >called; echo report >"$RUNNER_TEMP/plan.md"; return ${site}; }\n`
     const env = { RUNNER_TEMP: dir, GITHUB_STEP_SUMMARY: join(dir, 'summary'), GITHUB_EVENT_NAME: event }
@@ -50,7 +50,7 @@ const keeping: readonly [name: string, script: string][] = [
   ['GitLab', gitlab.apply.after_script.join('\n')],
 ]
 for (const [name, script] of keeping)
-  test(`${name}: secrets that a run made are pushed, and nothing else is committed`, async (t) => {
+  test(`${name}: pushes the secrets that a run generated, and commits nothing else`, async (t) => {
     const dir = directory(t)
     const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: dir, encoding: 'utf8' }).trim()
     git('init', '--quiet', '--bare', '--initial-branch=main', 'remote.git')
@@ -70,7 +70,7 @@ for (const [name, script] of keeping)
     t.is(git('-C', 'remote.git', 'show', 'main:secrets.age'), 'new')
   })
 
-test('GitLab: exit 2 is an alarm by night only', (t) => {
+test('GitLab: exit 2 raises an alarm only in the nightly run', (t) => {
   t.deepEqual(gitlab.plan.allow_failure, { exit_codes: 2 })
   t.is(gitlab.drift.allow_failure, undefined)
   t.deepEqual(gitlab.drift.script, gitlab.plan.script)

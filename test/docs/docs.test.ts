@@ -18,7 +18,7 @@ const helpOf = async (script: string, ...words: readonly string[]): Promise<stri
   return stdout
 }
 
-test('each playbook that docs name exists, and knows the flags that they give it', async (t) => {
+test('each playbook in the docs exists and accepts the documented flags', async (t) => {
   // up to the end of the command: a comment, or what `lab.mjs ssh` runs on a machine
   const commands = found(/playbooks\/([a-z-]+)\.mjs((?: (?!-- |#|\|)[^\s`]+)*)/g).map(({ page, match }) => {
     const [, playbook = '', rest = ''] = match
@@ -48,20 +48,20 @@ test('each playbook that docs name exists, and knows the flags that they give it
   t.true(commands.length > 20)
 })
 
-test('a page is printed by its name, with or without its folder', async (t) => {
+test('prints a page by name, with or without its folder', async (t) => {
   const text = readFileSync(join(projectRoot, 'docs/roles/haproxy.md'), 'utf8')
   for (const name of ['roles/haproxy', 'haproxy'])
     t.deepEqual(await runHere('commands/caravan.mjs', ['docs', name]), { status: 0, stdout: text, stderr: '' })
   t.is((await runHere('commands/caravan.mjs', ['docs', 'roles/haprxy'])).status, 1)
 })
 
-test('each script of npm that docs name exists', (t) => {
+test('each npm script in the docs exists', (t) => {
   const { scripts } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8'))
   const wrong = found(/npm run (?:-s )?([a-z:]+)/g).filter(({ match }) => !((match[1] ?? '') in scripts))
   t.deepEqual(wrong, [])
 })
 
-test('each link of docs leads to a file, and to a heading where it names one', (t) => {
+test('each link in the docs points to an existing file and heading', (t) => {
   const anchors = (text: string) =>
     [...text.matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
       title

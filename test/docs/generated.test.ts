@@ -3,7 +3,7 @@ import { withGenerated } from '../../docs/tables/generated.ts'
 
 const page = 'a\n<!-- x: made by npm run schema -->\nold\n<!-- end -->\nb\n<!-- end -->\n'
 
-test('what is generated replaces what is between its marks, and nothing else', (t) => {
+test('replaces only the text between the markers', (t) => {
   const made = withGenerated(page, 'x', 'new $& $1')
   t.is(
     made,
@@ -12,7 +12,7 @@ test('what is generated replaces what is between its marks, and nothing else', (
   t.is(withGenerated(made, 'x', 'old'), page)
 })
 
-test('a page without the marks is an error, so that nothing is thought to be up to date', (t) => {
+test('rejects a page without markers, so that it does not pass as up to date', (t) => {
   t.throws(() => withGenerated(page, 'y', ''), { message: /lacks the marks .* y: made by/ })
   t.throws(() => withGenerated('<!-- x: made by npm run schema -->\n', 'x', ''), { message: /lacks the marks/ })
 })

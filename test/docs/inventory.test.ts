@@ -6,7 +6,7 @@ import { readInventory } from '../../core/inventory/read.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { plays } from '../../playbooks/plays.mjs'
 
-test('the inventory of docs is one, with the vars that it says', (t) => {
+test('the inventory in the docs is valid and gives the documented vars', (t) => {
   const page = readFileSync(join(projectRoot, 'docs/inventory.md'), 'utf8')
   const dir = mkdtempSync(join(tmpdir(), 'caravan-docs-'))
   t.teardown(() => rmSync(dir, { recursive: true }))

@@ -23,14 +23,14 @@ const run = (seconds: number, took: Readonly<Record<string, number>>): RecordedR
   })),
 })
 
-test('an estimate is what the slowest host takes, with the waits of the largest run', (t) => {
+test('estimates from the slowest host, plus the waits of the largest run', (t) => {
   const runs = [run(30, { 'package a': 10, 'file b': 5 })]
   const hosts = { 'node-1': [planned('package a'), planned('file b')], 'node-2': [planned('file b')] }
   t.is(estimateOf(hosts, runs), 30)
   t.is(estimateOf({ 'node-2': [planned('file b')] }, runs), 10)
 })
 
-test('there is none where most changes are new, or nothing changes', (t) => {
+test('gives no estimate when most changes are new or nothing changes', (t) => {
   const runs = [run(30, { 'package a': 10 })]
   t.is(estimateOf({ 'node-1': [planned('package a'), planned('file b')] }, runs), undefined)
   t.is(estimateOf({ 'node-1': [planned('ready x', 'wait')] }, runs), undefined)

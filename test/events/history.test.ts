@@ -26,7 +26,7 @@ const events: readonly RunEvent[] = [
 ]
 const recorded = (time: string): string => events.map((event) => jsonLine(event, new Date(time))).join('')
 
-test('a record tells what was applied, as it was planned, and how it ended', (t) => {
+test('a record shows the applied changes as planned, and the result', (t) => {
   const time = '2026-11-22T20:00:00.000Z'
   const unplanned = { ...planned, resource: 'file /etc/y', at: '', kind: 'provisional', changes: [] } as const
   t.deepEqual(parseRun('run-1', recorded(time)), {
@@ -46,7 +46,7 @@ test('a record tells what was applied, as it was planned, and how it ended', (t)
   })
 })
 
-test('records that are cut off are read as far as they go', (t) => {
+test('reads a truncated record as far as possible', (t) => {
   const whole = recorded('2026-11-22T20:00:00.000Z')
   for (let length = 0; length < whole.length; length += 37) {
     const { applied, exit, unreadable } = parseRun('x', whole.slice(0, length))
@@ -54,7 +54,7 @@ test('records that are cut off are read as far as they go', (t) => {
   }
 })
 
-test('runs are read newest first, and a directory that does not exist has none', (t) => {
+test('reads runs newest first, and returns none for a missing directory', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-history-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   writeFileSync(join(directory, 'a.ndjson'), recorded('2026-11-22T20:00:00.000Z'))
@@ -67,7 +67,7 @@ test('runs are read newest first, and a directory that does not exist has none',
   t.deepEqual(readRuns(join(directory, 'none')), [])
 })
 
-test('lines that only look like events, and a record that is a directory, are passed over and counted', (t) => {
+test('skips and counts invalid event lines, and a record that is a directory', (t) => {
   const time = '"time":"2026-11-22T20:00:00.000Z"'
   const lines = [
     `{"event":"start","playbook":{},"hosts":{},${time}}`,

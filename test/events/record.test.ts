@@ -23,7 +23,7 @@ const record = async (recordDir: string, events: readonly RunEvent[], json = fal
 }
 
 for (const [name, events] of Object.entries({ planned: recorded('check'), applied: recorded('apply') })) {
-  test(`a run that ${name} something leaves all its events, for its owner alone`, async (t) => {
+  test(`records all events of a run that ${name} something, readable only by the owner`, async (t) => {
     const directory = join(newDirectory(t), 'runs')
     await record(directory, events)
     const file = join(directory, readdirSync(directory)[0] ?? '')
@@ -36,13 +36,13 @@ for (const [name, events] of Object.entries({ planned: recorded('check'), applie
   })
 }
 
-test('a run that finds everything right leaves no record, not even a directory', async (t) => {
+test('a run without drift leaves no record, not even a directory', async (t) => {
   const directory = newDirectory(t)
   await record(join(directory, 'runs'), recorded('quiet'))
   t.deepEqual(readdirSync(directory), [])
 })
 
-test('the record is there while the run is still going on', (t) => {
+test('the record exists while the run is in progress', (t) => {
   const directory = newDirectory(t)
   const { ui } = capturedUi({ recordDir: directory })
   const events = recorded('apply').filter(({ event }) => event !== 'summary')
@@ -58,7 +58,7 @@ test('several runs of one playbook leave a record each', async (t) => {
   t.is(readFileSync(join(directory, 'second.ndjson'), 'utf8').trim().split('\n').length, rest.length + 1)
 })
 
-test('the newest 50 are kept, and nothing else is touched', async (t) => {
+test('keeps the newest 50 records, and touches nothing else', async (t) => {
   const directory = newDirectory(t)
   for (let i = 1; i <= 60; i++) {
     const file = join(directory, `old-${i}.ndjson`)
@@ -75,7 +75,7 @@ test('the newest 50 are kept, and nothing else is touched', async (t) => {
   t.true(left.includes('notes.txt'))
 })
 
-test('a record that cannot be written is one warning, and the run goes on', async (t) => {
+test('warns once and continues when the record cannot be written', async (t) => {
   const directory = join(newDirectory(t), 'runs')
   writeFileSync(directory, 'a file is in the way')
   const { stdout, stderr } = await record(directory, recorded('apply'))
@@ -93,7 +93,7 @@ test('a run id never names a file outside of the directory', async (t) => {
   t.deepEqual(readdirSync(directory), ['__.._x_.ndjson'])
 })
 
-test('a directory that others could read is closed', async (t) => {
+test('restricts a readable record directory to its owner', async (t) => {
   const directory = newDirectory(t)
   chmodSync(directory, 0o755)
   await record(directory, recorded('check'))

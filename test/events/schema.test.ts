@@ -12,7 +12,7 @@ import { checkLine } from './check-line.ts'
 const docs = readFileSync(new URL('../../docs/events.md', import.meta.url), 'utf8')
 const example = /```json\n(.*?)```/s.exec(docs)?.[1]?.trim().split('\n') ?? []
 
-test('the example of docs/events.md is a recorded run, keeps to the schema and has every event', (t) => {
+test('the example in docs/events.md is a recorded run, matches the schema and has every event', (t) => {
   const events = example.map(checkLine)
   t.deepEqual(
     [...new Set(events.map(({ event }) => event))].sort(),
@@ -25,7 +25,7 @@ test('the example of docs/events.md is a recorded run, keeps to the schema and h
   t.deepEqual(events, recorded('example'))
 })
 
-test('a run loads the types of events alone: nothing that it tells is checked while it works', (t) => {
+test('a run imports only the event types, and does not validate events at run time', (t) => {
   const loads = (file: string): boolean =>
     [...readFileSync(join(projectRoot, file), 'utf8').matchAll(/^import (?!type ).* from '(\..*)'$/gm)].some(
       ([, path = '']) => join(dirname(file), path) === 'core/events/schema.ts',
@@ -35,7 +35,7 @@ test('a run loads the types of events alone: nothing that it tells is checked wh
   ])
 })
 
-test('the schema is not content with anything', (t) => {
+test('the schema rejects invalid events', (t) => {
   const [start = ''] = example
   t.throws(() => checkLine(start.replace('"check":false,', '')))
   t.throws(() => checkLine(start.replace('"check"', '"more":1,"check"')))
@@ -56,7 +56,7 @@ for (const name of ['quiet', 'drift', 'apply', 'foreign', 'failing'] as const) {
   })
 }
 
-test('the last line of --json begins as it was promised', async (t) => {
+test('the last line of --json begins with the documented prefix', async (t) => {
   const last = (await rendered(recorded('quiet'), { json: true })).trim().split('\n').at(-1) ?? ''
   t.regex(
     last,

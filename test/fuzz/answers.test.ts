@@ -121,7 +121,7 @@ const own = ['toString', 'constructor', '__proto__'].map((key) => [
 
 for (const [index, sample] of samples.entries()) {
   const title = sample('/tmp')[0]?.type.name ?? ''
-  test(`what a probe printed, changed: ${title}`, async (t) => {
+  test(`handles mutated probe output: ${title}`, async (t) => {
     t.timeout(600_000)
     const dir = sandbox(t)
     mkdirSync(join(dir, 'd'))
@@ -158,7 +158,7 @@ for (const [index, sample] of samples.entries()) {
   })
 }
 
-test('what a host says about itself, changed', async (t) => {
+test('handles mutated host facts', async (t) => {
   const { stdout } = await fragment(factsFragment.replaceAll('set -e', ''))
   const genuine = stdout.includes('systemd') ? stdout : `${stdout}systemd 252\n`
   const node = { ...host('a', 'a'), privateIp: '127.0.0.1' }
@@ -189,4 +189,4 @@ const attempted = <T>(work: () => T, allowed: new (...args: never[]) => Error = 
 }
 
 let slowest = 0
-test.after('no answer took a second', (t) => t.true(slowest < 1000, `${slowest.toFixed()} ms`))
+test.after('parses every answer in less than a second', (t) => t.true(slowest < 1000, `${slowest.toFixed()} ms`))

@@ -77,7 +77,7 @@ for (const attack of chosen())
     if (attack !== 'a lease of 10 MiB') t.deepEqual(war.good, before.good)
   })
 
-test('its words are as harmless in --json', async (t) => {
+test('hostile host output is also harmless in --json', async (t) => {
   const { screen } = await attacked(t, 'escape codes as state', true)
   t.true(screen.includes('\\u001b]52;c;b3duZWQ='))
   t.deepEqual(screen.match(strange) ?? [], [])

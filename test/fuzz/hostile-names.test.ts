@@ -25,7 +25,7 @@ const names: Readonly<Record<string, (text: string) => unknown>> = {
   'dead-man switch': (text) => underDeadMan({ name: text, save: '', restore: '' }),
 }
 for (const [title, declared] of Object.entries(names))
-  test(`a hostile name is refused: ${title}`, (t) => {
+  test(`rejects a hostile name: ${title}`, (t) => {
     for (const text of texts(140, 500)) {
       if (/^[A-Za-z0-9_.:+~@-]*$/.test(text)) continue
       t.throws(() => declared(text), { instanceOf: DeclarationError }, JSON.stringify(text))

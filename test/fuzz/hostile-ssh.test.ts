@@ -44,7 +44,7 @@ const underSsh = (t: ExecutionContext, script: string) => {
 
 // One after the other: each puts its own ssh in front of the others'.
 for (const [title, script, message] of speeches)
-  test.serial(`ssh says: ${title}`, async (t) => {
+  test.serial(`handles hostile ssh output: ${title}`, async (t) => {
     const began = performance.now()
     const run = underSsh(t, script).run('echo hello', { timeout: 20 })
     const error = await run.then(

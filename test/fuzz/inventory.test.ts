@@ -43,7 +43,7 @@ const found: readonly [title: string, text: string, message: RegExp][] = [
   ['aliases of aliases', bomb(9, 9), /^inventory.yaml:1:1: Excessive alias count/],
 ]
 for (const [title, text, message] of found)
-  test(`refused: ${title}`, (t) => {
+  test(`rejects: ${title}`, (t) => {
     t.is(outcome(text), 'refused')
     t.throws(() => parseInventory(text, FILE, options), { message })
   })
@@ -55,10 +55,10 @@ const refusedBySsh = [
   'address: a, hostKeys: [". ="]',
 ]
 for (const fields of refusedBySsh)
-  test(`refused with its place: ${fields}`, (t) =>
+  test(`rejects and reports the location: ${fields}`, (t) =>
     t.is(outcome(`hosts: { a: { privateIp: 10.33.0.2, ${fields} } }`), 'refused'))
 
-test('a key below ~ is one of your home', (t) => {
+test('resolves a key path under ~ to your home directory', (t) => {
   const text = 'hosts: { a: { address: a, privateIp: 10.33.0.2, identityFile: ~/.ssh/id } }'
   t.is(parseInventory(text, FILE, options).hosts[0]?.ssh.identityFile, join(homedir(), '.ssh/id'))
 })
@@ -68,7 +68,7 @@ const timed = (text: string): readonly [came: string, milliseconds: number] => {
   return [outcome(text), performance.now() - began]
 }
 
-test('mutated inventories are valid, or refused with a place for each problem', async (t) => {
+test('mutated inventories are valid, or rejected with a location for each problem', async (t) => {
   t.timeout(20 * 60_000)
   const warnings: string[] = []
   const warned = ({ message }: Error) => warnings.push(message)

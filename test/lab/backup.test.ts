@@ -24,7 +24,7 @@ saySkipped('a month of backups, restores that are cut off, and all three machine
 
 let store: Awaited<ReturnType<typeof startStore>>
 
-test.before('a cluster that has a place for its backups', async (t) => {
+test.before('sets up a cluster with a backup store', async (t) => {
   await labUp({ nodes: NODES.length, log: t.log })
   store = await startStore()
   await provideKey(t)
@@ -49,7 +49,7 @@ const names = async (): Promise<readonly string[]> => (await playbook('backup', 
 const refusalOf = async (t: ExecutionContext, name: string, ...args: readonly string[]): Promise<string> =>
   (await t.throwsAsync<Error & { stderr: string }>(playbook(name, ...args)))?.stderr ?? ''
 
-test('one server takes a backup, which can be restored; where one byte is changed that is found', async (t) => {
+test('one server takes a restorable backup, and one changed byte is detected', async (t) => {
   const token = await secret('consul-management-token')
   t.regex(await askConsul('node-1', token, '/v1/kv/backup-test', '-X PUT -d 1'), /200$/)
   t.regex(await playbook('status', '--verbose', '--roles', 'backup', '--vars', PLACE), /\d min without one/)
@@ -71,7 +71,7 @@ test('one server takes a backup, which can be restored; where one byte is change
   await askConsul('node-1', token, '/v1/kv/backup-test', '-X DELETE')
 })
 
-test('backups of older versions are read by the agents of today', async (t) => {
+test('current agents read backups from older versions', async (t) => {
   for (const { name, encrypted } of OLD) {
     const opened = Buffer.from((await openArchive(name, encrypted, oldIdentity(t))).content).toString('base64')
     const told = await on('node-1', `base64 -d <<'END' | ${PROGRAM} verify\n${opened}\nEND`)
@@ -96,7 +96,7 @@ slow('keeps hourly, daily and weekly backups of a month, and the oldest one can 
   await sql('DROP TABLE kept')
 })
 
-test('nothing is replaced where the store fails, or the tables of a backup lack a shard', async (t) => {
+test('replaces nothing when the store fails or a table in the backup lacks a shard', async (t) => {
   await fill('good', 'one', 'two', 'three')
   await playbook('backup', 'now')
   const good = (await names()).at(-1) ?? ''
@@ -132,7 +132,7 @@ test('status reports why a drill failed, until one succeeds', async (t) => {
   t.regex(await status(), new RegExp(`proved by a restore +\\d+ min old: ${(await names()).at(-1)?.slice(0, 12)}`))
 })
 
-slow('restores that are cut off at five moments bring back what there was', async (t) => {
+slow('recovers all data when a restore is interrupted at five different points', async (t) => {
   t.timeout(2 * HOUR)
   await fill('of old', 'one', 'two', 'three')
   await playbook('backup', 'now')
@@ -162,7 +162,7 @@ slow('restores that are cut off at five moments bring back what there was', asyn
   await patiently(() => playbook('status'), 120)
 })
 
-slow('all machines wiped: `site`, then `restore`, and keys, jobs, variables and rows are back', async (t) => {
+slow('`site` and `restore` recover keys, jobs, variables and rows after all machines are wiped', async (t) => {
   await fill('of old', 'one', 'two', 'three')
   const there = await content()
   await playbook('backup', 'now')

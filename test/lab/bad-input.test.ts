@@ -26,7 +26,7 @@ const siteWith = (title: string, edit: Edit, ...args: readonly string[]): Promis
 const drift = 'echo "10.33.0.9 stray" >>/etc/hosts; sed -i s/10.33.0.3/10.33.0.8/ /etc/hosts'
 const fixed = "sed -i '/stray/d; s/10.33.0.8/10.33.0.3/' /etc/hosts"
 
-test.before('a converged lab with users that may little', async (t) => {
+test.before('sets up a converged lab with unprivileged users', async (t) => {
   await hostsConverged(t)
   await on(
     NODE,
@@ -178,7 +178,7 @@ const settingsOfDocker: readonly (readonly [title: string, settings: string, mes
   ['a value of a wrong type', '{"max-concurrent-downloads": "3"}', /cannot unmarshal string/],
 ]
 for (const [title, settings, message] of settingsOfDocker)
-  test(`docker is given ${title}: its own words are shown, and nothing is changed`, async (t) => {
+  test(`shows Docker's own error and changes nothing when Docker is given ${title}`, async (t) => {
     const before = await on(NODE, `sha256sum ${DAEMON}; systemctl show -p InvocationID docker`)
     const ran = await hostSite(['--yes', '--limit', NODE, '--vars', `docker.settings=${settings}`])
     t.is(ran.exit, 1)
@@ -188,7 +188,7 @@ for (const [title, settings, message] of settingsOfDocker)
     t.is(await on(NODE, `sha256sum ${DAEMON}; systemctl show -p InvocationID docker`), before)
   })
 
-test('what others put over a unit is named before anything is changed', async (t) => {
+test('reports a foreign override of a unit before any change', async (t) => {
   const dropIn = '/etc/systemd/system/docker.service.d/log.conf'
   const line = '/usr/sbin/dockerd -H fd:// --log-driver journald'
   await on(

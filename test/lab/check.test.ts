@@ -45,7 +45,7 @@ test('--roles docker --limit node-2 touches nothing else', async (t) => {
   await hostsConverged(t)
 })
 
-test('with a machine off the others converge, and the run says which one is missing and why', async (t) => {
+test('converges the other machines when one is off, and reports which one and why', async (t) => {
   await hostsConverged(t)
   await Promise.all(['node-1', 'node-3'].map((name) => on(name, breakBase)))
   await labStop('node-2')

@@ -39,7 +39,7 @@ const only = (servers: readonly string[], nodes: number) => (inventory: Inventor
   inventory.vars.crate = { ...inventory.vars.crate, nodes }
 }
 
-slow('one node of one', async (t) => {
+slow('converges a single-node cluster', async (t) => {
   await labReset({ nodes: 1, log: t.log })
   const alone = only(['node-1'], 1)
   good(t, await siteWith(alone, '--yes'))
@@ -61,37 +61,34 @@ slow('kill -9 in the middle of a first boot: the next run completes it', async (
   }
 })
 
-slow(
-  'without secrets.age, or with another identity, a running cluster is not touched; docker needs neither',
-  async (t) => {
-    const [file, away] = [join(labDir(), 'secrets.age'), join(room, 'secrets.age')]
-    renameSync(file, away)
-    try {
-      const refused = await site(['--yes'])
-      t.is(refused.exit, 1)
-      t.regex(
-        `${refused.stderr}${refused.errors.join('\n')}`,
-        /secrets\.age is missing, but node-\d is a server of an established cluster/,
-      )
-      t.is((await site(['--check', '--roles', 'docker'])).exit, 0)
-    } finally {
-      renameSync(away, file)
-    }
-    const identity = join(room, 'identity')
-    writeFileSync(identity, `${await generateIdentity()}\n`, { mode: 0o600 })
-    await siteWith(asItIs, '--check')
-    process.env.CARAVAN_AGE_IDENTITY = identity
-    const other = await site(['--inventory', join(labDir(), 'own.yaml'), '--yes'])
-    t.is(other.exit, 1)
+slow('does not touch a running cluster without secrets.age or the right identity; docker needs neither', async (t) => {
+  const [file, away] = [join(labDir(), 'secrets.age'), join(room, 'secrets.age')]
+  renameSync(file, away)
+  try {
+    const refused = await site(['--yes'])
+    t.is(refused.exit, 1)
     t.regex(
-      `${other.stderr}${other.errors.join('\n')}`,
-      /secrets\.age cannot be opened: it is encrypted to other recipients/,
+      `${refused.stderr}${refused.errors.join('\n')}`,
+      /secrets\.age is missing, but node-\d is a server of an established cluster/,
     )
-    t.is((await site(['--inventory', join(labDir(), 'own.yaml'), '--check', '--roles', 'docker'])).exit, 0)
-  },
-)
+    t.is((await site(['--check', '--roles', 'docker'])).exit, 0)
+  } finally {
+    renameSync(away, file)
+  }
+  const identity = join(room, 'identity')
+  writeFileSync(identity, `${await generateIdentity()}\n`, { mode: 0o600 })
+  await siteWith(asItIs, '--check')
+  process.env.CARAVAN_AGE_IDENTITY = identity
+  const other = await site(['--inventory', join(labDir(), 'own.yaml'), '--yes'])
+  t.is(other.exit, 1)
+  t.regex(
+    `${other.stderr}${other.errors.join('\n')}`,
+    /secrets\.age cannot be opened: it is encrypted to other recipients/,
+  )
+  t.is((await site(['--inventory', join(labDir(), 'own.yaml'), '--check', '--roles', 'docker'])).exit, 0)
+})
 
-slow('with one server dead the living ones are changed, but for what would end the quorum', async (t) => {
+slow('changes the live servers while one is dead, except for changes that would break the quorum', async (t) => {
   const living = NODES.slice(0, 2)
   const limit = ['--limit', living.join(',')]
   await labStop('node-3')
@@ -170,7 +167,7 @@ slow(
   },
 )
 
-slow('expose: management opens exactly the named ports more', async (t) => {
+slow('expose: management opens exactly the named extra ports', async (t) => {
   const exposed = (inventory: Inventory) => {
     inventory.cluster = { ...inventory.cluster, expose: 'management', firewall: 'external' }
   }
@@ -187,7 +184,7 @@ slow('expose: management opens exactly the named ports more', async (t) => {
   )
 })
 
-slow('the set of the hand-written set-up converges, and is upgraded one step', async (t) => {
+slow('the version set of the hand-written setup converges, and upgrades by one step', async (t) => {
   const seed = (inventory: Inventory) => {
     // Consul 1.16 cannot be built here
     inventory.versions = { ...inventory.versions, ...{ set: 'seed', nomad: '1.6.1', consul: '1.14.5' } }

@@ -13,7 +13,7 @@ saySkipped('all three rebooted')
 
 let [consul, nomad] = ['', '']
 
-test.before('a converged cluster, with a job in bridge mode on every node', async (t) => {
+test.before('sets up a converged cluster with a bridge-mode job on every node', async (t) => {
   await converged(t)
   ;[consul, nomad] = await Promise.all([secret('consul-management-token'), secret('nomad-management-token')])
   await runJob(nomad)
@@ -26,7 +26,7 @@ test.after.always('as it was', async (t) => {
 
 type Raft = { Servers: { Node: string; Leader: boolean; Voter: boolean }[] }
 
-test('three servers of each vote, and every client is ready with docker and its private address', async (t) => {
+test('Consul and Nomad have three voters each, and every client is ready with Docker and its private IP', async (t) => {
   for (const name of NODES)
     for (const answer of [
       await askConsul(name, consul, '/v1/operator/raft/configuration'),
@@ -78,7 +78,7 @@ test('rejects a client without a token and a certificate', async (t) => {
   )
 })
 
-test('from outside only SSH answers, and no UDP socket is on a public or wildcard address but DHCP', async (t) => {
+test('only SSH answers from outside, and only DHCP has a UDP socket on a public or wildcard address', async (t) => {
   for (const name of NODES) {
     t.deepEqual(await openPorts(nodeNamed(name).address), [22], name)
     const sockets = (await on(name, "ss -Hlun | awk '{print $4}'")).split('\n')
@@ -91,7 +91,7 @@ test('from outside only SSH answers, and no UDP socket is on a public or wildcar
 
 const names = ['consul.service.consul', PUBLIC_NAME]
 
-test('the names of the cluster and of the world are known on each host and inside of a container there', async (t) => {
+test('resolves cluster names and public names on each host and in its containers', async (t) => {
   for (const name of NODES)
     for (const asked of names) {
       t.regex(await on(name, `getent ahostsv4 ${asked}`), /^\d+\.\d+\.\d+\.\d+ /, `${name}: ${asked}`)
@@ -99,7 +99,7 @@ test('the names of the cluster and of the world are known on each host and insid
     }
 })
 
-test('with node-1 off, the others still know them', async (t) => {
+test('the other hosts still resolve names while node-1 is off', async (t) => {
   await labStop('node-1')
   for (const name of NODES.slice(1))
     for (const asked of names) {
@@ -112,7 +112,7 @@ test('with node-1 off, the others still know them', async (t) => {
   t.is((await site(['--yes', '--lock-wait', '60'])).exit, 0)
 })
 
-slow('all three rebooted at once come back by themselves, and the next run changes nothing', async (t) => {
+slow('all three hosts recover from a simultaneous reboot, and the next run changes nothing', async (t) => {
   await labReboot(...NODES)
   await eventually('node-1', 'dig +short +time=1 +tries=1 @127.0.0.1 -p 8600 nomad.service.consul | grep -q .', 180)
   for (const name of NODES) await eventually(name, lookUpInside(names[0] ?? ''), 120)
@@ -124,20 +124,20 @@ slow('all three rebooted at once come back by themselves, and the next run chang
   for (const name of NODES) t.like(run.summary?.hosts[name], { changed: 0, failed: 0 }, name)
 })
 
-test('status finds all well, and what is asked inside of containers too', async (t) => {
+test('status reports a healthy cluster, including the checks inside containers', async (t) => {
   // a machine of the test before was off: its CrateDB may still be on its way
   const told = await patiently(() => playbook('status', '--deep'), 120)
   t.regex(told, /all is well$/, told)
 })
 
-test('a service of a job is found by SRV, with its dynamic ports on private addresses', async (t) => {
+test('resolves a service of a job through SRV, with dynamic ports on private addresses', async (t) => {
   for (const name of NODES) t.is(await eventually(name, askService, 90), '3', name)
 })
 
 const textsIn = (...directory: readonly string[]): readonly string[] =>
   readdirSync(join(labDir(), ...directory)).map((name) => readFileSync(join(labDir(), ...directory, name), 'latin1'))
 
-test('no secret is in what is told, kept or readable', async (t) => {
+test('no secret appears in output, records or readable files', async (t) => {
   const values = await secretLines()
   const vars = ['--vars', 'consul.raftMultiplier=4', '--vars', 'nomad.logLevel=DEBUG']
   const told = await site(['--check', '--verbose', '--diff', ...vars])

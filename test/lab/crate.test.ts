@@ -35,7 +35,7 @@ const kill = (name: string) => on(name, `docker kill $(${CONTAINER}) >/dev/null`
 const changesNothing = async (t: ExecutionContext, ...args: readonly string[]) =>
   changedNothing(t, await site(['--yes', ...args]))
 
-test('three nodes on three hosts in one cluster; again nothing changes, in one round trip', async (t) => {
+test('forms one cluster of three nodes on three hosts; a rerun changes nothing in one round trip', async (t) => {
   await converged(t)
   t.deepEqual(
     (await nodes()).map((line) => line.split(' ')[0]),
@@ -45,7 +45,7 @@ test('three nodes on three hosts in one cluster; again nothing changes, in one r
   t.regex(await playbook('status', '--roles', 'storage,crate'), /all is well$/)
 })
 
-test('the same index comes back to its data: task kill, restart of Nomad, restart of Docker', async (t) => {
+test('each index keeps its data after a task kill, a Nomad restart and a Docker restart', async (t) => {
   await converged(t)
   const before = await nodes()
   await kill('node-2')
@@ -58,7 +58,7 @@ test('the same index comes back to its data: task kill, restart of Nomad, restar
   t.deepEqual(await nodes(), before, 'after a restart of Docker')
 })
 
-slow('the same index comes back to its data: a reboot, and a reboot of all', async (t) => {
+slow('each index keeps its data after a reboot of one host and of all hosts', async (t) => {
   await converged(t)
   const before = await nodes()
   await labReboot('node-2')
@@ -154,7 +154,7 @@ while sleep 0.3; do ask red '{"stmt":"SELECT count(*) FROM sys.health WHERE heal
   }
 }
 
-test('another heap rolls one node at a time: each keeps its data, never RED, no request fails, no row is lost', async (t) => {
+test('rolls out a heap change node by node, with no lost data, RED status or failed request', async (t) => {
   await converged(t)
   const before = await nodes()
   await sql('CREATE TABLE used (id INTEGER PRIMARY KEY) WITH (number_of_replicas = 1)')
@@ -183,7 +183,7 @@ test('another heap rolls one node at a time: each keeps its data, never RED, no 
   t.true(careless.red > 0)
 })
 
-slow('an image that cannot be pulled: the reason, and never again by itself', async (t) => {
+slow('reports why an image cannot be pulled, and does not resubmit the job', async (t) => {
   await converged(t)
   const { image } = parse(readFileSync(labInventory(), 'utf8')).vars.crate
   const vars = ['--vars', `crate.image=${image}-nowhere`, '--vars', 'crate.healthyDeadline=20']
@@ -198,7 +198,7 @@ slow('an image that cannot be pulled: the reason, and never again by itself', as
   t.is((await nodes()).length, 3)
 })
 
-slow('a volume on a device: formatted when blank, and without it nothing starts and nothing is written', async (t) => {
+slow('formats a blank volume device, and starts and writes nothing when the device is missing', async (t) => {
   await converged(t)
   const room = mkdtempSync(join(tmpdir(), 'caravan-volume-'))
   const [image, device] = [join(room, 'volume'), '/dev/disk/by-id/scsi-0HC_Volume_2']

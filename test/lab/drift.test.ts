@@ -190,7 +190,7 @@ const units = ['docker', 'caravan-mss-clamp'] as const
 const invocations = () => Promise.all(units.map((unit) => invocationOf(NODE, unit)))
 const container = () => on(NODE, "docker inspect -f '{{.State.Running}} {{.State.Pid}} {{.State.StartedAt}}' survivor")
 
-test.before('a converged lab with a container that runs', async (t) => {
+test.before('sets up a converged lab with a running container', async (t) => {
   await hostsConverged(t)
   // Nomad asks Docker again and again, and by its socket would start what a test stops
   await on(NODE, 'systemctl stop nomad 2>/dev/null || :')
@@ -237,6 +237,6 @@ for (const round of rounds) {
   })
 }
 
-test('drift: with everything fixed, nothing is found', async (t) => {
+test('drift: finds nothing after everything is fixed', async (t) => {
   t.is((await hostSite(['--check', '--limit', NODE, '--vars', 'docker.logMaxFiles=5'])).exit, 0)
 })

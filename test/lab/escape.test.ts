@@ -41,7 +41,7 @@ const asBase64 = (values: readonly string[]) => values.map((value) => Buffer.fro
 const expandable = 'Environment=HOME=/expanded x=expanded'
 
 for (const prefix of ['', ':'] as const)
-  test(`each argument of a command line arrives as it was (prefix "${prefix}")`, async (t) => {
+  test(`each command line argument arrives unchanged (prefix "${prefix}")`, async (t) => {
     const dollar = prefix === '' ? '$$' : '$'
     const { lines, values } = linesOf(
       400,
@@ -52,14 +52,14 @@ for (const prefix of ['', ':'] as const)
     t.deepEqual(await printedBy([expandable, ...lines]), asBase64(values))
   })
 
-test('each variable of the environment arrives as it was', async (t) => {
+test('each environment variable arrives unchanged', async (t) => {
   const { lines, values } = linesOf(400, (index) => `Environment=A=a V${index}=<%= it.value %> "W=<%= it.value %>"`)
   t.is(values.length, 400)
   const show = `ExecStart=/bin/sh -c 'for i in $(seq 0 399); do printenv V$i | head -c -1 | base64 -w 0; echo; done'`
   t.deepEqual(await printedBy([expandable, ...lines, show.replaceAll('$', '$$$$')]), asBase64(values))
 })
 
-test('each description is shown as it was', async (t) => {
+test('each description is shown unchanged', async (t) => {
   const { lines, values } = linesOf(60, () => 'Description=about <%= it.value %>')
   const printed = await on(
     NODE,

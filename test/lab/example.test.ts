@@ -19,7 +19,7 @@ const uptime = (...args: readonly string[]): Promise<{ code: number; stdout: str
     ({ code, stdout, stderr }) => ({ code, stdout, stderr }),
   )
 
-test('a playbook of one’s own prints what it found on each host, also under --check', async (t) => {
+test('a custom playbook prints its findings for each host, also under --check', async (t) => {
   await labUp({ nodes: NODES.length, log: t.log })
   const { code, stdout, stderr } = await uptime('--lab', '--check')
   t.is(code, 0, stderr)
@@ -30,7 +30,7 @@ test('a playbook of one’s own prints what it found on each host, also under --
   t.is((await uptime('--lab', '--limit', 'node-2')).stdout.trimEnd().split('\n').length, 1)
 })
 
-test('each host that fails is told by its name, after what the others said', async (t) => {
+test('names each failed host after the output of the other hosts', async (t) => {
   await labUp({ nodes: NODES.length, log: t.log })
   const room = mkdtempSync(join(tmpdir(), 'caravan-example-'))
   t.teardown(() => rmSync(room, { recursive: true }))

@@ -47,7 +47,7 @@ const started = `for unit in docker caravan-mss-clamp; do systemctl show -p Acti
 
 let events = 0
 
-test.before('a converged lab, and how much such a run has to tell', async (t) => {
+test.before('sets up a converged lab and counts the events of a run', async (t) => {
   t.log(`CARAVAN_SEED=${seed}`)
   if (!FULL) t.log('skipped: 27 of 30 kills, which take a quarter of an hour; npm run test:lab:full has them')
   await hostsConverged(t)

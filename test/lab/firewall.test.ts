@@ -25,7 +25,7 @@ const withoutNode3 = (): string => {
 test.before((t) => converged(t, ...ROLE))
 test.after.always('as it was', (t) => converged(t, ...ROLE))
 
-test.serial('a port that no role asked for is open to hosts of the cluster alone, SSH to others too', async (t) => {
+test.serial('only cluster hosts reach a port that no role declares, and SSH is open to all', async (t) => {
   const run = await site(['--yes', ...ROLE, '--inventory', withoutNode3(), '--vars', 'crate.nodes=2'])
   t.is(run.exit, 0, run.errors.join('\n'))
   const { privateIp } = nodeNamed('node-1')
@@ -38,7 +38,7 @@ test.serial('a port that no role asked for is open to hosts of the cluster alone
   await on('node-1', 'systemctl stop opened.socket')
 })
 
-test.serial('rules that cut us off are undone by the host within 90 s, and reported', async (t) => {
+test.serial('the host reverts rules that lock Caravan out within 90 s, and the run reports it', async (t) => {
   const cutting = defineRole('firewall', z.strictObject({}), (input) =>
     firewall.resources({ ...input, vars: firewall.vars.parse({}) }).map((resource) =>
       resource.deadMan === undefined

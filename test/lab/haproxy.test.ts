@@ -30,7 +30,7 @@ const begun = (t: ExecutionContext) => converged(t, ...ROLE, '--vars', 'haproxy.
 
 test.before(async (t) => void (await converged(t, '--roles', 'base,haproxy')))
 
-test.serial('it runs without any instance: it says 503, and serves its own pages', async (t) => {
+test.serial('runs without any backend instance, returns 503, and serves its web UI', async (t) => {
   await converged(t, ...ROLE, '--vars', 'haproxy.foreign=replace', '--vars', 'haproxy.httpService=nobody')
   for (const node of NODES) {
     await on(node, 'systemctl restart haproxy')
@@ -40,7 +40,7 @@ test.serial('it runs without any instance: it says 503, and serves its own pages
   }
 })
 
-test.serial('a server that others added is shown, is not drift, and stays', async (t) => {
+test.serial('shows and keeps a foreign server, and does not count it as drift', async (t) => {
   await begun(t)
   const before = await invocationOf('node-1', 'haproxy')
   await on('node-1', addServer)
@@ -57,7 +57,7 @@ test.serial('a server that others added is shown, is not drift, and stays', asyn
   t.is(await invocationOf('node-1', 'haproxy'), before)
 })
 
-test.serial('a change of the role is merged with theirs, and loaded without a restart', async (t) => {
+test.serial('merges a role change with foreign changes, and loads it without a restart', async (t) => {
   await begun(t)
   const before = await invocationOf('node-1', 'haproxy')
   await on('node-1', addServer)
@@ -76,7 +76,7 @@ test.serial('a change of the role is merged with theirs, and loaded without a re
   t.is((await site([...ROLE, '--check', '--vars', 'haproxy.slots=12'])).exit, 0)
 })
 
-test.serial('both changed the same: refused with both versions, and the others hosts go on', async (t) => {
+test.serial('rejects a conflicting change, shows both versions, and continues on the other hosts', async (t) => {
   await begun(t)
   await on('node-1', transaction('s/timeout server 5m/timeout server 9m/'))
   const text = await on('node-1', `cat ${CONFIG}`)
@@ -92,7 +92,7 @@ test.serial('both changed the same: refused with both versions, and the others h
   t.regex(await on('node-2', `cat ${CONFIG}`), /timeout server 7m/)
 })
 
-test.serial('what HAProxy does not take is never put in place', async (t) => {
+test.serial('never installs a configuration that HAProxy rejects', async (t) => {
   await begun(t)
   const text = await on('node-1', `cat ${CONFIG}`)
   const ran = await site([...ROLE, '--yes', '--vars', 'haproxy.extra="backend crate_http\\n  nonsense 5\\n"'])
@@ -101,7 +101,7 @@ test.serial('what HAProxy does not take is never put in place', async (t) => {
   t.is(await on('node-1', `cat ${CONFIG}; systemctl is-active haproxy`), `${text}\nactive`)
 })
 
-test.serial('a reload that a dead run owed is made by the next one', async (t) => {
+test.serial('the next run performs a reload that a killed run left pending', async (t) => {
   await begun(t)
   const before = await invocationOf('node-1', 'haproxy')
   // what a run leaves that ended between the file and the reload

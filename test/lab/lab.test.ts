@@ -54,7 +54,7 @@ test.serial('every machine has booted Debian 12 with nothing failed', async (t) 
   t.is(new Set(ids).size, 3)
 })
 
-test.serial('the interfaces look like those of Hetzner', async (t) => {
+test.serial("the interfaces match Hetzner's", async (t) => {
   for (const node of nodes) {
     const links = JSON.parse(await on(node, 'ip -4 -json address show scope global')) as Link[]
     const shape = links.map(({ ifname, mtu, addr_info: [address] }) => [
@@ -77,7 +77,7 @@ type Link = {
   addr_info: { local: string; prefixlen: number; dynamic?: boolean }[]
 }
 
-test.serial('the routes are those of Hetzner', async (t) => {
+test.serial("the routes match Hetzner's", async (t) => {
   const routes = JSON.parse(await on(one, 'ip -4 -json route')) as { dst: string; gateway?: string; dev: string }[]
   const route = (dst: string) => {
     const { gateway, dev } = routes.find((route) => route.dst === dst) ?? {}
@@ -91,14 +91,14 @@ test.serial('the routes are those of Hetzner', async (t) => {
   t.true(seen.includes('enp7s0') && !seen.includes(CONTROLLER_LINK), 'its own interfaces, not those of this computer')
 })
 
-test.serial('names resolve through the stub of systemd-resolved', async (t) => {
+test.serial('names resolve through the systemd-resolved stub', async (t) => {
   t.is(await on(one, 'readlink -f /etc/resolv.conf'), '/run/systemd/resolve/stub-resolv.conf')
   t.is(await on(one, `getent hosts ${PUBLIC_NAME} | cut -d' ' -f1`), PUBLIC.dns)
   t.is((await ssh(one, 'getent hosts deb.debian.org')).code, 2)
   t.regex(await on(one, 'resolvectl dns eth0'), new RegExp(`: ${PUBLIC.dns}$`))
 })
 
-test.serial('netplan applies its files and the connection lives on', async (t) => {
+test.serial('netplan applies its files and the connection survives', async (t) => {
   t.is(
     await on(one, 'ls -x /etc/netplan | xargs; stat -c %a /etc/netplan/*'),
     '50-cloud-init.yaml 60-private.yaml\n600\n600',
@@ -152,7 +152,7 @@ test.serial('the proxy forwards to the apt sources only', async (t) => {
   t.regex(asked.stdout, /forwards to .* only/)
 })
 
-test.serial('the inventory carries the keys that the machines show', async (t) => {
+test.serial('the inventory has the host keys of the machines', async (t) => {
   const inventory = parse(readFileSync(labPath('inventory.yaml'), 'utf8'))
   t.deepEqual(Object.keys(inventory), ['cluster', 'versions', 'downloads', 'vars', 'groups', 'hosts'])
   t.deepEqual(inventory.groups.servers, ['node-1', 'node-2', 'node-3'])
@@ -172,7 +172,7 @@ test.serial('deploy has sudo with a password, ops without', async (t) => {
   t.is((await as('ops', 'sudo -n id -u')).stdout, '0\n')
 })
 
-test.serial('nobody gets in without the key, and only root reads what opens the machines', async (t) => {
+test.serial('login requires the key, and only root can read the credentials', async (t) => {
   const byPassword = ['-o', 'PubkeyAuthentication=no', '-o', 'BatchMode=yes', `deploy@${one.address}`, 'true']
   t.regex((await attempt(['ssh', ...sshOptions(), ...byPassword])).stderr, /Permission denied \(publickey\)/)
   t.is(statSync(labPath()).mode & 0o777, 0o700)
@@ -222,7 +222,7 @@ test.serial('a machine can reboot itself', async (t) => {
   t.not(now, boot)
 })
 
-test.serial('a machine that is off is silent, and comes back with its disk', async (t) => {
+test.serial('a stopped machine does not answer, and restarts with its disk', async (t) => {
   for (const turnOff of [labStop, labKill]) {
     await turnOff('node-3')
     t.is((await labStatus())[2]?.state, 'off')
@@ -232,7 +232,7 @@ test.serial('a machine that is off is silent, and comes back with its disk', asy
   }
 })
 
-test.serial('up starts what is off', async (t) => {
+test.serial('up starts stopped machines', async (t) => {
   await labStop('node-3')
   await labUp({ log })
   t.deepEqual(
@@ -241,7 +241,7 @@ test.serial('up starts what is off', async (t) => {
   )
 })
 
-test.serial('reset makes a machine new, and leaves the others and all keys alone', async (t) => {
+test.serial('reset recreates one machine, and keeps the other machines and all keys', async (t) => {
   const id = await on(three, 'cat /etc/machine-id')
   const boot = await on(one, 'cat /proc/sys/kernel/random/boot_id')
   await labReset({ names: ['node-3'], log })
@@ -251,7 +251,7 @@ test.serial('reset makes a machine new, and leaves the others and all keys alone
   t.is(await on(three, 'ls /var/lib/apt/lists/ | grep -c Packages || true'), '0')
 })
 
-test.serial('idle machines send nothing out of the lab, and what does is counted', async (t) => {
+test.serial('idle machines send nothing out of the lab, and outgoing packets are counted', async (t) => {
   const before = await labDrops()
   await sleep(5000)
   t.is((await labDrops()).unicast, before.unicast)
@@ -274,21 +274,21 @@ for (const [args, stderr] of [
   [['reboot', 'node1'], /^lab: no machine "node1" \(did you mean "node-1"\?\)\n$/],
   [['stop'], /stop takes the name of one machine/],
 ] as const) {
-  test.serial(`lab.mjs ${args.join(' ')} is an error of one line`, async (t) => {
+  test.serial(`lab.mjs ${args.join(' ')} prints a one-line error`, async (t) => {
     const ran = await cli(...args)
     t.is(ran.code, 1)
     t.regex(ran.stderr, stderr)
   })
 }
 
-test.serial('lab.mjs ssh passes the command, its output and its exit status on', async (t) => {
+test.serial('lab.mjs ssh forwards the command, its output and its exit status', async (t) => {
   const ran = await cli('ssh', 'node-2', '--', 'echo "$(hostname) --limit"; exit 7')
   t.is(ran.code, 7)
   t.is(ran.stdout, 'node-2 --limit\n')
   t.throws(() => nodeNamed('nobody'), { message: /no machine "nobody"/ })
 })
 
-test('apt sources are merged by address and suite, and others are left out', (t) => {
+test('merges apt sources by address and suite, and drops other sources', (t) => {
   const listed = `http://d/debian/ bookworm main
 https://s/debian-security/ bookworm-security main
 http://d/debian/ bookworm contrib
@@ -302,7 +302,7 @@ https://example.com/apt stable main
   )
 })
 
-test('the proxy knows its targets', (t) => {
+test('the proxy maps only allowed URLs to its upstreams', (t) => {
   const allowed = upstreams(['https://s/debian-security/', 'http://d/debian'])
   t.is(target(allowed, 'http://s/debian-security/a?b')?.href, 'https://s/debian-security/a?b')
   t.is(target(allowed, 'http://d/debian/a')?.href, 'http://d/debian/a')
@@ -313,7 +313,7 @@ test('the proxy knows its targets', (t) => {
   t.false(isImmutable(new URL('http://d/debian/dists/bookworm/InRelease')))
 })
 
-test('the proxy keeps whole packages, and asks for them once', async (t) => {
+test('the proxy caches complete packages, and fetches them once', async (t) => {
   let asked = 0
   const upstream = createServer((req, res) => {
     asked++
@@ -354,7 +354,7 @@ test('the proxy keeps whole packages, and asks for them once', async (t) => {
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port
 
-test('a route clashes where it leads to one of our addresses', (t) => {
+test('detects a route that overlaps the lab addresses', (t) => {
   for (const route of ['198.18.33.0/24', '198.18.0.0/15', '198.18.33.7', '198.18.33.128/25']) {
     t.true(overlaps(route, '198.18.33.0/24'), route)
   }
@@ -362,7 +362,7 @@ test('a route clashes where it leads to one of our addresses', (t) => {
     t.false(overlaps(route, '198.18.33.0/24'), route)
 })
 
-test('drops are read from nft', (t) => {
+test('reads drop counts from nft', (t) => {
   const nftables = [
     { counter: { name: 'unicast', packets: 2 } },
     { set: { name: 'dropped', elem: [{ concat: ['10.33.0.2', '198.51.100.1', 'tcp', 80] }] } },

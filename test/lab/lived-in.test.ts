@@ -24,7 +24,7 @@ const written: readonly (readonly [path: string, text: string, says: string])[] 
   ],
 ]
 
-test('what others write on a host of the cluster is named in the plan, and nothing is changed', async (t) => {
+test('reports foreign changes on a cluster host in the plan, and changes nothing', async (t) => {
   await converged(t)
   const paths = written.map(([path]) => path).join(' ')
   const files = written.map(([path, text]) => `printf '${text.replaceAll('\n', '\\n')}\\n' >${path}`)
@@ -67,28 +67,25 @@ rm -r /etc/consul.d /opt/consul /lib/systemd/system/consul.service
 rm -r /etc/systemd/system/docker.service.d
 systemctl daemon-reload`
 
-slow(
-  'on a machine that others have used: all in the way is named; after that the site converges, and a reboot changes nothing',
-  async (t) => {
-    t.teardown(() => labReset({ nodes: NODES.length, log: t.log }))
-    await labReset({ nodes: 1, livedIn: true, log: t.log })
-    const before = await treeOf('node-1', DIRECTORIES)
-    const first = await site(['--check', ...ONE])
-    t.is(first.exit, 1)
-    for (const says of IN_THE_WAY)
-      t.true(
-        first.errors.some((error) => error.includes(says)),
-        `${says}\n\n${first.errors.join('\n')}`,
-      )
-    t.deepEqual(differing(before, await treeOf('node-1', DIRECTORIES)), [])
+slow('reports all conflicts on a used machine, then converges it, and a reboot changes nothing', async (t) => {
+  t.teardown(() => labReset({ nodes: NODES.length, log: t.log }))
+  await labReset({ nodes: 1, livedIn: true, log: t.log })
+  const before = await treeOf('node-1', DIRECTORIES)
+  const first = await site(['--check', ...ONE])
+  t.is(first.exit, 1)
+  for (const says of IN_THE_WAY)
+    t.true(
+      first.errors.some((error) => error.includes(says)),
+      `${says}\n\n${first.errors.join('\n')}`,
+    )
+  t.deepEqual(differing(before, await treeOf('node-1', DIRECTORIES)), [])
 
-    await on('node-1', ANSWERS)
-    const run = await site(['--yes', ...VARS])
-    t.is(run.exit, 0, run.errors.join('\n'))
-    await labReboot('node-1')
-    await on('node-1', 'timeout 120 sh -c "until docker ps -q --filter name=crate- | grep -q .; do sleep 1; done"')
-    const after = await site(['--check', ...VARS])
-    t.is(after.exit, 0, [...after.errors, after.stdout].join('\n'))
-    await playbook('status', '--deep', ...VARS)
-  },
-)
+  await on('node-1', ANSWERS)
+  const run = await site(['--yes', ...VARS])
+  t.is(run.exit, 0, run.errors.join('\n'))
+  await labReboot('node-1')
+  await on('node-1', 'timeout 120 sh -c "until docker ps -q --filter name=crate- | grep -q .; do sleep 1; done"')
+  const after = await site(['--check', ...VARS])
+  t.is(after.exit, 0, [...after.errors, after.stdout].join('\n'))
+  await playbook('status', '--deep', ...VARS)
+})

@@ -25,7 +25,7 @@ const calling =
     for (const [group, members] of Object.entries(groups)) groups[group] = members.map((name) => names[name] ?? name)
   }
 
-test('other names and another datacenter are refused before anything is changed', async (t) => {
+test('rejects changed node names and a changed datacenter before any change', async (t) => {
   await converged(t)
   const refused: readonly [edit: (inventory: OwnInventory) => void, message: RegExp][] = [
     [calling({ 'node-2': 'beta' }), /knows this host as node-2, and the inventory names it beta/],
@@ -67,27 +67,24 @@ const votersOf = async (name: string) => {
   )
 }
 
-slow(
-  'a new machine takes the place of one that is gone, and nobody notices; not of one that still votes',
-  async (t) => {
-    await converged(t)
-    const refused = await site(['--yes', 'node-2'], undefined, [], 'replace')
-    t.is(refused.exit, 1)
-    t.regex(refused.stdout + refused.stderr, /node-2 still votes: only a machine that is gone can be replaced/)
-    const { result, tallies } = await underTraffic('node-1', async () => {
-      await playbook('reboot', '--off', 'node-2', '--yes')
-      await labReset({ names: ['node-2'], log: t.log })
-      return site(['--yes', 'node-2'], undefined, [], 'replace')
-    })
-    good(t, result)
-    t.log(tallied(tallies))
-    for (const [name, { failed }] of Object.entries(tallies)) t.deepEqual(failed, [], name)
-    for (const name of NODES) t.deepEqual(await votersOf(name), ['node-1 node-2 node-3', 'node-1 node-2 node-3'], name)
-    t.is((await site(['--check'])).exit, 0)
-  },
-)
+slow('replaces a lost machine with no failed request, but not a machine that still votes', async (t) => {
+  await converged(t)
+  const refused = await site(['--yes', 'node-2'], undefined, [], 'replace')
+  t.is(refused.exit, 1)
+  t.regex(refused.stdout + refused.stderr, /node-2 still votes: only a machine that is gone can be replaced/)
+  const { result, tallies } = await underTraffic('node-1', async () => {
+    await playbook('reboot', '--off', 'node-2', '--yes')
+    await labReset({ names: ['node-2'], log: t.log })
+    return site(['--yes', 'node-2'], undefined, [], 'replace')
+  })
+  good(t, result)
+  t.log(tallied(tallies))
+  for (const [name, { failed }] of Object.entries(tallies)) t.deepEqual(failed, [], name)
+  for (const name of NODES) t.deepEqual(await votersOf(name), ['node-1 node-2 node-3', 'node-1 node-2 node-3'], name)
+  t.is((await site(['--check'])).exit, 0)
+})
 
-slow('a machine that was made anew under its old name is taken in by a run of the site', async (t) => {
+slow('a site run rejoins a machine that was rebuilt under its old name', async (t) => {
   await converged(t)
   await labReset({ names: ['node-3'], log: t.log })
   good(t, await site(['--yes']))
@@ -104,7 +101,7 @@ slow('a machine that was made anew under its old name is taken in by a run of th
 })
 
 for (const group of ['clients', 'servers'])
-  slow(`a host that comes later to the ${group} leaves again, and can do nothing any more`, async (t) => {
+  slow(`removes a host that was added to the ${group}, and revokes its access`, async (t) => {
     await labUp({ nodes: 4, log: t.log })
     const inventory = await ownInventory(({ groups }) => {
       delete groups.clients
@@ -133,28 +130,25 @@ for (const group of ['clients', 'servers'])
     t.is((await site(['--inventory', inventory, '--check'])).exit, 0)
   })
 
-slow(
-  'taken off all hosts, the cluster comes back by a run of the site, with its data unless that was purged',
-  async (t) => {
+slow('a site run rebuilds the cluster after a teardown, with its data unless that was purged', async (t) => {
+  await converged(t)
+  const put = await askConsul('node-1', await secret('consul-management-token'), '/v1/kv/kept', '-X PUT -d 1')
+  t.regex(put, /200$/)
+  for (const [purge, status] of [
+    [[], '200'],
+    [['--purge', 'lab'], '404'],
+  ] as const) {
+    good(t, await site(['--yes', ...purge], undefined, [], 'teardown'))
+    for (const name of NODES) t.is(await on(name, 'pgrep -l "consul|nomad|coredns|haproxy" || :'), '', name)
+    t.regex(await playbook('status', '--orphans'), /nothing is left/)
     await converged(t)
-    const put = await askConsul('node-1', await secret('consul-management-token'), '/v1/kv/kept', '-X PUT -d 1')
-    t.regex(put, /200$/)
-    for (const [purge, status] of [
-      [[], '200'],
-      [['--purge', 'lab'], '404'],
-    ] as const) {
-      good(t, await site(['--yes', ...purge], undefined, [], 'teardown'))
-      for (const name of NODES) t.is(await on(name, 'pgrep -l "consul|nomad|coredns|haproxy" || :'), '', name)
-      t.regex(await playbook('status', '--orphans'), /nothing is left/)
-      await converged(t)
-      const kept = await askConsul('node-2', await secret('consul-management-token'), '/v1/kv/kept')
-      t.is(kept.split('\n').at(-1), status)
-      await patiently(() => playbook('status'), 60)
-    }
-  },
-)
+    const kept = await askConsul('node-2', await secret('consul-management-token'), '/v1/kv/kept')
+    t.is(kept.split('\n').at(-1), status)
+    await patiently(() => playbook('status'), 60)
+  }
+})
 
-slow('teardown --purge keeps what somebody else has on a mount that hosts share', async (t) => {
+slow('teardown --purge keeps foreign files on a shared mount', async (t) => {
   const path = '/mnt/shared/crate'
   const inventory = await ownInventory(({ vars }) => {
     vars.nomad = { ...vars.nomad, hostVolumes: { backups: { path } } }
@@ -171,7 +165,7 @@ slow('teardown --purge keeps what somebody else has on a mount that hosts share'
   await converged(t)
 })
 
-slow('a server that becomes a client keeps nothing that servers alone know', async (t) => {
+slow('a server that becomes a client keeps no server-only secrets', async (t) => {
   await labUp({ nodes: 4, log: t.log })
   const inventoryWith = (servers: readonly string[]) =>
     ownInventory(({ groups }) => {
@@ -196,7 +190,7 @@ slow('a server that becomes a client keeps nothing that servers alone know', asy
   t.is((await site(['--inventory', inventory, '--check'])).exit, 0)
 })
 
-slow('servers get other names one by one, and ten minutes later all still vote', async (t) => {
+slow('renames servers one by one, and all still vote ten minutes later', async (t) => {
   t.timeout(HOUR)
   await labReset({ nodes: NODES.length, log: t.log })
   await converged(t)
@@ -215,7 +209,7 @@ slow('servers get other names one by one, and ten minutes later all still vote',
   t.is((await site(['--inventory', inventory, '--check'])).exit, 0)
 })
 
-slow('of three servers that got other names one voter is left: the commands of the docs fix it', async (t) => {
+slow('the documented commands recover three renamed servers with only one voter left', async (t) => {
   await labReset({ nodes: NODES.length, log: t.log })
   await converged(t)
   const names = { 'node-1': 'alpha', 'node-2': 'beta', 'node-3': 'gamma' }

@@ -25,7 +25,7 @@ test.before(async () => {
   await labUp({ log: () => {} })
 })
 
-test('a machine gets each program from the mirror, with the sum that was signed or published, and it runs', async (t) => {
+test('a machine gets each program from the mirror, with a signed or published checksum, and runs it', async (t) => {
   const { url, fingerprint } = await labMirror()
   const programs = PROGRAMS.filter(({ use }) => use === 'lab')
   const pins: Pins = Object.fromEntries(programs.map(({ product, version }) => [product, version]))
@@ -71,13 +71,13 @@ test('a machine finds the images in the registry', async (t) => {
   }
 })
 
-test('nobody puts an image into the registry by its port', async (t) => {
+test('the registry rejects a push through its port', async (t) => {
   const { registry } = await labMirror()
   const { status } = await fetch(`http://${registry}/v2/busybox/blobs/uploads/`, { method: 'POST' })
   t.is(status, 405)
 })
 
-test('what the cache holds is made once, whole or not at all', async (t) => {
+test('creates each cache entry once, and atomically', async (t) => {
   const path = join(mkdtempSync(join(tmpdir(), 'caravan-once-')), 'below', 'thing')
   t.teardown(() => rmSync(join(path, '..', '..'), { recursive: true }))
   const made: string[] = []

@@ -31,7 +31,7 @@ test.beforeEach(async (t) => {
   t.true((await told(NODE, PUBLIC_NAME)).length > 0)
 })
 
-test('every host knows the servers and a public name, and no name server listens on every address', async (t) => {
+test('every host resolves the servers and a public name, and no DNS server listens on all addresses', async (t) => {
   for (const name of NODES) {
     t.deepEqual(await told(name, CLUSTER), addresses)
     t.is((await told(name, PUBLIC_NAME)).length, 1)
@@ -39,7 +39,7 @@ test('every host knows the servers and a public name, and no name server listens
   }
 })
 
-test('without its own agent a host hears at once that a name of the cluster fails, and still knows public ones', async (t) => {
+test('without its local agent a host fails cluster lookups at once, and still resolves public names', async (t) => {
   await on(NODE, 'systemctl stop consul')
   try {
     // the first may wait until the agent is known to be dead
@@ -57,7 +57,7 @@ test('without its own agent a host hears at once that a name of the cluster fail
   }
 })
 
-test('upstreams that do not answer fail the run, with the reason, and the next run fixes it', async (t) => {
+test('unresponsive upstreams fail the run with the reason, and the next run fixes it', async (t) => {
   const ran = await site([...SELECTED, '--vars', `coredns.upstreams=[${nobody}]`])
   t.is(ran.exit, 1)
   t.regex(ran.errors.join('\n'), new RegExp(`coredns › ready coredns answers ${PUBLIC_NAME}: not ready within 30 s: `))
@@ -92,7 +92,7 @@ const byHand: readonly (readonly [title: string, script: string, ...plan: string
   ],
 ]
 for (const [title, script, ...plan] of byHand) {
-  test(`done by hand: ${title}`, async (t) => {
+  test(`handles a manual change: ${title}`, async (t) => {
     await on(NODE, script)
     const check = await site(['--check', ...SELECTED.slice(1)])
     t.is(check.exit, 2, check.errors.join('\n'))

@@ -20,7 +20,7 @@ const live = () => on(NODE, 'resolvectl dns eth0')
 const edited = (from: string, to: string) =>
   on(NODE, `sed -i 's/dhcp4: ${from}/dhcp4: ${to}/' /etc/netplan/50-cloud-init.yaml; systemctl daemon-reload`)
 
-test.serial('a netplan change is kept over a reboot; one that cuts us off is undone, and reported', async (t) => {
+test.serial('keeps a netplan change across a reboot, but reverts and reports a lockout', async (t) => {
   // agents that have lost their cluster would take minutes to stop
   await labReset({ nodes: 1, log: t.log })
   const { privateIp } = nodeNamed(NODE)

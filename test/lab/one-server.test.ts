@@ -11,7 +11,7 @@ import { saySkipped, slow } from './full.ts'
 
 saySkipped('a server lost and restored, whose tokens were changed meanwhile')
 
-slow('a server that lost all is restored, also by other tokens than the backup has', async (t) => {
+slow('restores a server that lost all data, even with tokens that differ from the backup', async (t) => {
   const room = sandbox(t)
   const recipient = await makeIdentity(join(room, 'identity'))
   const vars = { s3: { url: 'http://127.0.0.1:9000/backups', accessKey: 'CARAVAN' } }

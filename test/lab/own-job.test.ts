@@ -26,7 +26,7 @@ const answers = `dig +short @127.0.0.1 -p 8600 hello.service.consul SRV | while 
   curl -sf -m 5 "http://$(dig +short @127.0.0.1 -p 8600 "$name"):$port/"; echo
 done | sort | uniq -c | tr -s ' '`
 
-test('the job of docs/nomad-job.md runs, is left alone when nothing differs, and is planned where something does', async (t) => {
+test('runs the job from docs/nomad-job.md, and plans a change only when something differs', async (t) => {
   await converged(t)
   written(t, 'templates/hello/hello.nomad.hcl.ejs', 'hcl')
   written(t, 'roles/hello/index.ts', 'ts')

@@ -105,7 +105,7 @@ slow('locks root out, and undoes the removal of the admin who runs Caravan', asy
   t.is(await on('node-1', 'whoami'), 'root')
 })
 
-test('takes everything from a person who is removed, and shows it in the plan', async (t) => {
+test('revokes all access of a removed person, and shows it in the plan', async (t) => {
   const tokens = await tokensOf('anna')
   await on('node-1', `echo ${anna.keys[0]} >>/root/.ssh/authorized_keys`)
   t.true(can('root', 'anna'))
@@ -122,7 +122,7 @@ test('takes everything from a person who is removed, and shows it in the plan', 
 
 const HARDENED = ['--roles', 'ssh', '--limit', 'node-1', '--vars', 'ssh.enabled=true']
 
-test('hardens sshd, and leaves a foreign file that contradicts it to a person', async (t) => {
+test('hardens sshd, and leaves a conflicting foreign file for the user to fix', async (t) => {
   const foreign = '/etc/ssh/sshd_config.d/10-theirs.conf'
   await on('node-1', `echo 'passwordauthentication=Yes' >${foreign}`)
   t.regex((await site(['--yes', ...HARDENED])).errors.join(), /10-theirs.conf sets passwordauthentication=Yes/)

@@ -161,7 +161,7 @@ slow('serves the same certificate on new machines after a restore, without a req
   t.deepEqual(await requesters(), [])
 })
 
-test('removes ports, certificates and keys when the domain is taken out', async (t) => {
+test('removes ports, certificates and keys when the domain is removed', async (t) => {
   await converged(t)
   for (const name of NODES) {
     await eventually(name, `! ss -Hltn '( sport = :80 or sport = :443 )' | grep .`, 30)

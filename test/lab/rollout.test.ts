@@ -3,13 +3,13 @@ import { labUp } from '../../lab/index.ts'
 import { NODES, on } from './machines.ts'
 import { now, outagesOf, overlaps, removeToy, roll } from './toy-rollout.ts'
 
-test.before('machines without a toy cluster', async (t) => {
+test.before('sets up machines without a toy cluster', async (t) => {
   await labUp({ nodes: NODES.length, log: t.log })
   await Promise.all(NODES.map((name) => on(name, removeToy)))
 })
 test.after.always('as they were', () => Promise.all(NODES.map((name) => on(name, removeToy))))
 
-test('a first boot that is not given all servers starts none', async (t) => {
+test('a first boot starts no server unless it has all servers', async (t) => {
   const { exit, said } = await roll('--limit', 'node-1,node-2')
   t.is(exit, 1)
   t.true(said.includes('the first boot of toy needs all of its servers: node-3 missing'), said)
@@ -36,7 +36,7 @@ test('a change of an established cluster never takes two servers down at once', 
   t.is(order.at(-1), 'node-1', 'the leader is last')
 })
 
-test('with one server down, the others are not taken; it is fixed first', async (t) => {
+test('fixes a failed server first, and does not stop the other servers before that', async (t) => {
   await on('node-2', 'systemctl stop toy.service')
   const limited = await roll('--limit', 'node-3', '--vars', 'toy.generation=2')
   t.is(limited.exit, 1)
@@ -59,7 +59,7 @@ test('a play stops at its first failure and leaves the others alone', async (t) 
 
 // npm run test:faults has more of these
 for (const round of [1, 2]) {
-  test(`two controllers at once, ${round}: never two servers down, and the loser names the winner`, async (t) => {
+  test(`two controllers at once, ${round}: two servers are never down, and the loser names the winner`, async (t) => {
     const since = await now()
     const vars = ['--vars', `toy.generation=${100 + round}`]
     const both = await Promise.all([roll(...vars), roll(...vars)])

@@ -32,7 +32,7 @@ const knownBy = async (...keys: readonly string[]): Promise<readonly string[]> =
 const statusOf = async (ask: typeof askConsul, token: string): Promise<string | undefined> =>
   (await ask('node-1', token, '/v1/acl/tokens')).split('\n').at(-1)
 
-test.serial('a gossip key is changed on all agents, and nothing restarts', async (t) => {
+test.serial('rotates a gossip key on all agents without a restart', async (t) => {
   const before = await secret('consul-gossip-key')
   const started = () => Promise.all(NODES.map((name) => on(name, 'systemctl show -p InvocationID consul nomad')))
   const invocations = await started()
@@ -52,7 +52,7 @@ const TOKENS = [
   'consul-nomad-token',
 ] as const
 
-slow('all secrets are changed while users notice nothing, and the former ones do nothing any more', async (t) => {
+slow('rotates all secrets without downtime, and the old secrets stop working', async (t) => {
   const former = new Map<string, string>()
   for (const name of [
     ...TOKENS,
@@ -95,7 +95,7 @@ const works = async (t: ExecutionContext): Promise<void> => {
   t.deepEqual(await patiently(answers, 30), [NODES.length, NODES.length])
 }
 
-slow('killed at any moment, a rotation goes on', async (t) => {
+slow('resumes a rotation that was killed at any point', async (t) => {
   t.timeout(HOUR)
   const random = randomOf(seed)
   const root = join(import.meta.dirname, '../..')

@@ -71,7 +71,7 @@ const answerWithBreaks = async (
   return person
 }
 
-test('from nothing to a green site, by keys alone, however often it is left', async (t) => {
+test('sets up a healthy site with the keyboard only, despite repeated interruptions', async (t) => {
   const file = newFile()
   await on('node-2', 'systemctl stop docker.socket docker.service')
   // the roles of a host alone: for the others this inventory lacks where the lab has its releases from
@@ -106,7 +106,7 @@ test('from nothing to a green site, by keys alone, however often it is left', as
   t.is(again.exit, 0, again.errors.join('\n'))
 })
 
-test('the servers of a project at Hetzner become the same inventory', async (t) => {
+test('builds the same inventory from the servers of a Hetzner project', async (t) => {
   const { url, server } = await serveProject(
     await labProject({ tokens: { lab: 'write', reader: 'read' }, seconds: 0.1 }),
   )
@@ -160,7 +160,7 @@ const ways: readonly (readonly [string, readonly string[], Readonly<Record<strin
 ]
 
 for (const [title, flags, env, questions] of ways)
-  slow(`from empty machines to a cluster that is well, by ${title}`, async (t) => {
+  slow(`turns empty machines into a healthy cluster with ${title}`, async (t) => {
     const project = await serveProject(await labProject({ tokens: { lab: 'write', reader: 'read' }, seconds: 0.1 }))
     t.teardown(() => {
       project.server.close()
@@ -194,7 +194,7 @@ const asksForPasswords = async (t: ExecutionContext): Promise<void> => {
   await on('node-1', `echo PasswordAuthentication yes >${file}; systemctl restart ssh`)
 }
 
-test('answers that are wrong bring the questions back, and Ctrl-C writes nothing', async (t) => {
+test('asks again after wrong answers, and writes nothing after Ctrl-C', async (t) => {
   await asksForPasswords(t)
   const file = newFile()
   const flags = ['--inventory', file, '--hosts', addresses.join(','), '--accept-new-host-keys', '--identity-file', key]
@@ -232,7 +232,7 @@ test('answers that are wrong bring the questions back, and Ctrl-C writes nothing
   t.notRegex(person.screen(), /Error|ERR_/)
 })
 
-test('Ctrl-C ends it where ssh asks, too', async (t) => {
+test('Ctrl-C also ends setup at a prompt of ssh', async (t) => {
   await asksForPasswords(t)
   const file = newFile()
   const flags = ['--inventory', file, '--hosts', addresses.join(','), '--accept-new-host-keys', '--identity-file', key]
@@ -245,7 +245,7 @@ test('Ctrl-C ends it where ssh asks, too', async (t) => {
   t.is(person.screen().split("'s password:").length, 2)
 })
 
-test('who needs a password for sudo is asked for it', async (t) => {
+test('prompts for the sudo password when the user needs one', async (t) => {
   const file = newFile()
   const flags = ['--inventory', file, '--hosts', addresses[0] ?? '', '--accept-new-host-keys', '--identity-file', key]
   const person = start(t, ...flags, '--user', 'deploy', '--network', '10.33.0.0/16', '--names', 'solo')
@@ -265,7 +265,7 @@ test('who needs a password for sudo is asked for it', async (t) => {
   t.false(person.screen().includes(await password()))
 })
 
-test('all by flags asks nothing, and --overwrite changes what differs in what was there', async (t) => {
+test('does not prompt when flags give all answers, and --overwrite changes only what differs', async (t) => {
   const file = newFile()
   const flags = ['--inventory', file, '--hosts', addresses.join(','), '--user', 'root', '--identity-file', key]
   const all = [...flags, '--accept-new-host-keys', '--lock-wait', '60', '--yes', '--roles', 'base,docker', '</dev/null']

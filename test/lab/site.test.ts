@@ -69,7 +69,7 @@ systemd-run -q --unit=consul /usr/bin/consul agent -config-dir=/etc/consul.d/
 until [ -e /opt/consul/raft/raft.db ]; do sleep 0.2; done`
 }
 
-test('a Consul that others set up on one machine is named, and nothing is changed on any', async (t) => {
+test('reports a foreign Consul on one machine, and changes no machine', async (t) => {
   await labReset({ nodes: NODES.length, log: t.log })
   await on('node-1', theirConsul())
   const before = await treesOf('/etc /usr/local /var/lib/dpkg')
@@ -86,7 +86,7 @@ test('a Consul that others set up on one machine is named, and nothing is change
   t.is(await on('node-1', 'systemctl is-active consul'), 'active')
 })
 
-test('from empty machines, one of them Debian 13: --check, the run, and the run that changes nothing', async (t) => {
+test('converges empty machines, one with Debian 13: --check, a run, and a rerun without changes', async (t) => {
   await labReset({ nodes: NODES.length, log: t.log })
   await labReset({ names: ['node-3'], system: 'trixie', log: t.log })
   t.deepEqual(await Promise.all(NODES.map((name) => on(name, '. /etc/os-release; echo "$VERSION_ID"'))), [

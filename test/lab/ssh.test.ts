@@ -52,7 +52,7 @@ for (const [title, ssh] of [
   ['sudo with a password', { user: 'deploy', sudoPasswordFile: passwordFile() }],
   ['sudo that does not want the password it could have', { user: 'ops', sudoPasswordFile: password('needless', 'x') }],
 ] as const) {
-  test(`${title} runs scripts and takes bytes as root`, async (t) => {
+  test(`${title} runs scripts and receives bytes as root`, async (t) => {
     const { fleet, one, transport } = reach(ssh)
     await fleet.connect(one)
     const result = await transport.run('id -un; echo err >&2; exit 4')
@@ -67,7 +67,7 @@ for (const [title, ssh, words] of [
   ['a missing password', { user: 'deploy' }, /sudo requires a password.*sudoPasswordFile/],
   ['a wrong password', { user: 'deploy', sudoPasswordFile: password('wrong', 'no') }, /does not accept the password/],
 ] as const) {
-  test(`${title} says so in time, and runs nothing`, async (t) => {
+  test(`${title} fails quickly with the reason, and runs nothing`, async (t) => {
     const { fleet, one } = reach(ssh)
     const began = performance.now()
     const error = await t.throwsAsync<ConnectError>(fleet.connect(one), { instanceOf: AskableError })
@@ -77,7 +77,7 @@ for (const [title, ssh, words] of [
   })
 }
 
-test('a person gets three tries for the password of sudo, which is not asked for again', async (t) => {
+test('allows three tries for the sudo password, and does not ask for it again', async (t) => {
   const answers = ['no', await labPassword()]
   const asked: string[] = []
   const { fleet, one, transport } = reach({ user: 'deploy' }, async (question) => {
@@ -97,14 +97,14 @@ test('a person gets three tries for the password of sudo, which is not asked for
   t.is(tries, 3)
 })
 
-test('a password that a person typed is not lent to the next run', async (t) => {
+test('does not reuse a typed password in the next run', async (t) => {
   const first = reach({ user: 'deploy' }, labPassword)
   await first.fleet.ask?.(first.one)
   const next = reach({ user: 'deploy' })
   await t.throwsAsync(next.fleet.connect(next.one), { instanceOf: AskableError })
 })
 
-test('a user who is not in sudoers hears it', async (t) => {
+test('reports a user who is not in sudoers', async (t) => {
   const { fleet, one, transport } = reach({})
   await fleet.connect(one)
   t.teardown(() => transport.run('userdel -rf caravan-test 2>/dev/null; true'))

@@ -142,7 +142,7 @@ slow('restores a backup of the upgraded cluster onto new machines', async (t) =>
   await purge('reader')
 })
 
-test('a host is rebooted, is whole again, and nobody notices', async (t) => {
+test('reboots a host without downtime, and the host comes back healthy', async (t) => {
   await converged(t)
   const before = await Promise.all(NODES.map((name) => invocationOf(name, 'dbus.service')))
   const { tallies } = await underTraffic('node-1', () => playbook('reboot', 'node-3', '--yes'))
@@ -156,7 +156,7 @@ test('a host is rebooted, is whole again, and nobody notices', async (t) => {
   t.regex(await playbook('reboot', '--yes'), /nothing to change/)
 })
 
-slow('Consul is upgraded a step, and nobody notices', async (t) => {
+slow('upgrades Consul by one step without downtime', async (t) => {
   await goBack(t)
   const { tallies } = await underTraffic('node-1', () => playbook('upgrade', 'consul', '1.15.4', '--yes'))
   unnoticed(t, tallies)
@@ -165,14 +165,14 @@ slow('Consul is upgraded a step, and nobody notices', async (t) => {
 })
 
 for (const vars of ['docker.logMaxFiles=4', 'nomad.logLevel=WARN', 'consul.raftMultiplier=4', 'crate.heap=72m'])
-  slow(`${vars} on all hosts, and nobody notices`, async (t) => {
+  slow(`applies ${vars} on all hosts without downtime`, async (t) => {
     const { result, tallies } = await underTraffic('node-1', () => site(['--yes', '--vars', vars]))
     t.is(result.exit, 0, result.errors.join('\n'))
     unnoticed(t, tallies)
     await converged(t)
   })
 
-slow('packages of Docker and HAProxy are renewed, and nobody notices', async (t) => {
+slow('upgrades the Docker and HAProxy packages without downtime', async (t) => {
   const packages = (name: string) => on(name, 'dpkg-query -W docker.io containerd haproxy')
   const newest = await packages('node-1')
   // to dpkg they have an older revision: apt renews them as it does any other
@@ -196,7 +196,7 @@ const killed = async (after: number): Promise<boolean> => {
   return first === 'late'
 }
 
-slow('an upgrade that is killed goes on by being run again, and the quorum is never lost', async (t) => {
+slow('resumes a killed upgrade on the next run, and never loses the quorum', async (t) => {
   t.timeout(HOUR)
   const random = randomOf(seed)
   await goBack(t)

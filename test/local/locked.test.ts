@@ -31,7 +31,7 @@ for (let round = 0; round < 20; round++)
     writeFileSync(file, String(now + 1))
   })`
 
-test('of many processes none loses what another one wrote, also where one died with the lock', async (t) => {
+test('loses no write among many processes, even when one dies with the lock', async (t) => {
   const file = join(room, 'count')
   writeFileSync(file, '0')
   writeFileSync(join(room, '.count.lock'), await dead())
@@ -41,7 +41,7 @@ test('of many processes none loses what another one wrote, also where one died w
   t.deepEqual(readdirSync(room), ['count'])
 })
 
-test('what is thrown gives the lock back', async (t) => {
+test('releases the lock when the work throws', async (t) => {
   const file = join(room, 'thrown')
   await t.throwsAsync(
     locked(file, async () => {
@@ -52,7 +52,7 @@ test('what is thrown gives the lock back', async (t) => {
   t.is(await locked(file, async () => 1), 1)
 })
 
-test('where there is no place for a lock, the message says so', async (t) => {
+test('reports when the lock cannot be created', async (t) => {
   await t.throwsAsync(
     locked(join(room, 'nowhere', 'file'), async () => {}),
     { message: /\.file\.lock cannot be written: ENOENT/ },

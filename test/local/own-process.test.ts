@@ -9,7 +9,7 @@ import { projectRoot } from '../../core/local/project.ts'
 
 const execute = promisify(execFile)
 
-test('a process is named so that a later one with its number has another name', (t) => {
+test('identifies a process so that a reused pid gets another name', (t) => {
   const own = processName() ?? ''
   t.is(processName(process.pid), own)
   t.false(hasEnded(own))
@@ -20,7 +20,7 @@ test('a process is named so that a later one with its number has another name', 
     t.false(hasEnded(elsewhere.join(':')), 'what is not of this computer may live')
 })
 
-test("another user's process that /proc does not show lives", async (t) => {
+test("treats another user's process as alive when /proc hides it", async (t) => {
   const module = join(projectRoot, 'core/local/own-process.ts')
   const other = ['--reuid', '12345', '--regid', '12345', '--clear-groups']
   const canRead = await execute('setpriv', [...other, 'test', '-r', module, '-a', '-x', process.execPath]).then(
@@ -43,7 +43,7 @@ test("another user's process that /proc does not show lives", async (t) => {
   t.is((await ask(own.replace(/:\d+:(\d+)$/, ':999999:$1'))).stdout, 'true\n', 'there is no such process')
 })
 
-test('without /proc, as on macOS, ps and sysctl say the same', async (t) => {
+test('gets the same result from ps and sysctl without /proc, as on macOS', async (t) => {
   if (process.getuid?.() !== 0) {
     t.log('skipped: only root can hide /proc')
     return t.pass()

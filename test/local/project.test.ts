@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { projectOf } from '../../core/local/project.ts'
 
-test('the project is that of the playbook, else that of the directory', (t) => {
+test('finds the project from the playbook, or else from the directory', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'caravan-project-'))
   t.teardown(() => rmSync(root, { recursive: true }))
   for (const path of ['infra/playbooks', 'infra/node_modules/zx/build', 'other/deep', 'nothing'])

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { projectRoot } from '../../core/local/project.ts'
 
-test('a path in a command that a person is told to run is quoted', (t) => {
+test('quotes a path in a suggested command', (t) => {
   const unquoted = globSync('{core,hetzner,commands,roles}/**/*.ts', { cwd: projectRoot }).flatMap((file) =>
     [...readFileSync(join(projectRoot, file), 'utf8').matchAll(/`(?:rm|chmod|chown|ls|df|git|cat) -?\w[^`\n]*`/g)]
       .filter(([command]) => /\$\{(?!quote\()/.test(command))

@@ -54,7 +54,7 @@ const registry = async (t: ExecutionContext) => {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, blobs, manifests, requests }
 }
 
-test('an image is pushed with all that its manifest names, and then known', async (t) => {
+test('pushes an image with everything in its manifest, and then finds it', async (t) => {
   const { url, blobs, manifests } = await registry(t)
   await push({ url }, await toyImage(t))
   const { config, layers } = JSON.parse(manifests.get('/v2/toy/manifests/1')?.toString() ?? '')
@@ -66,7 +66,7 @@ test('an image is pushed with all that its manifest names, and then known', asyn
   t.false(await has({ url }, await toyImage(t, { tag: '2' })))
 })
 
-test('of another image under the same name only what is new is sent', async (t) => {
+test('sends only new blobs for another image with the same name', async (t) => {
   const { url, requests, manifests } = await registry(t)
   await push({ url }, await toyImage(t))
   requests.length = 0
@@ -75,7 +75,7 @@ test('of another image under the same name only what is new is sent', async (t) 
   t.is(manifests.size, 1)
 })
 
-test('a registry that says no is quoted', async (t) => {
+test('quotes the error of a registry that rejects a request', async (t) => {
   const { url } = await registry(t)
   const image = await toyImage(t)
   const spoilt = { ...image, blobs: image.blobs.map((blob) => ({ ...blob, read: async () => Buffer.from('else') })) }

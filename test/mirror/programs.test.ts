@@ -10,7 +10,7 @@ import { labVersions, versionsLike } from '../../lab/mirror/versions.ts'
 
 const catalogue = readCatalogue('versions.yaml')
 
-test('the inventory of the lab asks for what the mirror builds, and accepts the known vulnerabilities of that', (t) => {
+test('the lab inventory requests the releases that the mirror builds, and accepts their CVEs', (t) => {
   const versions = labVersions()
   const inventory = { file: 'inventory.yaml', versions }
   for (const { product, version } of PROGRAMS.filter(({ use }) => use === 'lab'))
@@ -40,7 +40,7 @@ for (const program of PROGRAMS.filter((one) => 'packages' in one))
       )
   })
 
-test('the CoreDNS that is compiled has every plugin of the Corefile', (t) => {
+test('the compiled CoreDNS has every plugin of the Corefile', (t) => {
   const corefile = readFileSync('templates/coredns/Corefile.ejs', 'utf8')
   const used = Array.from(corefile.matchAll(/^ {4}([a-z]+)\b/gm), ([, name]) => name)
   for (const program of PROGRAMS.filter((one) => one.product === 'coredns')) {
@@ -62,7 +62,7 @@ test('another inventory keeps the versions that the lab has', (t) => {
   t.deepEqual(asked({ nomad: '1.9.7', consul: '1.14.5' }), { ...lab, nomad: '1.9.7' })
 })
 
-test('accepts the vulnerabilities of any release that a person brings', (t) => {
+test('accepts the vulnerabilities of any release that the user provides', (t) => {
   const brought = { ...labVersions(), nomad: '1.10.0' }
   t.notThrows(() =>
     checkVulnerabilities(catalogue, { file: 'x', versions: brought }, [{ product: 'nomad', version: '1.10.0' }]),

@@ -53,7 +53,7 @@ const refusal = async (t: ExecutionContext, release: () => Promise<unknown>): Pr
 
 const download = async (url: string): Promise<Buffer> => Buffer.from(await (await fetch(url)).arrayBuffer())
 
-test('a zip with signed sums is taken by who installs it', async (t) => {
+test('the installer accepts a zip with signed checksums', async (t) => {
   const { path, url, release } = await mirror(t, NOMAD)
   const { url: archive, sha256: sum, member } = await release()
   t.is(archive, `${url}/${nomad}_linux_${ARCH}.zip`)
@@ -85,7 +85,7 @@ const TARS: readonly (readonly [Published, programs: readonly string[], url: str
   ],
 ]
 for (const [published, programs, path, inside] of TARS)
-  test(`a tar of ${published.product} has its sum beside it`, async (t) => {
+  test(`publishes a checksum beside the tar of ${published.product}`, async (t) => {
     const { path: at, url, release } = await mirror(t, published, programs)
     const { url: archive, sha256: sum } = await release()
     t.is(archive, `${url}/${path}`)
@@ -105,7 +105,7 @@ test('the same programs give the same archive, whenever they were built', async 
   }
 })
 
-test('sums that were changed after they were signed are refused', async (t) => {
+test('rejects checksums that were changed after signing', async (t) => {
   const { path, release } = await mirror(t, NOMAD)
   const sums = path('site', `${nomad}_SHA256SUMS`)
   writeFileSync(
@@ -115,7 +115,7 @@ test('sums that were changed after they were signed are refused', async (t) => {
   t.regex(await refusal(t, release), /SHA256SUMS cannot be trusted: it is not what [0-9A-F]{40} signed/)
 })
 
-test('the signature of another key is refused', async (t) => {
+test('rejects a signature from another key', async (t) => {
   const { path, release } = await mirror(t, NOMAD)
   await makeKey(path('other.asc'))
   await publish(catalogue, NOMAD, { binaries: path('bin') }, path('others'), await readKey(path('other.asc')))
@@ -124,7 +124,7 @@ test('the signature of another key is refused', async (t) => {
   t.regex(await refusal(t, release), /SHA256SUMS cannot be trusted: it is signed by the key/)
 })
 
-test('nobody else can read the key, and only its public half is served', async (t) => {
+test('keeps the private key owner-only, and serves only the public key', async (t) => {
   const { path } = await mirror(t, NOMAD)
   t.is(statSync(path('key.asc')).mode & 0o777, 0o600)
   const served = readFileSync(path('site', 'www.hashicorp.com/.well-known/pgp-key.txt'), 'utf8')
@@ -132,7 +132,7 @@ test('nobody else can read the key, and only its public half is served', async (
   t.notRegex(served, /PRIVATE/)
 })
 
-test('the server gives files of its directories, and nothing else', async (t) => {
+test('the server serves only files in its directories', async (t) => {
   const { path, url } = await mirror(t, NOMAD)
   mkdirSync(path('site', 'x'), { recursive: true })
   writeFileSync(path('site', 'x', '.hidden'), 'x')

@@ -37,12 +37,12 @@ const publisher = async (t: ExecutionContext) => {
   return { at, fetch, archive: () => readFileSync(at('site', ARCHIVE)) }
 }
 
-test('an archive comes from its publisher, byte for byte', async (t) => {
+test('downloads an archive from its publisher, byte for byte', async (t) => {
   const { fetch, archive } = await publisher(t)
   t.deepEqual(Buffer.from(await fetch(NOMAD)), archive())
 })
 
-test('one that is not what its publisher signed is refused', async (t) => {
+test('rejects an archive that its publisher did not sign', async (t) => {
   const { at, fetch } = await publisher(t)
   writeFileSync(at('site', ARCHIVE), 'something else')
   await t.throwsAsync(fetch(NOMAD), { message: /does not match its pin/ })
@@ -51,7 +51,7 @@ test('one that is not what its publisher signed is refused', async (t) => {
   await t.throwsAsync(fetch(NOMAD), { message: /cannot be trusted/ })
 })
 
-test('a publisher that is silent costs a few seconds, once', async (t) => {
+test('waits a few seconds for an unresponsive publisher, and only once', async (t) => {
   let asked = 0
   const silent = createServer(() => asked++)
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
@@ -83,7 +83,7 @@ asRoot('what came is signed by the lab, and where nothing came it says why', asy
   t.regex(said[1] ?? '', /^nomad 1\.6\.2: not from its publisher: .*404/)
 })
 
-test('archives are known by the names that their publishers give them', (t) => {
+test('recognises archives by the file names of their publishers', (t) => {
   const known = (name: string) => {
     const { product, version } = recognise(catalogue, name) ?? {}
     return product && `${product} ${version}`

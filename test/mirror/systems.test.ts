@@ -9,7 +9,7 @@ const packages = (name: string): readonly string[] =>
     ?.slice('--include='.length)
     .split(',') ?? []
 
-test('a system has its own suites, and where it is another publisher, his key', (t) => {
+test('each system has its own suites, and the keyring of its publisher', (t) => {
   t.is(
     sourceLines(systemNamed('trixie').sources),
     `deb http://deb.debian.org/debian trixie main
@@ -29,16 +29,16 @@ deb http://deb.debian.org/debian-security trixie-security main
   }
 })
 
-test('systemd-resolved is a package of its own but in Ubuntu 22.04', (t) => {
+test('systemd-resolved is a separate package, except in Ubuntu 22.04', (t) => {
   for (const { name } of SYSTEMS) t.is(packages(name).includes('systemd-resolved'), name !== 'jammy', name)
 })
 
-test("this computer's sources are taken for the system that they are of", (t) => {
+test('uses the local apt sources only for the matching system', (t) => {
   const listed = 'http://mirror/debian/ trixie main\nhttp://mirror/debian/ bookworm main\n'
   t.is(sourceLines(parseSources(listed, systemNamed('trixie'))), 'deb http://mirror/debian/ trixie main\n')
   t.deepEqual(parseSources(listed, systemNamed('noble')), [])
 })
 
-test('another name is refused, with the nearest', (t) => {
+test('rejects an unknown system and suggests the nearest name', (t) => {
   t.throws(() => systemNamed('trixi'), { message: /no system "trixi" \(did you mean "trixie"\?\)/ })
 })

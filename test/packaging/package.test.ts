@@ -34,7 +34,7 @@ const run = (program: string, ...words: readonly string[]): Promise<Ended> =>
 const caravan = (...words: readonly string[]): Promise<Ended> => run('node_modules/.bin/caravan', ...words)
 const read = (...path: readonly string[]) => JSON.parse(readFileSync(join(...path), 'utf8'))
 
-test.before('npm builds and packs the repository, and a project begins with the package', async (t) => {
+test.before('npm builds and packs the repository, and the package starts a project', async (t) => {
   t.timeout(600_000)
   const left = ['node_modules', '.git', '.caravan', 'dist', 'test', 'website']
   cpSync(projectRoot, clone, { recursive: true, filter: (path) => !left.includes(relative(projectRoot, path)) })
@@ -63,7 +63,7 @@ test.before('npm builds and packs the repository, and a project begins with the 
 
 test.after.always('nothing is left', () => rmSync(room, { recursive: true, force: true }))
 
-test('publint finds nothing in it', async (t) => {
+test('publint finds no problem in the package', async (t) => {
   const { messages } = await publint({ pkgDir: own, pack: false, strict: true })
   const pkg = read(own, 'package.json')
   t.deepEqual(
@@ -73,7 +73,7 @@ test('publint finds nothing in it', async (t) => {
   )
 })
 
-test('all that it exports can be imported, and the commands say what they do', async (t) => {
+test('all exports can be imported, and the commands print their help', async (t) => {
   const names = Object.keys(read(own, 'package.json').exports)
     .filter((name) => !['./package.json', './start', './program'].includes(name))
     .map((name) => name.replace('*', 'consul').replace(/^\./, 'caravan'))
@@ -87,7 +87,7 @@ test('all that it exports can be imported, and the commands say what they do', a
   t.regex((await caravan('--version')).stdout, /^caravan \d+\.\d+\.\d+\n$/)
 })
 
-test('an error is one line and what to do', async (t) => {
+test('prints an error as one line with a hint', async (t) => {
   const table: readonly [words: readonly string[], message: RegExp][] = [
     [['stie'], /^there is no playbooks\/stie\.mjs in .* \(did you mean "site"\?\)\n {2}try: /],
     [['template', 'consul.hcl'], /^unknown template consul\.hcl.*\n/],
@@ -115,7 +115,7 @@ test('a project with --node gets packages that its lock file can check', async (
   t.is(read(own, 'package.json').optionalDependencies, undefined, 'who installs Caravan gets no Node with it')
 })
 
-test('a project begins with an inventory, playbooks and a role that its own tests pass', async (t) => {
+test('a new project has an inventory, playbooks and a role that passes its tests', async (t) => {
   const again = await caravan('init', '--no-install')
   t.regex(again.stdout, /^nothing is missing\n/)
   // its devDependency; here it is that of this repository
@@ -129,7 +129,7 @@ test('a project begins with an inventory, playbooks and a role that its own test
   t.regex(`${tested.stdout}${tested.stderr}`, /\d+ tests passed/)
 })
 
-test('a template of the project stands for that of Caravan, and doctor tells when it is behind', async (t) => {
+test("a project template overrides Caravan's, and doctor reports when it is outdated", async (t) => {
   const name = 'consul/consul.hcl.ejs'
   t.regex((await caravan('template', name)).stdout, /is yours now/)
   const own = join(project, 'templates', name)
@@ -173,7 +173,7 @@ console.log(resourcesOf(role).map(({ at }) => at).join('\\n'))`
   t.is((await run(process.execPath, ...words)).stdout, here.stdout.replaceAll(/^roles/gm, 'caravan/roles'))
 })
 
-test('it has the licences of the bundled libraries', (t) => {
+test('the package has the licences of the bundled libraries', (t) => {
   const text = readFileSync(join(own, 'dist/THIRD-PARTY-LICENSES'), 'utf8')
   for (const name of ['zod', 'yaml', 'age-encryption', '@noble/ciphers']) t.true(text.includes(`# ${name} `), name)
 })

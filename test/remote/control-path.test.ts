@@ -20,11 +20,11 @@ test('a control directory is private and short enough for a socket', (t) => {
   t.true(Buffer.byteLength(join(far, shortHash('x'))) + 17 + 1 <= 104)
 })
 
-test('a relative cache directory is none', (t) => {
+test('ignores a relative cache directory', (t) => {
   t.true(controlDirectory({ XDG_CACHE_HOME: 'cache' }).startsWith('/'))
 })
 
-test('a directory that others can reach, or a link, is refused', (t) => {
+test('rejects a link, or a directory that other users can access', (t) => {
   mkdirSync(join(directory, 'open'))
   chmodSync(join(directory, 'open'), 0o755)
   symlinkSync(tmpdir(), join(directory, 'link'))
@@ -35,7 +35,7 @@ test('a directory that others can reach, or a link, is refused', (t) => {
   }
 })
 
-test('what to do about it can be pasted, whatever the name', (t) => {
+test('prints a fix that can be pasted, whatever the directory name', (t) => {
   const path = join(directory, "a b; echo 'x'")
   mkdirSync(path)
   chmodSync(path, 0o755)
@@ -44,13 +44,13 @@ test('what to do about it can be pasted, whatever the name', (t) => {
   t.false(existsSync(path))
 })
 
-test('what decides trust decides the name', (t) => {
+test('derives different socket names from different trust settings', (t) => {
   const names = [['a'], ['b'], ['a', { user: 'root' }], ['a', { user: 'root', port: 22 }]].map(shortHash)
   t.is(new Set(names).size, names.length)
   t.true(names.every((name) => /^[0-9a-f]{16}$/.test(name)))
 })
 
-test('a socket that nobody listens on is not open', async (t) => {
+test('treats a socket without a listener as closed', async (t) => {
   const path = join(directory, 's')
   t.false(await isListening(path))
   const server = createServer().listen(path)

@@ -214,12 +214,12 @@ for (const [name, printed, code, words, askable] of root) {
   })
 }
 
-test('what ssh does not explain may have run', (t) => {
+test('assumes that a script may have run when ssh fails without a reason', (t) => {
   t.true(notConnected('', peer) instanceof UnfinishedError)
   t.true(lost('', peer) instanceof UnfinishedError)
 })
 
-test('no control character of a host gets through', (t) => {
+test('lets no control character from a host through', (t) => {
   const error = notConnected('x\x1b[2J@box: Permission denied (pub\x07key).', peer)
   // biome-ignore lint/suspicious/noControlCharactersInRegex: that is the point
   t.notRegex(wordsOf(error).replaceAll('\n', ''), /[\x00-\x1f]/)

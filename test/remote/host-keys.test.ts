@@ -33,26 +33,26 @@ const knowing = (...lines: readonly string[]): string => {
 }
 const shown = (config: string) => shownHostKey('127.0.0.1', sshd.port, [config])
 
-it('a key that nobody vouches for is shown as that', async (t) => {
+it('shows an unknown host key as unknown', async (t) => {
   const { key, known } = await shown(knowing())
   t.is(`${key.type} ${key.key}`, sshd.hostKey)
   t.false(known)
   t.is(sshd.logins(), 0)
 })
 
-it('a key that is known already is recorded without a question', async (t) => {
+it('records a known host key without a prompt', async (t) => {
   const { key, known } = await shown(knowing(sshd.hostKey))
   t.is(`${key.type} ${key.key}`, sshd.hostKey)
   t.true(known)
 })
 
-it('where a key of another type is known, it is that one which counts', async (t) => {
+it('uses the known host key when it has another type', async (t) => {
   const { key, known } = await shown(knowing(rsa.split(' ').slice(0, 2).join(' ')))
   t.is(`${key.type} ${key.key}`, rsa.split(' ').slice(0, 2).join(' '))
   t.true(known)
 })
 
-it('a key that is not the known one is refused, whatever was asked for', async (t) => {
+it('rejects a changed host key, whatever was requested', async (t) => {
   const other = newKey(join(room, 'other'))
   const error = await t.throwsAsync<ConnectError>(shown(knowing(other)), { instanceOf: ConnectError })
   t.regex(error?.message ?? '', /has changed: the machine was reinstalled/)
@@ -60,7 +60,7 @@ it('a key that is not the known one is refused, whatever was asked for', async (
   t.false(error?.askable)
 })
 
-it('a configuration that says what ssh runs and prints does not get in the way', async (t) => {
+it('works when the SSH configuration sets a remote command and output options', async (t) => {
   const config = knowing(sshd.hostKey)
   const told = ['RemoteCommand echo theirs', 'FingerprintHash md5', 'VisualHostKey yes', 'LogLevel QUIET']
   appendFileSync(config, told.map((line) => `  ${line}\n`).join(''))
@@ -69,7 +69,7 @@ it('a configuration that says what ssh runs and prints does not get in the way',
   t.true(known)
 })
 
-it('a machine that does not answer says so', async (t) => {
+it('reports a machine that does not answer', async (t) => {
   const error = await t.throwsAsync(shownHostKey('127.0.0.1', await freePort(), [knowing()]))
   t.regex(error?.message ?? '', /^127\.0\.0\.1 refuses connections on port \d+$/)
 })

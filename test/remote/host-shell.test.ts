@@ -28,20 +28,20 @@ const values: readonly [title: string, value: unknown, ...words: string[]][] = [
   ['an option', '--help', '--help'],
 ]
 for (const [title, value, ...expected] of values)
-  test(`a value: ${title}`, async (t) => t.deepEqual(await words(value), expected))
+  test(`passes a value: ${title}`, async (t) => t.deepEqual(await words(value), expected))
 
-test('a value: what another command printed, without what it complained of', async (t) => {
+test('passes a value: the stdout of another command, without its stderr', async (t) => {
   const output = await on`echo "a b"; echo c; echo error >&2`
   t.deepEqual(await words(output), ['a b\nc'])
   t.deepEqual(await words([output, 'x']), ['a b\nc', 'x'])
   t.deepEqual(await words($({ quiet: true })`echo from here`), ['from here'])
 })
 
-test('a value: an empty array is not a word', async (t) => {
+test('passes a value: an empty array adds no argument', async (t) => {
   t.is((await on`set -- ${[]}; echo $#`).stdout, '0\n')
 })
 
-test('values arrive byte for byte, or are refused', async (t) => {
+test('passes values byte for byte, or rejects them', async (t) => {
   const text = fc.oneof({ weight: 20, arbitrary: hostile }, fc.constantFrom('a\0b', '\ud800', 'x\udc00'))
   for (const batch of fc.sample(fc.array(text, { maxLength: 50 }), Number(process.env.CARAVAN_FUZZ ?? 1000) / 25)) {
     const bad = batch.filter((one) => one.includes('\0') || !one.isWellFormed())
@@ -62,18 +62,18 @@ const refused: readonly [title: string, value: unknown][] = [
   ['a symbol', Symbol('x')],
 ]
 for (const [title, value] of refused)
-  test(`no value: ${title}`, async (t) => {
+  test(`rejects a value: ${title}`, async (t) => {
     const error = await t.throwsAsync(words(value), { instanceOf: DeclarationError, message: /cannot be given/ })
     t.is(error.details.host, 'node-1')
     t.regex(error.details.at ?? '', /^test\/remote\/host-shell\.test\.ts:\d+$/)
   })
 
-test('the command itself is as it is written', async (t) => {
+test('runs the command text exactly as written', async (t) => {
   t.is((await on`printf 'a\tb\\n' | tr a-z A-Z && echo "$((1 + 1))"`).stdout, 'A\tB\n2\n')
   await t.throwsAsync(Promise.resolve(on`echo \u`), { message: /bad escape/ })
 })
 
-test('what comes back is an output of zx', async (t) => {
+test('returns a zx output object', async (t) => {
   const output = await on`echo out; echo err >&2`
   t.true(output instanceof ProcessOutput)
   t.like(output, { stdout: 'out\n', stderr: 'err\n', exitCode: 0, ok: true, signal: null })
@@ -84,7 +84,7 @@ test('what comes back is an output of zx', async (t) => {
   t.true(Buffer.from((await on`printf 'ü☃'`).stdout).equals(Buffer.from('ü☃')))
 })
 
-test('a command that fails rejects with it, and the error names its host', async (t) => {
+test('rejects with the output of a failed command, and names the host', async (t) => {
   const output: unknown = await on`echo out; echo why >&2; exit 3`.catch((thrown) => thrown)
   t.true(output instanceof ProcessOutput)
   t.like(output, { exitCode: 3, stdout: 'out\n', stderr: 'why\n', ok: false })
@@ -94,7 +94,7 @@ test('a command that fails rejects with it, and the error names its host', async
   t.regex(error.details.at ?? '', /^test\/remote\/host-shell\.test\.ts:\d+$/)
 })
 
-test('a slip of the playbook is shown with its line, and an error of ours as it is', (t) => {
+test('shows a playbook error with its line, and a Caravan error unchanged', (t) => {
   const slip = thrownByPlaybook(new TypeError('x is not a function')) as CaravanError
   t.is(slip.message, 'TypeError: x is not a function')
   t.regex(slip.details.at ?? '', /^test\/remote\/host-shell\.test\.ts:\d+$/)
@@ -109,15 +109,15 @@ test('a slip of the playbook is shown with its line, and an error of ours as it 
   )
 })
 
-test('nothrow gives the output whatever the exit status', async (t) => {
+test('nothrow returns the output for any exit status', async (t) => {
   t.like(await on({ nothrow: true })`exit 3`, { exitCode: 3, ok: false })
 })
 
-test('a time-out is an error, also with nothrow', async (t) => {
+test('a timeout is an error, even with nothrow', async (t) => {
   await t.throwsAsync(on({ timeout: 0.2, nothrow: true })`sleep 10`, { instanceOf: UnfinishedError })
 })
 
-test('--check runs only what is marked as read-only, and nothing before its values were looked at', async (t) => {
+test('--check runs only read-only commands, and validates their values first', async (t) => {
   const check = shellOf({ check: true })
   const error = await t.throwsAsync(check`echo ${'a b'}`, { instanceOf: UsageError })
   t.is(error.message, "--check changes nothing, and this command may: echo 'a b'")
@@ -126,7 +126,7 @@ test('--check runs only what is marked as read-only, and nothing before its valu
   t.is((await check({ readOnly: true })`echo a`).stdout, 'a\n')
 })
 
-test('at most so many commands run at once, over all hosts, and each takes its turn', async (t) => {
+test('limits concurrent commands across all hosts, and queues the rest', async (t) => {
   let [now, most] = [0, 0]
   const local = localTransport()
   const counted = {

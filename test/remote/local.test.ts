@@ -23,19 +23,19 @@ const endings: readonly [name: string, script: string, code: number, stdout: str
 ]
 
 for (const [name, script, code, stdout] of endings) {
-  test(`a script with ${name}`, async (t) => {
+  test(`runs a script with ${name}`, async (t) => {
     const result = await local.run(script)
     t.is(result.code, code)
     t.is(result.stdout.toString(), stdout)
   })
 }
 
-test('stdout and stderr are apart', async (t) => {
+test('keeps stdout and stderr apart', async (t) => {
   const { stdout, stderr } = await local.run('echo out; echo err >&2')
   t.deepEqual([stdout.toString(), stderr], ['out\n', 'err\n'])
 })
 
-test('a script that was cut anywhere runs nothing', async (t) => {
+test('runs nothing from a script that was truncated at any point', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-cut-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   const file = join(directory, 'ran')
@@ -58,7 +58,7 @@ test('a script that was cut anywhere runs nothing', async (t) => {
   t.true(existsSync(file))
 })
 
-test('bytes arrive as they were', async (t) => {
+test('passes bytes unchanged', async (t) => {
   const bytes = Buffer.from(Array.from({ length: 3 * 1024 * 1024 }, (_, i) => (i * 7 + (i >> 8)) % 256))
   const { stdout } = await local.send('cat', bytes)
   t.true(stdout.equals(bytes))
@@ -69,7 +69,7 @@ test('a command that does not read its input is not a failure', async (t) => {
   t.is(code, 5)
 })
 
-test('output beyond the cap is given up, and says so', async (t) => {
+test('aborts with an error when the output exceeds the cap', async (t) => {
   const heard: Buffer[] = []
   const run = local.run('yes', { maxOutput: 100_000, onOutput: (piece) => heard.push(piece) })
   const error = await t.throwsAsync(run, { instanceOf: UnfinishedError })
@@ -86,11 +86,11 @@ test('a listener that throws ends the run with its error', async (t) => {
   await t.throwsAsync(run, { instanceOf: RangeError, message: 'not this' })
 })
 
-test('a time-out beyond what a timer can hold is none', async (t) => {
+test('ignores a timeout that is too large for a timer', async (t) => {
   t.is((await local.run('sleep 0.1; echo a', { timeout: 1e9 })).stdout.toString(), 'a\n')
 })
 
-test('output of just the cap is kept', async (t) => {
+test('keeps output of exactly the cap', async (t) => {
   t.is((await local.run('printf 12345', { maxOutput: 5 })).stdout.toString(), '12345')
 })
 
@@ -100,7 +100,7 @@ test('only the last 64 KiB of stderr are kept', async (t) => {
   t.true(stderr.endsWith('aend\n'))
 })
 
-test('a run that takes too long is killed with its children', async (t) => {
+test('kills a run and its children when it times out', async (t) => {
   const pieces: string[] = []
   const run = local.run('sleep 100 & echo $!; wait', { timeout: 3, onOutput: (piece) => pieces.push(String(piece)) })
   const error = await t.throwsAsync(run, { instanceOf: UnfinishedError })
@@ -111,7 +111,7 @@ test('a run that takes too long is killed with its children', async (t) => {
   t.regex(await print(`sleep 1; ps -o stat= -p ${child}`), /^(Z.*)?\s*$/)
 })
 
-test('a signal ends a run, also beforehand', async (t) => {
+test('an abort signal ends a run, even before it starts', async (t) => {
   await t.throwsAsync(local.run('sleep 100', { signal: AbortSignal.timeout(100) }), { instanceOf: UnfinishedError })
   await t.throwsAsync(local.run('echo', { signal: AbortSignal.abort() }), { instanceOf: UnfinishedError })
 })
@@ -132,7 +132,7 @@ test('a closed transport runs nothing more', async (t) => {
   await t.throwsAsync(transport.run('true'), { instanceOf: UnfinishedError })
 })
 
-test('environment and directory are as asked', async (t) => {
+test('uses the requested environment and directory', async (t) => {
   const transport = localTransport({ env: { PATH: '/usr/bin:/bin', A: 'b c' }, cwd: '/' })
   t.is((await transport.run('echo "$A $PWD"')).stdout.toString(), 'b c /\n')
 })

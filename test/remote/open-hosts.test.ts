@@ -28,14 +28,14 @@ const open = async (kinds: readonly Kind[], canAsk = true) => {
   return { heard, results }
 }
 
-test('who needs a person comes last, one after the other; results keep the order of the hosts', async (t) => {
+test('opens hosts that need a prompt last, one at a time, and keeps the results in host order', async (t) => {
   const { heard, results } = await open(['locked', 'open', 'down', 'locked', 'open'])
   t.deepEqual(results, ['locked-0', 'open-1', 'locked-3', 'open-4'])
   t.deepEqual(heard.slice(0, 3).sort(), ['down-2: down', 'work open-1', 'work open-4'])
   t.deepEqual(heard.slice(3), ['ask locked-0', 'ask locked-3', 'work locked-0', 'work locked-3'])
 })
 
-test('after a question that was in vain nobody is asked for the others', async (t) => {
+test('does not prompt for further hosts after a prompt has failed', async (t) => {
   const { heard, results } = await open(['locked', 'stubborn', 'locked'])
   t.deepEqual(results, ['locked-0'])
   t.deepEqual(heard, [
@@ -47,7 +47,7 @@ test('after a question that was in vain nobody is asked for the others', async (
   ])
 })
 
-test('where nobody can be asked, locked hosts fail', async (t) => {
+test('fails locked hosts when it cannot prompt', async (t) => {
   t.deepEqual(await open(['locked', 'open'], false), {
     heard: ['work open-1', 'locked-0: locked'],
     results: ['open-1'],

@@ -55,7 +55,7 @@ for (const [name, sudo, password, prompts] of [
   ['a password that sudo does not want', NOPASSWD, 's3 cret\\', 0],
   ['a password that sudo wants', ASKING, 's3 cret\\', 1],
 ] as const) {
-  test(`${name}: scripts and bytes arrive whole`, async (t) => {
+  test(`${name}: scripts and bytes arrive intact`, async (t) => {
     const script = await hold(sudo, password, 'exec sh -s', whole('echo "$#"; echo err >&2; exit 7'))
     t.like(script, { ready: true, prompts, status: 7, stdout: '0\n', stderr: 'err\n', banner: 'a banner\n' })
     const sent = await hold(sudo, password, 'cat', BYTES)
@@ -63,46 +63,46 @@ for (const [name, sudo, password, prompts] of [
   })
 }
 
-test('a wrong password stops at the second question, and the script never leaves', async (t) => {
+test('stops at the second prompt after a wrong password, and never sends the script', async (t) => {
   const file = join(bin, 'ran')
   const result = await hold(ASKING, 'wrong', 'exec sh -s', whole(`touch ${file}`))
   t.like(result, { ready: false, prompts: 2, status: undefined, ending: { kind: 'stopped' } })
 })
 
-test('no password where one is needed: nothing asks, nothing hangs', async (t) => {
+test('does not prompt or hang when a required password is missing', async (t) => {
   const result = await hold(ASKING, undefined, 'exec sh -s', whole('echo ran'))
   t.like(result, { ready: false, prompts: 0, stdout: '', ending: { kind: 'exit', code: 1 } })
 })
 
-test('no sudo', async (t) => {
+test('fails when sudo is not installed', async (t) => {
   // An empty PATH entry would find the real one.
   const result = await hold('exit 127', undefined, ':', BYTES)
   t.like(result, { ready: false, ending: { kind: 'exit', code: 127 } })
 })
 
-test('a command of several lines, quotes and backslashes', async (t) => {
+test('runs a command with several lines, quotes and backslashes', async (t) => {
   const command = `x='a\\nb'\nprintf '%s|' "$x" '!' "it's" '\\\\'\ncat`
   t.like(await hold(NOPASSWD, undefined, command, Buffer.from('in')), { stdout: "a\\nb|!|it's|\\\\|in", status: 0 })
 })
 
-test('an exit of 255 and a killed shell are apart', async (t) => {
+test('distinguishes exit 255 from a killed shell', async (t) => {
   t.is((await hold(NOPASSWD, undefined, 'exit 255', BYTES)).status, 255)
   t.is((await hold(NOPASSWD, undefined, 'kill -9 "$PPID" $$; sleep 1', BYTES)).status, undefined)
 })
 
-test('the environment is the same for everybody', async (t) => {
+test('sets the same environment for every user', async (t) => {
   const { stdout } = await hold(NOPASSWD, undefined, 'echo "$LC_ALL $PATH"; pwd; umask', BYTES)
   t.is(stdout, 'C /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n/\n0022\n')
 })
 
-test('sudo forgets by which connection we came, and the command knows it all the same', async (t) => {
+test('passes SSH_CONNECTION to the command although sudo drops it', async (t) => {
   process.env.SSH_CONNECTION = '203.0.113.4 50000 198.51.100.1 22'
   t.teardown(() => delete process.env.SSH_CONNECTION)
   const { stdout } = await hold(`unset SSH_CONNECTION; ${NOPASSWD}`, undefined, 'echo "$SSH_CONNECTION, $#"', BYTES)
   t.is(stdout, '203.0.113.4 50000 198.51.100.1 22, 0\n')
 })
 
-test('the command line is one for any login shell', (t) => {
+test('the command line works in any login shell', (t) => {
   for (const password of [undefined, 'x']) {
     const { commandLine } = session({ command: "it's\n!\\", input: BYTES, password })
     t.notRegex(commandLine, /[\n!]|\\['\\]/)

@@ -48,7 +48,7 @@ for (const [name, ssh, present, absent] of written) {
   })
 }
 
-test('config: ours stands before the files of the person, which stand in a block of everything', (t) => {
+test("config: puts Caravan's settings first, and includes the user's files under Host *", (t) => {
   const all = lines({ user: 'root' })
   const at = (line: string) => all.indexOf(line)
   // what ssh runs and prints is said for jump hosts too
@@ -82,7 +82,7 @@ const refused: readonly [name: string, ssh: Partial<SshSettings>, address?: stri
 ]
 
 for (const [name, ssh, address] of refused) {
-  test(`config refuses ${name}`, (t) => {
+  test(`config rejects ${name}`, (t) => {
     const error = t.throws(() => lines(ssh, address), { instanceOf: InventoryError })
     t.is(error?.details.host, 'node-1')
   })
@@ -98,28 +98,28 @@ const newer: readonly [since: number, line: string][] = [
   [10.1, 'WarnWeakCrypto no'],
 ]
 
-test('config: an older ssh is told only what it knows', (t) => {
+test('config: writes only the options that an older ssh supports', (t) => {
   for (const version of [0, 8.4, 8.5, 8.6, 8.7, 9.5, 9.6, 10, 10.1])
     for (const [since, line] of newer)
       t.is(lines({ hostKeys: [KEY] }, 'x', version).includes(line), version >= since, `${line} for ${version}`)
   t.true(lines({}, 'x', 0).includes('RemoteCommand none'))
 })
 
-test('config refuses two hosts with one address', (t) => {
+test('config rejects two hosts with the same address', (t) => {
   t.throws(() => sshConfig([host('a', 'x'), host('b', 'x')], files, () => '/s', 9.9), { instanceOf: InventoryError })
 })
 
-test('config refuses a name that is a pattern of known_hosts', (t) => {
+test('config rejects a name that is a known_hosts pattern', (t) => {
   t.throws(() => pinnedKeys([host('*', 'x', { hostKeys: [KEY] })]), { instanceOf: InventoryError })
 })
 
-test('pinned keys stand under the name of their host, without comments', (t) => {
+test('writes pinned keys under their host name, without comments', (t) => {
   const hosts = [host('a', 'x', { hostKeys: [`${KEY} me@example.com`, KEY] }), host('b', 'y')]
   t.is(pinnedKeys(hosts), `a ${KEY}\na ${KEY}\n`)
 })
 
 for (const key of ['', 'ssh-ed25519', `${KEY}\n* ${KEY}`, `* ${KEY}`, `@cert-authority * ${KEY}`, 'ssh-ed25519 AA"A']) {
-  test(`a host key is refused: ${JSON.stringify(key.slice(0, 24))} of ${key.length}`, (t) => {
+  test(`rejects a host key: ${JSON.stringify(key.slice(0, 24))} of ${key.length}`, (t) => {
     t.throws(() => pinnedKeys([host('a', 'x', { hostKeys: [key] })]), { instanceOf: InventoryError })
   })
 }

@@ -79,7 +79,7 @@ alone('without ssh on this computer the message says so', async (t) => {
   }
 })
 
-it('a script and bytes go through, and come back', async (t) => {
+it('sends a script and bytes, and returns the output', async (t) => {
   const { transport } = reach({ ssh: pinned() })
   const result = await transport.run('echo out; echo err >&2; exit 9 # end')
   t.deepEqual({ ...result, stdout: String(result.stdout) }, { stdout: 'out\n', stderr: 'err\n', code: 9 })
@@ -104,7 +104,7 @@ it('a second run uses the open connection', async (t) => {
   t.is(own.logins(), 1)
 })
 
-it('a connection is never shared with a host that is trusted for other reasons', async (t) => {
+it('never shares a connection between hosts with different trust settings', async (t) => {
   const dir = mkdtempSync(join(room, 'd'))
   await reach({ ssh: pinned(), dir }).connect()
   await fails(t, reach({ dir }).connect(), /not known yet/)
@@ -123,14 +123,14 @@ it('a dead connection is replaced', async (t) => {
   t.is(await reach({ ssh: pinned(), dir }).print('echo 3'), '3\n')
 })
 
-it('an unknown host key is refused, can be asked, and nothing is recorded', async (t) => {
+it('rejects an unknown host key, allows a prompt, and records nothing', async (t) => {
   const { connect, dir } = reach()
   const error = await fails(t, connect(), /--accept-new-host-keys/)
   t.true(error instanceof AskableError)
   t.false(readdirSync(dir).includes('known_hosts'))
 })
 
-it('a new host key is accepted on request, recorded, and known then', async (t) => {
+it('accepts and records a new host key on request', async (t) => {
   const { connect, dir } = reach({ acceptNewHostKeys: true })
   await connect()
   t.regex(readFileSync(join(dir, 'known_hosts'), 'utf8'), /ssh-ed25519/)
@@ -162,7 +162,7 @@ it('a host that shows another type of key than the known one is not new', async 
   t.notRegex(readFileSync(join(dir, 'known_hosts'), 'utf8'), /ecdsa/)
 })
 
-it('a closed port, a wrong user and an unknown name say so', async (t) => {
+it('reports a closed port, a wrong user and an unknown name', async (t) => {
   const port = await freePort()
   await fails(t, reach({ ssh: { port } }).connect(), new RegExp(`refuses connections on port ${port}`))
   await fails(t, reach({ ssh: { ...pinned(), user: 'nobody' } }).connect(), /rejects the login of "nobody" with .*key/)
@@ -180,7 +180,7 @@ it('a failed connection can be tried again', async (t) => {
   t.is(await print('echo now'), 'now\n')
 })
 
-it('a shell that prints a banner does no harm', async (t) => {
+it('works with a shell that prints a banner', async (t) => {
   const noise = `printf 'Welcome to \\033[1mbox\\033[0m, no newline'; echo 'more' >&2; eval "$SSH_ORIGINAL_COMMAND"`
   const own = await start({ config: [`ForceCommand ${noise}`] })
   const { transport } = reach({ ssh: { port: own.port, identityFile: own.key, hostKeys: [own.hostKey] } })
@@ -188,13 +188,13 @@ it('a shell that prints a banner does no harm', async (t) => {
   t.is((await transport.send('cat', Buffer.from('bytes'))).stdout.toString(), 'bytes')
 })
 
-it('a shell that runs nothing says what it printed', async (t) => {
+it('reports the output of a shell that runs nothing', async (t) => {
   const own = await start({ config: [`ForceCommand echo 'git only\u0007'; exit 3`] })
   const settings = { port: own.port, identityFile: own.key, hostKeys: [own.hostKey] }
   await fails(t, reach({ ssh: settings }).connect(), /ran no command \(exit 3\)\ngit only\\x07/)
 })
 
-it('a connection that is cut in the middle is told apart from a script that fails', async (t) => {
+it('distinguishes a dropped connection from a failed script', async (t) => {
   const { transport } = reach({ ssh: pinned() })
   // Up to the sshd of this session, which is a child of ours.
   const cut = `p=$$; until case $(ps -o comm= -p $p) in sshd*) ;; *) false;; esac; do p=$(ps -o ppid= -p $p | tr -d ' '); done`
@@ -203,7 +203,7 @@ it('a connection that is cut in the middle is told apart from a script that fail
   t.is((await transport.run('echo after')).stdout.toString(), 'after\n')
 })
 
-it('time-out, cap and abort end a run and leave the connection', async (t) => {
+it('timeout, cap and abort end a run but keep the connection', async (t) => {
   const { transport } = reach({ ssh: pinned() })
   await fails(t, transport.run('sleep 5', { timeout: 0.3 }), /did not finish within 0.3 s/)
   await fails(t, transport.run('cat /dev/zero', { maxOutput: 5000 }), /more than 5000 bytes/)
@@ -211,7 +211,7 @@ it('time-out, cap and abort end a run and leave the connection', async (t) => {
   t.is((await transport.run('echo on')).stdout.toString(), 'on\n')
 })
 
-it('close ends what still runs', async (t) => {
+it('close ends running scripts', async (t) => {
   const { fleet, transport, connect } = reach({ ssh: pinned() })
   await connect()
   const running = transport.run('sleep 5')
@@ -219,7 +219,7 @@ it('close ends what still runs', async (t) => {
   await t.throwsAsync(running, { instanceOf: ConnectError })
 })
 
-it('aliases and jump hosts of the person work, and their settings do not get in the way', async (t) => {
+it("supports the user's aliases and jump hosts, and their settings do not interfere", async (t) => {
   const home = mkdtempSync(join(room, 'h'))
   const known = `[127.0.0.1]:${sshd.port} ${sshd.hostKey}\n`
   mkdirSync(join(home, 'more'))
@@ -267,7 +267,7 @@ it('aliases and jump hosts of the person work, and their settings do not get in 
   t.true(edited.transport.connectSeconds() > 0)
 })
 
-it('a jump host whose key is not known, or another, is told apart from the host behind it', async (t) => {
+it('attributes an unknown or changed jump host key to the jump host, not to the target', async (t) => {
   const hop = await start()
   const home = mkdtempSync(join(room, 'h'))
   const known = join(home, 'known')
@@ -287,7 +287,7 @@ it('a jump host whose key is not known, or another, is told apart from the host 
   t.is(await reachOver('RemoteCommand tmux', 'RequestTTY force').print('echo through'), 'through\n')
 })
 
-it('a pinned key counts alone, whatever the configuration of the person vouches for', async (t) => {
+it("trusts only the pinned key, whatever the user's configuration trusts", async (t) => {
   const config = join(mkdtempSync(join(room, 'h')), 'config')
   writeFileSync(`${config}.keys`, `node-1 ${sshd.hostKey}\n`)
   const vouching = `IgnoreUnknown KnownHostsCommand\nKnownHostsCommand /bin/cat ${config}.keys\n`
@@ -297,13 +297,13 @@ it('a pinned key counts alone, whatever the configuration of the person vouches 
   await fails(t, reach(other).connect(), /correct hostKeys of node-1/)
 })
 
-it('what we write is ours alone', async (t) => {
+it('writes its SSH files with owner-only permissions', async (t) => {
   const { dir } = reach({ ssh: pinned() })
   t.is(statSync(join(dir, 'ssh')).mode & 0o777, 0o700)
   for (const name of readdirSync(join(dir, 'ssh'))) t.is(statSync(join(dir, 'ssh', name)).mode & 0o777, 0o600, name)
 })
 
-it('ask without a need asks nothing; with one that no question fixes, it fails as before', async (t) => {
+it('ask prompts only when needed, and fails as before when a prompt cannot help', async (t) => {
   const never = () => t.fail() as never
   const person = { handOver: <T>(work: () => Promise<T>) => work(), print: never, askPassword: never }
   await reach({ ssh: pinned(), person }).ask()
@@ -312,7 +312,7 @@ it('ask without a need asks nothing; with one that no question fixes, it fails a
   t.pass()
 })
 
-it('the shown host key can be scanned without a login', async (t) => {
+it('scans the host key without a login', async (t) => {
   const own = await start()
   const [key, ...more] = await scanHostKeys('127.0.0.1', own.port)
   t.deepEqual(more, [])
@@ -323,7 +323,7 @@ it('the shown host key can be scanned without a login', async (t) => {
   await t.throwsAsync(scanHostKeys('127.0.0.1', await freePort()), { instanceOf: ConnectError, message: /refuses/ })
 })
 
-it('a port of the loopback is reached, as often as one likes', async (t) => {
+it('connects to a loopback port any number of times', async (t) => {
   const server = createServer((socket) => socket.end('hello')).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
@@ -333,13 +333,13 @@ it('a port of the loopback is reached, as often as one likes', async (t) => {
   t.deepEqual(answers, ['hello', 'hello', 'hello'])
 })
 
-it('a port that nothing listens on says so', async (t) => {
+it('reports a port without a listener', async (t) => {
   const { fleet, one } = reach({ ssh: pinned() })
   const port = await freePort()
   await fails(t, text(fleet.dial(one, port)), /cannot connect to port \d+ on the host/)
 })
 
-it('a host that forbids forwarding says so', async (t) => {
+it('reports a host that forbids forwarding', async (t) => {
   const strict = await start({ config: ['AllowTcpForwarding no'] })
   const { fleet, one } = reach({ ssh: { hostKeys: [strict.hostKey], port: strict.port, identityFile: strict.key } })
   await fails(t, text(fleet.dial(one, 22)), /AllowTcpForwarding must be yes or local/)

@@ -17,7 +17,7 @@ const file = (name: string, text: string, mode = 0o600): string => {
 }
 const read = (sudoPasswordFile: string | undefined) => sudoPasswordOf(host('node-1', 'x', { sudoPasswordFile }))
 
-test('the first line counts, with its spaces', async (t) => {
+test('uses the first line, including its spaces', async (t) => {
   t.is(await read(file('one', ' pass word \nmore\n')), ' pass word ')
   t.is(await read(file('bare', 'word')), 'word')
   t.is(await read(file('dos', 'word\r\n')), 'word')
@@ -31,7 +31,7 @@ for (const [name, path, words] of [
   ['missing', () => join(directory, 'missing'), /no such file/],
   ['a directory', () => mkdtempSync(join(directory, 'd')), /EISDIR/],
 ] as const) {
-  test(`a file that is ${name} is refused`, async (t) => {
+  test(`rejects a file that is ${name}`, async (t) => {
     const error = await t.throwsAsync(read(path()), { instanceOf: ConnectError })
     t.regex(`${error?.message} ${error?.details.hint}`, words)
     t.is(error?.details.host, 'node-1')

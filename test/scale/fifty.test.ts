@@ -37,7 +37,7 @@ const looksLike = (t: ExecutionContext, name: string, screen: string): void => {
   t.is(screen, readFileSync(file, 'utf8'))
 }
 
-test.serial('50 hosts are readable, take little memory, and cost what 10 cost, five times', async (t) => {
+test.serial('50 hosts give readable output, use little memory, and cost five times as much as 10', async (t) => {
   t.timeout(300_000)
   const [ten, fifty] = [await fleet(10, 80), await fleet(50, 80)]
   looksLike(t, 'fleet-50-at-80', still(fifty.screen))
@@ -53,7 +53,7 @@ test.serial('50 hosts are readable, take little memory, and cost what 10 cost, f
   t.log(`memory: ${ten.cost.mib.toFixed()} MiB for 10 hosts, ${fifty.cost.mib.toFixed()} MiB for 50`)
 })
 
-test.serial('a wide terminal is used, and a narrow one is kept to', async (t) => {
+test.serial('uses the width of a wide terminal, and fits a narrow one', async (t) => {
   t.timeout(300_000)
   const { screen } = await fleet(20, 200)
   looksLike(t, 'fleet-20-at-200', still(screen))

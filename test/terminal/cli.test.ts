@@ -113,7 +113,7 @@ const invalid: readonly [argv: string[], message: string][] = [
 ]
 
 for (const [argv, message] of invalid) {
-  test(`arguments that are wrong: ${JSON.stringify(argv)}`, (t) => {
+  test(`rejects arguments: ${JSON.stringify(argv)}`, (t) => {
     const error = t.throws(() => parse(...argv), { instanceOf: UsageError })
     t.is(error.message, message)
     t.is(error.details.hint, 'npx zx playbooks/site.mjs --help')
@@ -143,7 +143,7 @@ test('a playbook may have flags and arguments of its own', (t) => {
   )
 })
 
-test('a command has the flags that mean something to it, and no others', (t) => {
+test('a command accepts only the flags that apply to it', (t) => {
   const history = { playbook: 'history', summary: '', common: ['limit', 'json'], flags: {} } as const satisfies Usage
   const line = parseCommandLine(['--json', '--limit', 'a'], history)
   t.deepEqual([line.json, line.limit], [true, ['a']])

@@ -38,6 +38,6 @@ const table: readonly [words: readonly string[], next: readonly string[]][] = [
   [['--check', 'show', 'c'], ['consul-gossip-key']],
 ]
 for (const [words, next] of table)
-  test(`after ${JSON.stringify(words.join(' '))} may come ${next.join(', ') || 'nothing known'}`, async (t) => {
+  test(`completes ${JSON.stringify(words.join(' '))} with ${next.join(', ') || 'nothing known'}`, async (t) => {
     t.deepEqual(await completions(usage, words, names), next)
   })

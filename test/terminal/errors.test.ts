@@ -65,7 +65,7 @@ const cases: readonly [name: string, thrown: unknown, text: string][] = [
 
 for (const [name, thrown, text] of cases) test(`error: ${name}`, (t) => t.is(printed(thrown), text))
 
-test('a defect of ours says so, and shows its stack only when asked to', (t) => {
+test('labels a bug in Caravan, and shows its stack only on request', (t) => {
   for (const thrown of [new TypeError('x is not a function'), 'a text', undefined]) {
     const text = printed(thrown)
     t.true(text.includes('this is a bug in Caravan'))
@@ -77,11 +77,11 @@ test('a defect of ours says so, and shows its stack only when asked to', (t) => 
   )
 })
 
-test('errors of ours never show a stack', (t) => {
+test('never shows a stack for an expected error', (t) => {
   t.is(printed(new UsageError('no'), { verbose: true }), 'no\n')
 })
 
-test('on a terminal an error fits, but what a program printed is left whole, and its last line is told once', (t) => {
+test('fits an error to the terminal, keeps program output intact, and prints its last line once', (t) => {
   const log = `reading ${'a'.repeat(50)}`
   const error = new ApplyError('apply failed: the disk of this host is full (exit 1)', {
     host: 'node-1',
@@ -99,7 +99,7 @@ test('on a terminal an error fits, but what a program printed is left whole, and
   t.is(printed(error).split('\n').length, 4)
 })
 
-test('errors are coloured on a terminal alone', (t) => {
+test('colours errors only on a terminal', (t) => {
   const env = { TERM: 'xterm' }
   t.is(printed(new UsageError('no'), { isTTY: true, env }), '\u001b[31mno\u001b[39m\n')
   t.is(printed(new UsageError('no'), { isTTY: true, env: { ...env, NO_COLOR: '1' } }), 'no\n')

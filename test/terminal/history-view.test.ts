@@ -37,21 +37,21 @@ const two: RecordedRun = {
   unreadable: 1,
 }
 
-test('a line a run', (t) => {
+test('prints one line per run', (t) => {
   t.deepEqual(runLines([two, one]), [
     'run-2  site  2 hosts  1 change  was cut off · no \\x1b[31mspace · 1 line of the record cannot be read',
     'run-1  site  2 hosts  1 change  exit 0, 2.0 s',
   ])
 })
 
-test('what a run changed, with the line that asked for it', (t) => {
+test('prints the changes of a run, each with the line that declared it', (t) => {
   t.deepEqual(changeLines(one), [
     '2026-11-22T20:00:00.000Z  node-1 › r › file /etc/x  (roles/r/index.ts:7)  run run-1',
     '    content: a → b',
   ])
 })
 
-test('why a path is as it is: every change of it, also of a part', (t) => {
+test('prints every change of a path, including changes of a part', (t) => {
   const why = (name: string) => changesOf([two, one], name).flatMap(changeLines)
   t.deepEqual(
     why('/etc/x').filter((line) => line.startsWith('    ')),

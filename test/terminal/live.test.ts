@@ -14,7 +14,7 @@ const [summary, ...rest] = [...recorded('apply')].reverse()
 const events = rest.reverse()
 
 // In a process of its own, and first: what listr2 loads on demand is loaded only once.
-test.serial('a run that is over while its display is still being loaded ends all the same', async (t) => {
+test.serial('a run exits when it finishes while its display is still loading', async (t) => {
   const { ui, text } = onTty()
   for (const event of events) ui.emit(event)
   await import('listr2')
@@ -23,7 +23,7 @@ test.serial('a run that is over while its display is still being loaded ends all
   t.regex(text(), END)
 })
 
-test.serial('a run that is over at once never shows its display', async (t) => {
+test.serial('a run that finishes at once never shows its display', async (t) => {
   const { ui, text } = onTty()
   for (const event of recorded('apply')) ui.emit(event)
   await ui.close()
@@ -31,7 +31,7 @@ test.serial('a run that is over at once never shows its display', async (t) => {
   t.regex(text(), END)
 })
 
-test.serial('what is told while the display is there is held back, and comes in order', async (t) => {
+test.serial('buffers output while the display is shown, and prints it in order', async (t) => {
   const { ui, text, stderr } = onTty()
   for (const event of events) ui.emit(event)
   const before = text().length

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { follow, newProgress } from '../../core/terminal/progress.ts'
 
-test('a host that has more to do than the plan said is never more than done', (t) => {
+test('caps progress at done when a host has more work than planned', (t) => {
   const progress = newProgress()
   const place = { host: 'node-1', play: 'web', role: 'web' } as const
   const planned = { ...place, resource: 'file /etc/x', at: '', kind: 'firm', changes: [] } as const
@@ -12,7 +12,7 @@ test('a host that has more to do than the plan said is never more than done', (t
   t.like(progress.hosts.get('node-1'), { planned: 2, done: 2 })
 })
 
-test('packages of one transaction are one thing', (t) => {
+test('shows the packages of one transaction as one item', (t) => {
   const progress = newProgress()
   const place = { host: 'node-1', play: 'base', role: 'base', kind: 'change' } as const
   for (const name of ['gnupg', 'unzip'])

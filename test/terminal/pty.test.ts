@@ -13,7 +13,7 @@ const watch = (args: string, answer: Answer, env = {}) =>
 const QUESTION = 'Apply these changes?'
 const cursorIsBack = (screen: string) => screen.lastIndexOf('\u001b[?25h') > screen.lastIndexOf('\u001b[?25l')
 
-it('a yes applies; the display moves, goes away, and leaves a table and the cursor', async (t) => {
+it('a yes applies; the live display updates, then leaves a table and restores the cursor', async (t) => {
   const { code, screen } = await watch('failing --ask --speed 2', [QUESTION, 'y'])
   t.is(code, 0)
   t.regex(screen, /node-1 {3}0\/12 {2}base › package jq/)
@@ -27,7 +27,7 @@ it('a yes applies; the display moves, goes away, and leaves a table and the curs
 })
 
 for (const [name, keys] of Object.entries({ n: 'n', Enter: '\r', 'Ctrl-C': CTRL_C, Esc: '\u001b' })) {
-  it(`${name} at the question is a no`, async (t) => {
+  it(`treats ${name} at the prompt as no`, async (t) => {
     const { code, screen } = await watch('apply --ask --speed 40', [QUESTION, keys])
     t.is(code, 1)
     t.true(screen.includes('not applied'))
@@ -37,7 +37,7 @@ for (const [name, keys] of Object.entries({ n: 'n', Enter: '\r', 'Ctrl-C': CTRL_
   })
 }
 
-it('Ctrl-C while things are applied says at once what finishes; a second one leaves the cursor', async (t) => {
+it('Ctrl-C during apply reports at once what will finish, and a second one restores the cursor', async (t) => {
   const applying = 'base › package'
   const { screen } = await watch('apply --speed 1', [applying, CTRL_C])
   t.regex(screen, /finishes base › package \S+.*Ctrl-C again leaves it alone/)
@@ -49,14 +49,14 @@ it('Ctrl-C while things are applied says at once what finishes; a second one lea
   t.true(cursorIsBack(left.screen))
 })
 
-it('a dumb terminal is asked too, without a code that it would print', async (t) => {
+it('prompts on a dumb terminal without escape codes', async (t) => {
   const { code, screen } = await watch('apply --ask --speed 40', [QUESTION, 'y\r'], { TERM: 'dumb' })
   t.is(code, 0)
   t.regex(screen, /\d+ changes made/)
   t.false(screen.includes('\u001b'))
 })
 
-it('a password is not echoed; Ctrl-C instead of one is an error that says what is missing', async (t) => {
+it('does not echo a password, and reports it as missing after Ctrl-C', async (t) => {
   const given = await watch('quiet --password --speed 40', ['sudo password', 'hunter2\r'])
   t.is(given.code, 0)
   t.true(given.screen.includes('7 characters'))
@@ -66,7 +66,7 @@ it('a password is not echoed; Ctrl-C instead of one is an error that says what i
   t.true(refused.screen.includes('no answer to: sudo password of node-1'))
 })
 
-it('while hosts are slow to answer, one line says which, and is gone afterwards', async (t) => {
+it('shows slow hosts in one line, and removes the line afterwards', async (t) => {
   const { screen } = await watch('quiet --speed 0.3', ['-', ''])
   t.true(screen.includes('0 of 3 hosts · probing node-1, node-2, node-3'))
   const end = screen.slice(screen.lastIndexOf('\r\u001b[K'))
@@ -74,7 +74,7 @@ it('while hosts are slow to answer, one line says which, and is gone afterwards'
   t.false(end.includes('probing'))
 })
 
-it('a terminal of 0 columns gets lines of the usual width, and is asked', async (t) => {
+it('uses the default width and still prompts on a terminal with 0 columns', async (t) => {
   const words = [process.execPath, replay, 'failing', '--ask', '--speed', '40']
   const { code, text } = await onTerminal(words, [[QUESTION, 'y\r']], { columns: 0 })
   t.is(code, 0)

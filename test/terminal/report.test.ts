@@ -31,7 +31,7 @@ for (const [hosts, length] of [
   [50, 150],
   [300, 190],
 ] as const)
-  test(`what differs on each of ${hosts} hosts, in ${length} letters, becomes one comment`, (t) => {
+  test(`fits differences of ${length} characters on each of ${hosts} hosts into one comment`, (t) => {
     const report = reportOf('site', allDiffer(hosts, length), false)
     t.true(Buffer.byteLength(report) <= 65_536, `${Buffer.byteLength(report)} bytes`)
     t.true(Buffer.byteLength(report) > 55_000)
@@ -42,7 +42,7 @@ for (const [hosts, length] of [
     t.regex(report, /provisional: depends on an earlier change/)
   })
 
-test('what a host says cannot leave its block', (t) => {
+test('host output cannot escape its code block', (t) => {
   const words = 'no\n````\n</details>\n@everybody <img src=x>'
   const error: RunEvent = { event: 'error', error: { message: 'failed', host: 'node-1', detail: words } }
   const warning: RunEvent = { event: 'warning', message: '````` @everybody', host: 'node-1' }
@@ -52,7 +52,7 @@ test('what a host says cannot leave its block', (t) => {
   t.is(count(report, '@everybody'), 2)
 })
 
-test('a run that was killed, or that never began, has a report that says so', (t) => {
+test('the report shows that a run was killed or never started', (t) => {
   t.regex(reportOf('site', [], false), /^### site: the run did not finish\n/)
   t.regex(reportOf('site', recorded('apply').slice(0, -1), false), /did not finish\n\n33 changes on 3 hosts/)
 })

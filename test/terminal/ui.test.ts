@@ -14,7 +14,7 @@ for (const [name, options] of Object.entries({
   'nobody could read the question': { stdin: { isTTY: true } as NodeJS.ReadStream },
   'stdout is for events': { json: true, isTTY: true, stdout: terminal(), stdin: { isTTY: true } as NodeJS.ReadStream },
 })) {
-  test(`nobody is asked, and nothing waits, where ${name}`, async (t) => {
+  test(`does not prompt or wait when ${name}`, async (t) => {
     const { ui } = capturedUi(options)
     const refused = await t.throwsAsync(ui.confirm('Apply these changes?'), { instanceOf: UsageError })
     t.is(refused?.message, 'an answer is required, but there is no terminal: Apply these changes?')
@@ -76,7 +76,7 @@ test('no text of a host moves the cursor, ends a line or begins one', async (t) 
   )
 })
 
-test('what another program asks the person is asked with the display out of its way', async (t) => {
+test('hides the display while another program prompts the user', async (t) => {
   const { ui, stdout } = capturedUi()
   for (const event of recorded('check')) ui.emit(event)
   t.is(await ui.handOver(async () => stdout().includes('drift, nothing applied')), true)
@@ -86,7 +86,7 @@ test('what another program asks the person is asked with the display out of its 
   )
 })
 
-test('a reader that leaves early does not end the run', async (t) => {
+test('continues the run when a reader closes the pipe early', async (t) => {
   const replay = fileURLToPath(new URL('replay.ts', import.meta.url))
   const child = spawn(process.execPath, [replay, 'apply', '--json', '--speed', '5'], {
     stdio: ['ignore', 'pipe', 'pipe'],

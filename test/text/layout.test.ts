@@ -32,7 +32,7 @@ for (const [text, line, whole] of lines) {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what must not be there
 const control = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u200b-\u200f\u2028-\u202e\u2066-\u2069]/
 
-test('whatever a host says, nothing that moves a cursor gets through, and JSON keeps its value', (t) => {
+test('escapes all cursor movement in host output, and preserves JSON values', (t) => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       t.notRegex(safeLine(text), control)
@@ -68,7 +68,7 @@ test('wrap breaks at spaces, breaks long words, and loses nothing', (t) => {
   )
 })
 
-test('wrap and hanging end on a terminal without columns', (t) => {
+test('wrap and hanging terminate on a terminal with 0 columns', (t) => {
   for (const columns of [1, 0, -4]) {
     t.deepEqual(wrap('ab c', columns), ['a', 'b', 'c'])
     t.deepEqual(hanging('', 'ab', columns, 0), ['a', 'b'])
@@ -80,7 +80,7 @@ test('wrap and hanging end on a terminal without columns', (t) => {
   )
 })
 
-test('durations are read at a glance', (t) => {
+test('formats durations in a short, readable form', (t) => {
   t.deepEqual([0, 0.04, 9.94, 9.96, 59.6, 119, 125, 3661].map(duration), [
     '0.0 s',
     '0.0 s',
@@ -140,20 +140,20 @@ for (const [from, to, diff] of diffs) {
   test(`diff: ${JSON.stringify(from.slice(0, 20))} → ${JSON.stringify(to)}`, (t) => t.is(unifiedDiff(from, to), diff))
 }
 
-test('a diff of two long texts without a common line comes to an end', (t) => {
+test('a diff of two long texts without a common line terminates', (t) => {
   const text = (word: string) => Array.from({ length: 20_000 }, (_, i) => `${word}${i}`).join('\n')
   const began = process.cpuUsage()
   t.true(unifiedDiff(text('a'), text('b')).startsWith('@@'))
   t.true(process.cpuUsage(began).user < 5_000_000)
 })
 
-test('a change is told with a diff in place of its two texts', (t) => {
+test('prints a change as a diff instead of two texts', (t) => {
   const change = { property: 'content', from: 'absent', to: '2 bytes' }
   t.deepEqual(changeEvent(change), change)
   t.deepEqual(changeEvent({ ...change, diff: { from: '', to: 'x\n' } }), { ...change, diff: '@@ -0,0 +1,1 @@\n+x' })
 })
 
-test('a cluster is told in a line', (t) => {
+test('prints the state of a cluster in one line', (t) => {
   const line = (leader: string | undefined, inside: string[], outside: string[]) =>
     clusterLine({ event: 'cluster', cluster: 'consul', ...(leader && { leader }), inside, outside }, createStyle(false))
   t.is(line('node-1', ['node-1', 'node-2'], []), 'consul: node-1 leads, 2 of 2 take part')

@@ -6,7 +6,7 @@ import { makeIdentity } from '../../../core/secrets/identity.ts'
 import { sandbox } from '../../resources/law.ts'
 import { aBackup, about, OLD, oldIdentity } from './backups.ts'
 
-test('a backup tells whose it is, once it is opened', async (t) => {
+test('returns the metadata and the content of a decrypted backup', async (t) => {
   const { identity, encrypted } = await aBackup(t)
   const opened = await openArchive('lab-1', encrypted, identity)
   t.deepEqual(opened.about, about)
@@ -14,7 +14,7 @@ test('a backup tells whose it is, once it is opened', async (t) => {
 })
 
 for (const { name, encrypted } of OLD)
-  test(`opens a backup that the first version took of ${name}`, async (t) => {
+  test(`opens a first-version backup of ${name}`, async (t) => {
     const opened = await openArchive(name, encrypted, oldIdentity(t))
     t.deepEqual(opened.about, { ...about, nomad: name.replace('nomad-', '') })
     const tar = Buffer.from(opened.content)
@@ -23,7 +23,7 @@ for (const { name, encrypted } of OLD)
     t.deepEqual([stdout.includes('./consul.snap'), keys.length], [true, name === 'nomad-1.7.7' ? 1 : 0])
   })
 
-test('one byte that was changed is found, wherever it is', async (t) => {
+test('detects one changed byte at any position', async (t) => {
   const { identity, encrypted } = await aBackup(t)
   for (let at = 0; at < encrypted.length; at += 7) {
     const changed = Uint8Array.from(encrypted)
@@ -37,7 +37,7 @@ test('one byte that was changed is found, wherever it is', async (t) => {
   await t.throwsAsync(openArchive('lab-1', new Uint8Array(), identity), { message: /is damaged/ })
 })
 
-test('who cannot open it is told which identity was tried', async (t) => {
+test('names the identity that it tried when decryption fails', async (t) => {
   const { encrypted } = await aBackup(t)
   const other = join(sandbox(t), 'other.txt')
   await t.throwsAsync(openArchive('lab-1', encrypted, other), {
@@ -50,7 +50,7 @@ test('who cannot open it is told which identity was tried', async (t) => {
 })
 
 for (const first of ['text', {}, { ...about, cluster: 1 }])
-  test(`what begins with ${JSON.stringify(first)} is none of ours`, async (t) => {
+  test(`rejects a file that begins with ${JSON.stringify(first)}`, async (t) => {
     const { identity, encrypted } = await aBackup(t, first)
     await t.throwsAsync(openArchive('lab-1', encrypted, identity), {
       message: 'lab-1 is not a backup that Caravan has written',

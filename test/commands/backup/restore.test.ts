@@ -59,7 +59,7 @@ const trial = async (t: ExecutionContext, given: Given) => {
   return { heard: heard.join(' '), said: said.join('\n'), error }
 }
 
-test('a cluster without data gets the backup once it was proved', async (t) => {
+test('verifies the backup, then restores it to a cluster without data', async (t) => {
   const { heard, said, error } = await trial(t, { state: 'consul 0\nnomad 0\ncrate 0\n' })
   t.is(error, undefined)
   t.is(heard, 'try restoring list get state verify begin restore tables accept state')
@@ -104,7 +104,7 @@ const refused: readonly (readonly [what: string, given: Given, message: string, 
 ]
 
 for (const [what, given, message, heard] of refused)
-  test(`nothing is replaced: ${what}`, async (t) => {
+  test(`replaces nothing: ${what}`, async (t) => {
     const result = await trial(t, given)
     t.is(result.error, message)
     t.is(result.heard, heard)
@@ -118,7 +118,7 @@ for (const agreed of [{ typed: 'lab' }, { over: 'lab' }])
     t.regex(said, /lab-2 holds the previous data/)
   })
 
-test('data that cannot be backed up is not replaced, unless a flag says so', async (t) => {
+test('does not replace data that cannot be backed up, unless a flag allows it', async (t) => {
   const given = { ...FULL, over: 'lab', fails: 'now' }
   const { heard, error } = await trial(t, given)
   t.is(error, 'nothing was changed, because a safety step failed: the current data cannot be backed up: now failed')
@@ -129,7 +129,7 @@ test('data that cannot be backed up is not replaced, unless a flag says so', asy
   t.regex(forced.said, /the current data is lost: now failed/)
 })
 
-test('resumes a restore that was cut off, without a backup of what is half restored', async (t) => {
+test('resumes an interrupted restore without a backup of the half-restored data', async (t) => {
   const { heard, said, error } = await trial(t, {
     state: 'consul 3\ncrate ?\n',
     over: 'lab',
@@ -140,12 +140,12 @@ test('resumes a restore that was cut off, without a backup of what is half resto
   t.regex(said, /lab-1 can be restored/)
 })
 
-test('a restore that was cut off before it replaced anything takes a backup first', async (t) => {
+test('takes a backup first when the interrupted restore had replaced nothing', async (t) => {
   const { heard } = await trial(t, { ...FULL, over: 'lab', restoring: 'lab-1 \n' })
   t.is(heard, 'try restoring list get state verify now begin restore tables accept state')
 })
 
-test('keeps the tables in use where the backup lacks some of theirs', async (t) => {
+test('keeps the tables in use when the backup is incomplete', async (t) => {
   const { heard, error } = await trial(t, { ...FULL, over: 'lab', fails: 'begin' })
   t.is(error, 'begin failed')
   t.is(heard, 'try restoring list get state verify now begin')

@@ -8,7 +8,7 @@ import { recorded } from '../../terminal/recorded.ts'
 
 const timed = (events: readonly RunEvent[]) => events.map((event, index) => ({ ...event, at: index * 1000 }))
 
-test('keeps every text a text, in elements and in attributes', (t) => {
+test('escapes text in elements and in attributes', (t) => {
   for (const text of [...HOSTILE, '<script>alert(1)</script>', `"' onload=x`, '&amp;', '\u001b[31m', '</style>']) {
     const page = html`<p title="${text}">${text}</p>`.text
     t.is(page.match(/[<>]/g)?.length, 4, page)
@@ -17,7 +17,7 @@ test('keeps every text a text, in elements and in attributes', (t) => {
   }
 })
 
-test('puts what a host says into the page as text', (t) => {
+test('escapes host output in the page', (t) => {
   const events: readonly RunEvent[] = [
     { event: 'start', version: 1, run: 'x', playbook: 'site', check: false, hosts: ['<i>'], roles: ['<u>'] },
     { event: 'error', error: { message: '<b>no</b>', host: '<i>', detail: '</pre><script>' } },
@@ -28,14 +28,14 @@ test('puts what a host says into the page as text', (t) => {
   t.regex(page, /The run did not finish/)
 })
 
-test('counts for each role of a host what was planned and made', (t) => {
+test('counts planned and applied changes for each role of a host', (t) => {
   const { 'node-1': first, 'node-2': second } = outcomesOf(timed(recorded('failing')))
   t.deepEqual(first?.docker, { planned: 4, made: 4, failed: false, check: false })
   t.true(second?.docker?.failed)
   t.is(outcomesOf(timed(recorded('check')))['node-1']?.docker?.check, true)
 })
 
-test('places each change at the time at which it was made', (t) => {
+test('places each change at the time when it was applied', (t) => {
   const events: readonly RunEvent[] = [
     { event: 'start', version: 1, run: 'x', playbook: 'site', check: false, hosts: ['a'], roles: ['base'] },
     { event: 'phaseEnd', host: 'a', phase: 'probe', seconds: 0.5 },

@@ -15,7 +15,7 @@ const three = (dialog: Dialog) => async () => {
   return answers.join(' ')
 }
 
-test('Esc goes back to the question before it, with its answer as the proposal; later answers are not lost', async (t) => {
+test('Esc returns to the previous question, proposes its answer, and keeps later answers', async (t) => {
   const { dialog, asked } = dialogWith(person('1', '2', ESC, ESC, ENTER, '5', ENTER))
   t.is(await untilAnswered(dialog, three(dialog)), '1 5 c0')
   t.deepEqual(asked, ['a ‣ a0', 'b ‣ b0', 'c ‣ c0', 'b ‣ 2', 'a ‣ 1', 'b ‣ 2', 'c ‣ c0'])
@@ -27,7 +27,7 @@ test('Esc at the first question asks it again', async (t) => {
   t.deepEqual(asked.slice(0, 2), ['a ‣ a0', 'a ‣ a0'])
 })
 
-test('Ctrl-C at each question keeps the answers so far; the next time goes on there', async (t) => {
+test('Ctrl-C at any question saves the answers, and the next start resumes there', async (t) => {
   for (const [index, name] of NAMES.entries()) {
     const first = dialogWith(person(...['1', '2', '3'].slice(0, index), CTRL_C))
     await t.throwsAsync(untilAnswered(first.dialog, three(first.dialog)), { instanceOf: NoAnswer })
@@ -38,7 +38,7 @@ test('Ctrl-C at each question keeps the answers so far; the next time goes on th
   }
 })
 
-test('what a flag answers is not asked, nor gone back to; one that does not hold is told and asked', async (t) => {
+test('skips a question that a flag answers, but reports an invalid flag and asks', async (t) => {
   const { dialog, asked } = dialogWith(person('1', ESC, '2', '3'), { given: { b: 'x' } })
   t.is(await untilAnswered(dialog, three(dialog)), '2 x 3')
   t.deepEqual(asked, ['a ‣ a0', 'c ‣ c0', 'a ‣ 1', 'c ‣ c0'])
@@ -47,7 +47,7 @@ test('what a flag answers is not asked, nor gone back to; one that does not hold
   t.regex(wrong.text(), /--b: must not be no/)
 })
 
-test('reopened questions are asked once more, the others are not', async (t) => {
+test('asks only the reopened questions again', async (t) => {
   const { dialog, asked } = dialogWith(person('1', '2', '3', '4'))
   let times = 0
   const work = async () => {
@@ -58,7 +58,7 @@ test('reopened questions are asked once more, the others are not', async (t) => 
   t.is(asked.at(-1), 'b ‣ 2')
 })
 
-test('proposals answer where nobody is asked, but only those that hold', async (t) => {
+test('falls back to proposals without a prompt, and rejects invalid answers', async (t) => {
   t.is(await three(silently('proposals', { a: '1' }, { b: 'no', c: '3' }))(), '1 b0 3')
   const dialog = silently('nobody', { a: '1', b: 'no' })
   await t.throwsAsync(three(dialog), { instanceOf: UsageError, message: '--b: must not be no' })

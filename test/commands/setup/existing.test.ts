@@ -16,7 +16,7 @@ const lab = async () => {
   throw new Error('not asked for')
 }
 
-test('an inventory that is there is what is proposed, servers first', async (t) => {
+test('proposes the values of an existing inventory, servers first', async (t) => {
   const inventory = join(sandbox(t), 'inventory.yaml')
   const host = (n: number) => `{ address: 203.0.113.${n}, privateIp: 10.9.0.${n}, slot: ${n}, user: ops }`
   writeFileSync(
@@ -35,12 +35,12 @@ hosts: { a: ${host(1)}, b: ${host(2)} }
   t.deepEqual((await begin({ plays, lab }, { lab: false, inventory })).proposed, {})
 })
 
-test('a slot is given once; a new machine gets the lowest that is free', (t) => {
+test('assigns each slot once, and gives a new machine the lowest free slot', (t) => {
   t.deepEqual(slotsFor([undefined, 0, undefined]), [1, 0, 2])
   t.deepEqual(slotsFor([5, undefined]), [5, 0])
 })
 
-test('an inventory that is edited while its change is shown is not overwritten', async (t) => {
+test('does not overwrite an inventory that is edited while its diff is shown', async (t) => {
   const dir = sandbox(t)
   const file = join(dir, 'inventory.yaml')
   writeFileSync(file, 'a: 1\n')
@@ -67,7 +67,7 @@ test('an inventory that is edited while its change is shown is not overwritten',
   t.true(await offer(silently('nobody'), file, { old: 'x', text: 'x' }, { write: false, overwrite: false }))
 })
 
-test('kept answers are for their person alone; after the inventory was edited, to begin anew is proposed', async (t) => {
+test('saves answers with mode 0600, and proposes a fresh start after the inventory was edited', async (t) => {
   const path = keptPath(join(sandbox(t), 'own'), '/srv/inventory.yaml')
   const at = new Date(Date.now() - 3 * 3600_000).toISOString()
   writeKept(path, { at, inventory: 'x', answers: [['user', 'ops']], hostKeys: {} })

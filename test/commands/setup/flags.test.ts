@@ -42,11 +42,11 @@ test('every answer has a flag', (t) => {
   })
 })
 
-test('no flag is not an answer', (t) => {
+test('returns no answers when no flags are given', (t) => {
   t.deepEqual(texts(), {})
 })
 
-test('all that is wrong with flags is said at once', (t) => {
+test('reports all invalid flags at once', (t) => {
   writeFileSync(join(room, 'id.pub'), '')
   const argv = ['--hosts', 'a,b', '--user', 'a b', '--port', '0', '--identity-file', join(room, 'id.pub')]
   const more = [
@@ -99,21 +99,21 @@ for (const [title, argv, writes, hasUsers, flags] of missing) {
 /** The playbook itself, without a terminal. */
 const setup = (...argv: readonly string[]) => runHere('playbooks/setup.mjs', argv)
 
-test('without a terminal nothing waits: exit 1 that names the flags', async (t) => {
+test('exits 1 and names the missing flags when there is no terminal', async (t) => {
   const { status, stdout, stderr } = await setup('--inventory', join(room, 'inventory.yaml'))
   t.is(status, 1)
   t.is(stdout, '')
   t.regex(stderr, /^these answers are required without a terminal: --hosts --user .*--write\n {2}try: /)
 })
 
-test('nor does anything wait where there is no stdin at all', (t) => {
+test('does not wait when there is no stdin', (t) => {
   const command = `exec "$0" node_modules/.bin/zx playbooks/setup.mjs --defaults --inventory ${join(room, 'x.yaml')} <&-`
   const { status, stderr } = spawnSync('sh', ['-c', command, process.execPath], { encoding: 'utf8', timeout: 120_000 })
   t.is(status, 1)
   t.regex(stderr, /^an answer is required, but there is no terminal: Machines\n {2}try: give --hosts\n/)
 })
 
-test('somebody’s inventory is replaced only by --overwrite', async (t) => {
+test('replaces an existing inventory only with --overwrite', async (t) => {
   const path = join(room, 'mine.yaml')
   writeFileSync(path, 'hosts: {}\n')
   const flags = ['--user', 'root', '--write', '--inventory', path]
@@ -126,7 +126,7 @@ test('somebody’s inventory is replaced only by --overwrite', async (t) => {
   t.false(readdirSync(room).some((name) => name.includes('.bak-')))
 })
 
-test('an unreachable machine is an error that says which, and nothing is written', async (t) => {
+test('names an unreachable machine in the error, and writes nothing', async (t) => {
   const path = join(room, 'none.yaml')
   const flags = ['--hosts', '127.0.0.1', '--port', '1', '--user', 'root', '--network', '10.33.0.0/16']
   const { status, stderr } = await setup(...flags, '--names', 'a', '--write', '--yes', '--inventory', path)
@@ -135,7 +135,7 @@ test('an unreachable machine is an error that says which, and nothing is written
   t.false(readdirSync(room).includes('none.yaml'))
 })
 
-test('flags that make no sense before there is an inventory are unknown', async (t) => {
+test('rejects flags that require an existing inventory as unknown', async (t) => {
   for (const flag of ['limit', 'check', 'json'])
     t.throws(() => parse(`--${flag}`), { instanceOf: UsageError, message: new RegExp(`^unknown flag --${flag}`) })
   const { status, stdout } = await setup('--help')

@@ -52,7 +52,7 @@ const choose = (...replies: readonly Reply[]) => {
   return { ...made, provided: untilAnswered(made.dialog, () => servers.choose(made.dialog)) }
 }
 
-test('servers by a label, with all that the API knows of them, in the order of their names', async (t) => {
+test('lists servers by label, with their API data, sorted by name', async (t) => {
   await withServers(t)
   const { provided, asked, kept } = choose('cluster=prod')
   const { machines, network, location } = await provided
@@ -74,21 +74,21 @@ test('servers by a label, with all that the API knows of them, in the order of t
   t.deepEqual(kept.answers, [['hetzner', 'cluster=prod']])
 })
 
-test('a server without a private address is named, with what to do; others can be chosen', async (t) => {
+test('reports a server without a private address with a hint, and allows another choice', async (t) => {
   await withServers(t)
   const { provided, text } = choose(ENTER, 'choose other servers', 'node-1 node-2')
   t.is((await provided).machines.size, 2)
   t.regex(text(), /alone: in no private network\n {2}try: hcloud server attach-to-network --network private alone/)
 })
 
-test('a label that matches nothing tells those that there are', async (t) => {
+test('lists the existing labels when a label matches nothing', async (t) => {
   await withServers(t)
   const { provided, text } = choose('cluster=prd', 'choose other servers', 'cluster=prod')
   t.is((await provided).machines.size, 3)
   t.regex(text(), /no server of the project has the label cluster=prd \(did you mean\s+"cluster=prod"\?\)/)
 })
 
-test('a token that is wrong can be given anew, without echo, and is kept nowhere', async (t) => {
+test('prompts again for a wrong token, without echo, and does not store it', async (t) => {
   await withServers(t, 'typo')
   const { provided, text, asked, kept } = choose('give another token', 'reader', 'node-1')
   t.is((await provided).machines.size, 1)
@@ -97,7 +97,7 @@ test('a token that is wrong can be given anew, without echo, and is kept nowhere
   t.false(JSON.stringify(kept.answers).includes('reader'))
 })
 
-test('without a token one is asked for; nobody to ask: an error that says how to give it', async (t) => {
+test('prompts for a missing token, or fails with a hint when it cannot prompt', async (t) => {
   const { url } = await withServers(t)
   use(t, url, undefined)
   t.is((await choose('reader', 'node-1').provided).machines.size, 1)
@@ -105,7 +105,7 @@ test('without a token one is asked for; nobody to ask: an error that says how to
   t.is(error?.message, 'there is no token for Hetzner')
 })
 
-test('the token of another project: none of its servers is the one', async (t) => {
+test('rejects a server name when the token belongs to another project', async (t) => {
   await withServers(t)
   const wrong = silently('nobody', { hetzner: 'web-1' })
   await t.throwsAsync(hetznerProject().choose(wrong), {
@@ -118,13 +118,13 @@ test('the token of another project: none of its servers is the one', async (t) =
   t.is(error?.details.hint, 'does the token belong to another project?')
 })
 
-test('a rate limit in the middle is waited for', async (t) => {
+test('waits when it hits a rate limit midway', async (t) => {
   const { state } = await withServers(t)
   state.rate.left = 1.2
   t.is((await choose('cluster=prod').provided).machines.size, 3)
 })
 
-test('Ctrl-C at the token leaves', async (t) => {
+test('exits on Ctrl-C at the token prompt', async (t) => {
   const { url } = await project(t)
   use(t, url, undefined)
   await t.throwsAsync(choose().provided, { instanceOf: NoAnswer })

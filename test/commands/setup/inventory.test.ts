@@ -23,7 +23,7 @@ const draft = (names: readonly string[], servers: number, login: Partial<Login> 
 const known = { roles: [], roleNames: ['crate', 'docker'] }
 const read = (text: string) => parseInventory(text, paths.inventory, known)
 
-test('what is written reads back as it was meant', (t) => {
+test('a written inventory reads back with the same values', (t) => {
   const text = inventoryText(draft(['node-1', 'node-2', 'node-3', 'node-4'], 3, { port: 2222 }), paths)
   const { cluster, hosts, groups } = read(text)
   t.deepEqual(cluster, { name: 'caravan', datacenter: 'dc1', network: '10.33.0.0/16', expose: 'private' })
@@ -45,7 +45,7 @@ test('access to web UIs and APIs', (t) => {
   t.deepEqual(read(inventoryText({ ...draft(['a'], 1), cluster: exposed }, paths)).cluster, exposed)
 })
 
-test('words that YAML takes for something else, paths and IPv6 addresses survive', (t) => {
+test('preserves special YAML words, paths and IPv6 addresses', (t) => {
   const names = ['1', 'null', 'true', '0x10', '1e3']
   const files = {
     identityFile: "/home/o'neil/my keys: #1/id",
@@ -65,24 +65,24 @@ test('words that YAML takes for something else, paths and IPv6 addresses survive
   t.is(read(inventoryText(draft(['a'], 1, { address: '12345' }), paths)).hosts[0]?.address, '12345')
 })
 
-test('the versions that are proposed, with the known vulnerabilities that they have', (t) => {
+test('writes the proposed versions with their known vulnerabilities', (t) => {
   const versions = { set: 'open-source' as const, accept: ['CVE-2024-1329'], nomad: '1.6.2' }
   t.deepEqual(read(inventoryText({ ...draft(['a'], 1), versions }, paths)).versions, versions)
 })
 
-test('where the lab downloads from goes with it', (t) => {
+test('writes the download settings of the lab', (t) => {
   const downloads = { mirror: 'http://198.18.33.1:8080', by: 'host', keys: { hashicorp: 'A'.repeat(40) } } as const
   t.deepEqual(read(inventoryText({ ...draft(['a'], 1), downloads }, paths)).downloads, downloads)
   t.notRegex(inventoryText(draft(['a'], 1), paths), /downloads/)
 })
 
-test('settings of roles that the machines need, or none', (t) => {
+test('writes role settings only when the machines need them', (t) => {
   const vars = { crate: { memory: 2560, heap: '512m' }, docker: { settings: { 'insecure-registries': ['a:5000'] } } }
   t.deepEqual(read(inventoryText({ ...draft(['a'], 1), vars }, paths)).hosts[0]?.vars, vars)
   t.notRegex(inventoryText(draft(['a'], 1), paths), /^vars:/m)
 })
 
-test('editors find the schema, whatever the directory', (t) => {
+test('editors find the schema from any directory', (t) => {
   const first = (inventory: string) => inventoryText(draft(['a'], 1), { ...paths, inventory }).split('\n')[0]
   t.is(first(paths.inventory), '# yaml-language-server: $schema=./inventory.schema.json')
   t.is(first('/tmp/x.yaml'), '# yaml-language-server: $schema=/srv/cluster/inventory.schema.json')
@@ -98,7 +98,7 @@ const file = (text?: string): string => {
   return join(directory, 'inventory.yaml')
 }
 
-test('the inventory that comes with Caravan is the example, until somebody edits it', (t) => {
+test('treats the bundled inventory as the example until it is edited', (t) => {
   const example = readFileSync(new URL('../../../inventory.yaml', import.meta.url), 'utf8')
   t.is(standingWork(file()), undefined)
   t.is(
@@ -109,7 +109,7 @@ test('the inventory that comes with Caravan is the example, until somebody edits
   t.is(standingWork(file(`${example}\n`)), `${example}\n`)
 })
 
-test('the inventory is written whole, and what was there is kept when that is wanted', (t) => {
+test('writes the whole inventory, and backs up the old one on request', (t) => {
   const path = file('old')
   const backup = backupPath(path, new Date('2031-02-03T04:05:06Z'))
   t.is(backup, `${path}.bak-20310203T040506`)
@@ -122,7 +122,7 @@ test('the inventory is written whole, and what was there is kept when that is wa
   t.deepEqual(readdirSync(join(path, '..')).sort(), ['inventory.yaml', 'inventory.yaml.bak-20310203T040506'])
 })
 
-test('an older copy is never overwritten, and then nothing is', (t) => {
+test('writes nothing when the backup file already exists', (t) => {
   const path = file('old')
   writeFileSync(`${path}.bak`, 'precious')
   t.throws(() => writeInventory(path, 'new', `${path}.bak`), { instanceOf: CaravanError, message: /EEXIST/ })
@@ -130,7 +130,7 @@ test('an older copy is never overwritten, and then nothing is', (t) => {
   t.is(readFileSync(`${path}.bak`, 'utf8'), 'precious')
 })
 
-test('where nothing can be written, that is said before the questions', (t) => {
+test('reports an unwritable path before the first question', (t) => {
   t.notThrows(() => refuseUnwritable(file()))
   t.throws(() => refuseUnwritable(join(room, 'none', 'inventory.yaml')), {
     instanceOf: CaravanError,

@@ -23,7 +23,7 @@ const lab = {
   hosts: { 'node-1': { address: '198.18.33.11', privateIp: '10.33.0.2', slot: 0, user: 'root' } },
 }
 
-test('with --lab the new inventory has all that the roles need of the lab', async (t) => {
+test('with --lab the new inventory has all lab settings that the roles need', async (t) => {
   const dir = sandbox(t)
   const inventory = join(dir, 'inventory.yaml')
   writeFileSync(inventory, stringify(lab))

@@ -15,7 +15,7 @@ const docker = defineRole('docker', vars, () => [])
 const nomad = defineRole('nomad', vars, () => [], { products: ({ version }) => ({ nomad: version }) })
 const names = defineRole('names', vars, () => [], { products: () => ({ consul: '1.18.2', coredns: undefined }) })
 
-test('each product once, with its version and its licence', (t) => {
+test('lists each product once, with its version and its licence', (t) => {
   const proposed = catalogue.sets[SET]
   const width = Math.max(...[`nomad ${proposed.nomad}`, `coredns ${proposed.coredns}`].map(({ length }) => length))
   const plays = [docker, nomad, names, nomad].map((role) => play(role))
@@ -34,11 +34,11 @@ test('each product once, with its version and its licence', (t) => {
   ])
 })
 
-test('a site that installs nothing says nothing', (t) => {
+test('prints nothing for a site that installs nothing', (t) => {
   t.deepEqual(licenceLines(catalogue, [play(docker)], { set: SET }), [])
 })
 
-test('a line for each set: licences, known vulnerabilities, and who fixes it', (t) => {
+test('prints a line for each set: licences, known vulnerabilities, and who fixes them', (t) => {
   const lines = setLines(catalogue, [play(nomad)])
   for (const [index, [set, licence, support]] of [
     ['current', 'BUSL-1.1', 'gets fixes'],

@@ -8,7 +8,7 @@ import { machine, printed } from './machines.ts'
 
 const parse = (text: string) => parseMachine(text, host('203.0.113.11', '203.0.113.11'))
 
-test('a machine: its name, its facts, and the interfaces that could be private', (t) => {
+test('reads the name, the facts and the possible private interfaces of a machine', (t) => {
   const docker = [
     'address docker0 172.17.0.1',
     'bridge docker0',
@@ -28,13 +28,13 @@ test('a machine: its name, its facts, and the interfaces that could be private',
   ])
 })
 
-test('what is not Debian says so, and garbage is not a machine', (t) => {
+test('reports a system that is not Debian, and rejects unexpected output', (t) => {
   const error = t.throws(() => parse(printed({ os: 'alpine 3.20 -' })), { instanceOf: ProbeError })
   t.is(error?.message, 'it runs alpine 3.20')
   t.throws(() => parse('Welcome!\n'), { instanceOf: ProbeError, message: /did not report/ })
 })
 
-test('names are the own ones where all can be used; those that machines have already stay', (t) => {
+test('proposes the hostnames when all are usable, and keeps existing names', (t) => {
   const names = (hostnames: readonly string[], known: readonly string[] = []) =>
     proposedNames(hostnames.map((hostname, index) => ({ hostname, name: known[index] })))
   t.deepEqual(names(['node-a', 'Node-B.example.com']), ['node-a', 'node-b'])
@@ -91,10 +91,10 @@ const networks: Readonly<Record<string, readonly [readonly ReturnType<typeof mac
   none: [[machine('a', ['eth0 203.0.113.2 203.0.113.0/24'])], undefined],
 }
 for (const [title, [machines, network]] of Object.entries(networks)) {
-  test(`the likeliest private network: ${title}`, (t) => t.is(likeliestNetwork(machines), network))
+  test(`picks the most likely private network: ${title}`, (t) => t.is(likeliestNetwork(machines), network))
 }
 
-test('the addresses of a machine in a network', (t) => {
+test('finds the addresses of a machine in a network', (t) => {
   const one = machine('a', ['eth0 10.33.9.9 10.33.9.0/24', 'enp7s0 10.33.0.2', 'eth2 192.168.0.2', 'eth3 203.0.113.5'])
   t.deepEqual(
     addressesIn(one, '10.33.0.0/16').map(({ name }) => name),
@@ -103,7 +103,7 @@ test('the addresses of a machine in a network', (t) => {
   t.deepEqual(addressesIn(one, '203.0.113.0/24'), [])
 })
 
-test('what is wrong with private addresses, for every machine that it is wrong with', (t) => {
+test('reports private address problems for every affected machine', (t) => {
   const [a, b, c] = [hetzner(2), hetzner(3), machine('203.0.113.4', ['eth0 203.0.113.4'])]
   const problems = (...addresses: (string | undefined)[]) =>
     privateProblems([a, b, c].slice(0, addresses.length), addresses, '10.33.0.0/16').map(

@@ -12,7 +12,7 @@ const write = (name: string, text: string): string => {
   return join(room, name)
 }
 
-test('aliases are the hosts of the configuration, in its order, without patterns', (t) => {
+test('lists the hosts of the SSH configuration in order, without patterns', (t) => {
   const file = write(
     'config',
     `# mine
@@ -31,7 +31,7 @@ Host *
   t.deepEqual(sshAliases(file), ['web-1', 'web-2', 'db-1', 'quoted'])
 })
 
-test('included files count, in their place, also by pattern; a circle ends', (t) => {
+test('follows includes in place, also with patterns, and stops at a cycle', (t) => {
   mkdirSync(join(room, 'conf.d'))
   write('conf.d/a', 'Host a-1\n')
   write('conf.d/b', `Host b-1\nInclude ${join(room, 'top')}\n`)
@@ -40,11 +40,11 @@ test('included files count, in their place, also by pattern; a circle ends', (t)
   t.is(sshAliases(file)[0], 'a-1')
 })
 
-test('no configuration has no aliases', (t) => {
+test('returns no aliases without a configuration', (t) => {
   t.deepEqual(sshAliases(join(room, 'none')), [])
 })
 
-test('the user of the configuration, and none where it says nothing', async (t) => {
+test('returns the configured user, or none when it is not set', async (t) => {
   const own = [
     write('users', 'Host web-*\n  User deploy\nHost db-1\n  HostName 203.0.113.2\n'),
     write('system', 'Host db-*\n  User postgres\n'),

@@ -48,7 +48,7 @@ const reach = async (logins: readonly Login[], way: Reaching) => {
   return { ...reached, failures }
 }
 
-it('a machine that lets us in tells what it is, and its key is recorded', async (t) => {
+it('reads the facts of a reachable machine and records its host key', async (t) => {
   const way = reaching({ acceptNewHostKeys: true })
   const { machines, failures } = await reach([login()], way)
   t.deepEqual(failures, [])
@@ -71,7 +71,7 @@ byIpv6('a machine with an IPv6 address lets us in as any other, also by the key 
   t.deepEqual([again.failures, again.machines.length], [[], 1])
 })
 
-it('without a terminal a key that nobody vouches for is an error that names the flag', async (t) => {
+it('rejects an unknown host key without a terminal, and names the flag', async (t) => {
   const { machines, failures } = await reach([login()], reaching())
   t.deepEqual(machines, [])
   t.deepEqual(failures, [
@@ -79,7 +79,7 @@ it('without a terminal a key that nobody vouches for is an error that names the 
   ])
 })
 
-it('a person is asked about new keys; a no ends it', async (t) => {
+it('prompts for new host keys, and stops when the answer is no', async (t) => {
   t.is((await reach([login()], reaching({}, true))).machines.length, 1)
   await t.throwsAsync(reachAll([login()], reaching({}, false)), {
     instanceOf: CaravanError,
@@ -87,7 +87,7 @@ it('a person is asked about new keys; a no ends it', async (t) => {
   })
 })
 
-it('a key that is known is not asked about, and another one in its place is refused', async (t) => {
+it('accepts a known host key without a prompt, and rejects a changed key', async (t) => {
   const known = (key: string) => ({ known: new Map([['127.0.0.1', [key]]]) })
   const way = reaching(known(sshd.hostKey), false)
   t.is((await reach([login()], way)).machines.length, 1)
@@ -97,7 +97,7 @@ it('a key that is known is not asked about, and another one in its place is refu
   t.deepEqual(failures, ['127.0.0.1: its host key has changed / is it another machine?'])
 })
 
-it('every machine that cannot be used says why, and the others go on', async (t) => {
+it('reports why each unusable machine failed, and continues with the rest', async (t) => {
   const key = join(room, 'stranger')
   newKey(key)
   const logins = [
@@ -121,7 +121,7 @@ it('every machine that cannot be used says why, and the others go on', async (t)
   )
 })
 
-it('a user who is not there is told apart', async (t) => {
+it('reports a rejected login for a user that does not exist', async (t) => {
   const { failures } = await reach([login({ user: 'nobody-of-that-name' })], reaching({ acceptNewHostKeys: true }))
   t.regex(failures[0] ?? '', /127\.0\.0\.1: the host rejects the login of "nobody-of-that-name" with/)
 })

@@ -34,7 +34,7 @@ const walk = async (
 /** Without what was answered before. */
 const anew = (...argv: readonly string[]) => ['--fresh', ...argv]
 
-it('hosts of the ssh configuration can be picked, and none need be', async (t) => {
+it('offers the hosts of the SSH configuration as an optional choice', async (t) => {
   mkdirSync(join(room, '.ssh'), { recursive: true })
   t.teardown(() => rmSync(join(room, '.ssh'), { recursive: true }))
   writeFileSync(join(room, '.ssh', 'config'), 'Host web-1 web-2 db-1\nHost *\n  Compression yes\n')
@@ -53,7 +53,7 @@ it('hosts of the ssh configuration can be picked, and none need be', async (t) =
   t.regex(typed.screen, /stopped: nothing was written/)
 })
 
-it('Ctrl-C at a question ends it in one line, and nothing is written', async (t) => {
+it('Ctrl-C at a question exits with one line and writes nothing', async (t) => {
   const { code, screen } = await walk(anew(), [['Which machines?', CTRL_C]])
   t.is(code, 1)
   t.regex(screen, /\nstopped: nothing was written\n$/)
@@ -72,7 +72,7 @@ it('a column of addresses can be pasted', async (t) => {
   t.regex(screen, /Machines · 203\.0\.113\.1 203\.0\.113\.2 203\.0\.113\.3/)
 })
 
-it('answers are kept at Ctrl-C, for their person alone, and the next start goes on there; Esc goes back', async (t) => {
+it('Ctrl-C saves the answers privately, the next start resumes there, and Esc goes back', async (t) => {
   const { screen } = await walk(anew(), [
     ['Which machines?', '\r'],
     ['Machines', '203.0.113.1\r'],
@@ -103,7 +103,7 @@ it('answers are kept at Ctrl-C, for their person alone, and the next start goes 
   t.false(readdirSync('.caravan').includes(kept.slice('.caravan/'.length)))
 })
 
-it('what is wrong with an answer is said at once, and it can be fixed', async (t) => {
+it('reports an invalid answer at once and lets the user fix it', async (t) => {
   const { screen } = await walk(anew('--hosts', '127.0.0.1', '--port', '1'), [
     ['SSH user', 'jane doe\r'],
     // Ctrl-U
@@ -113,7 +113,7 @@ it('what is wrong with an answer is said at once, and it can be fixed', async (t
   t.regex(screen, /SSH user · root/)
 })
 
-it('an Enter that comes before its question answers nothing else', async (t) => {
+it('an early Enter does not answer the next question', async (t) => {
   const { screen } = await walk(anew('--hosts', '127.0.0.1'), [
     ['SSH user', '\r\r'],
     ['Private key', CTRL_C],
@@ -122,7 +122,7 @@ it('an Enter that comes before its question answers nothing else', async (t) => 
   t.notRegex(screen, /is not a user name/)
 })
 
-it('a machine that cannot be reached brings the questions back', async (t) => {
+it('asks the questions again when a machine is unreachable', async (t) => {
   const { code, screen } = await walk(anew('--hosts', '127.0.0.1', '--user', 'root', '--port', '1'), [
     ['Private key', '\r'],
     ['What now?', `${DOWN}\r`],
@@ -157,7 +157,7 @@ it('on 60 columns no word is cut', async (t) => {
   t.true(lines.includes('  Their addresses, DNS names or ssh aliases, separated by'))
 })
 
-it('a terminal that can only print lines is asked too, without a code; < goes back', async (t) => {
+it('prompts on a dumb terminal without escape codes, and < goes back', async (t) => {
   const { code, screen, bytes } = await walk(
     anew(),
     [

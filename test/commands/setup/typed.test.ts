@@ -10,7 +10,7 @@ import {
   userProblem,
 } from '../../../commands/setup/typed.ts'
 
-test('a list is separated by spaces, commas and line ends', (t) => {
+test('splits a list at spaces, commas and line ends', (t) => {
   for (const text of ['a b c', 'a,b,c', ' a, b\nc\n', 'a\r\nb\r\n\tc'])
     t.deepEqual(listOf(text), ['a', 'b', 'c'], JSON.stringify(text))
   t.deepEqual(listOf(' ,\n'), [])
@@ -36,7 +36,7 @@ for (const [text, problem] of addresses) {
   test(`addresses: ${JSON.stringify(text)}`, (t) => t.is(addressesProblem(listOf(text)), problem))
 }
 
-test('a user', (t) => {
+test('validates a user name', (t) => {
   for (const user of ['root', 'deploy', 'jane.doe', 'u_1']) t.is(userProblem(user), undefined, user)
   for (const user of ['', '-oX', 'a b', 'a;b', 'a\nb']) t.is(userProblem(user), `"${user}" is not a user name`)
 })
@@ -70,14 +70,14 @@ test('a network begins at its first address', (t) => {
   t.is(networkProblem('10.33.0.2/16'), '10.33.0.2/16: 10.33.0.2 is not the first address of a network of this size')
 })
 
-test('private addresses', (t) => {
+test('validates private addresses', (t) => {
   t.is(privateIpsProblem(['10.33.0.2', '10.33.0.3'], 2), undefined)
   t.regex(privateIpsProblem(['10.33.0.2'], 2) ?? '', /^2 private addresses are required/)
   t.is(privateIpsProblem(['10.33.0.2', 'fd00::1'], 2), '"fd00::1" is not an IPv4 address')
   t.is(privateIpsProblem(['10.33.0.2', '10.33.0.2'], 2), '10.33.0.2 was given twice')
 })
 
-test('an odd number of servers, and not more than there are machines', (t) => {
+test('requires an odd number of servers, at most the number of machines', (t) => {
   t.deepEqual([1, 2, 3, 4, 9].map(serverChoices), [[1], [1], [1, 3], [1, 3], [1, 3, 5, 7]])
   for (const [text, machines] of [
     ['1', 1],

@@ -44,7 +44,7 @@ hosts:
     slot: 2
 `
 
-test('what differs changes; comments, layout and what the set-up knows nothing of stay', (t) => {
+test('changes only values that differ, and keeps comments, layout and unknown keys', (t) => {
   const text = updatedText(old, fresh)
   t.deepEqual(parse(text), {
     cluster: { name: 'prod', network: '10.33.0.0/16' },
@@ -67,7 +67,7 @@ test('what differs changes; comments, layout and what the set-up knows nothing o
   t.regex(text, /203\.0\.113\.1 +# by DHCP\n/)
 })
 
-test('what says the same already is left byte for byte', (t) => {
+test('leaves an up-to-date text unchanged, byte for byte', (t) => {
   const text = updatedText(old, fresh)
   t.is(updatedText(text, fresh), text)
   t.is(updatedText(old, old.replaceAll('    ', '  ')), old)

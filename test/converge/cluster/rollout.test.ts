@@ -66,7 +66,7 @@ const questions: [title: string, now: ReturnType<typeof health>, host: string, a
   ['a server that has not joined yet has no vote to lose', health(counting(leads, 1, 2, 3), up, up, out), 'n2', true],
 ]
 for (const [title, now, host, answer] of questions) {
-  test(`may it be disrupted: ${title}`, (t) => {
+  test(`decides whether a server can be disrupted: ${title}`, (t) => {
     const said = canDisrupt(host, now)
     if (answer === true) t.true(said)
     else t.regex(String(said), answer)
@@ -97,17 +97,17 @@ const removals: [title: string, now: ReturnType<typeof health>, host: string, an
   ['a client', health(leads, up, up), 'n9', true],
 ]
 for (const [title, now, host, answer] of removals) {
-  test(`may it be removed: ${title}`, (t) => t.is(canRemove(host, now), answer))
+  test(`decides whether a server can be removed: ${title}`, (t) => t.is(canRemove(host, now), answer))
 }
 
-test('only a machine that is gone is replaced, and only by a quorum', (t) => {
+test('replaces only a machine that is gone, and only with a quorum', (t) => {
   t.true(canReplace('n3', health(leads, up, undefined)))
   t.true(canReplace('n3', health(leads, up, { ...up, voter: false })))
   t.is(canReplace('n2', health(leads, up, up)), 'n2 still votes: only a machine that is gone can be replaced')
   t.is(canReplace('n3', health(up, undefined, undefined)), 'a quorum is required to remove the old n3')
 })
 
-test('a gate asks for a leader and for every server that took part', (t) => {
+test('a gate requires a leader and every server that took part', (t) => {
   t.true(gate(['n1', 'n2'], health(leads, up, out)))
   t.is(gate(['n1', 'n3'], health(leads, up, out)), 'n3 is not a voter of the cluster')
   t.is(gate(['n2', 'n3'], health(leads, out, undefined)), 'n2, n3 are not voters of the cluster')
@@ -136,12 +136,12 @@ const doubted: [title: string, leader: ServerHealth, answer: true | string][] = 
   ['one that is gone for good', knowing(leads, ['old', 9, 'failed']), true],
 ]
 for (const [title, leader, answer] of doubted) {
-  test(`a gate asks what the cluster will do next: ${title}`, (t) => {
+  test(`a gate checks what the cluster will do next: ${title}`, (t) => {
     t.is(gate(['n1', 'n2'], health(leader, knowing(up, ['n1', 1, 'failed']))), answer)
   })
 }
 
-test('the broken go first and the leader last', (t) => {
+test('orders broken servers first and the leader last', (t) => {
   t.deepEqual(rolloutOrder(['n1', 'n2', 'n3'], health(leads, up, out)), ['n3', 'n2', 'n1'])
 })
 
@@ -210,7 +210,7 @@ test('a first boot starts all servers and marks them once the gate has opened', 
   t.true(toy.toys.every(marked))
 })
 
-test('an established cluster whose servers give no answer is not taken for a first boot', async (t) => {
+test('does not treat an established cluster with unresponsive servers as a first boot', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   for (const { dir } of toy.toys) {
@@ -240,7 +240,7 @@ test('a first boot without one of its servers starts nothing', async (t) => {
   t.false(existsSync(join(toy.dirOf('node-1'), 'up')))
 })
 
-test('a first boot that loses a server is given up at once, and says which one failed', async (t) => {
+test('aborts a first boot at once when a server fails, and names that server', async (t) => {
   const toy = toyCluster(t, 3, 600)
   const result = await runCluster(toy, (dir) => [
     ...(dir === toy.dirOf('node-2') ? [broken('disk', 'echo no space left; exit 1')] : []),
@@ -253,7 +253,7 @@ test('a first boot that loses a server is given up at once, and says which one f
   t.false(toy.toys.some(marked))
 })
 
-test('a server of a first boot that is only late is waited for', async (t) => {
+test('waits for a slow server during a first boot', async (t) => {
   const toy = toyCluster(t, 3)
   const late = (dir: string) => [ready('late', { check: `[ -e ${dir}/never ]`, within: '1s' })]
   const result = await runCluster(toy, (dir) => [
@@ -281,7 +281,7 @@ test('a first boot whose gate stays closed leaves no mark, and the next run comp
   t.true(toy.toys.every(marked))
 })
 
-test('a cluster that a run left before it was marked is marked by the next one, which changes nothing', async (t) => {
+test('marks a cluster that an earlier run left unmarked, and changes nothing', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   const resources = (dir: string) => [note(`${dir}/up`, '')]
@@ -324,7 +324,7 @@ test('waits for an election and warns of it, and reports drift when no leader is
   t.deepEqual([without.exit, planned(without)], [2, ['wait gate toy']])
 })
 
-test('an established cluster is changed one server at a time, the leader last, after handing over', async (t) => {
+test('changes an established cluster one server at a time, the leader last, after a handover', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   const result = await runCluster(toy, (dir) => [note(`${dir}/config`, '2')])
@@ -334,7 +334,7 @@ test('an established cluster is changed one server at a time, the leader last, a
   t.true(toy.toys.every(marked), 'a cluster that was adopted is marked')
 })
 
-test('a cluster that others set up is changed together, since its servers do not understand ours; then it is ours', async (t) => {
+test('adopts a foreign cluster by changing all its servers together, since they are incompatible', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   // one for all, since the cluster does not know on which host it is asked
@@ -353,7 +353,7 @@ test('a cluster that others set up is changed together, since its servers do not
   t.deepEqual(applies(later), ['node-2', 'node-3', 'node-1'], 'a removed file does not make the agent foreign')
 })
 
-test('a server that is out is fixed first; then the others may be disrupted', async (t) => {
+test('fixes a failed server first, before it disrupts the other servers', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   rmSync(join(toy.dirOf('node-3'), 'up'))
@@ -370,7 +370,7 @@ const oneOut = (t: ExecutionContext) => {
   return { toy, hosts: toy.toys.slice(0, 2).map(({ host }) => host) }
 }
 
-test('no server is disrupted while another one is out and stays out', async (t) => {
+test('disrupts no server while another server stays down', async (t) => {
   const { toy, hosts } = oneOut(t)
   const result = await runCluster(toy, (dir) => [note(`${dir}/config`, '2')], { hosts })
   t.is(result.exit, 1)
@@ -382,7 +382,7 @@ test('no server is disrupted while another one is out and stays out', async (t) 
   t.deepEqual(applies(result), [])
 })
 
-test('a server that cannot be reached is not waited for', async (t) => {
+test('does not wait for an unreachable server', async (t) => {
   const toy = toyCluster(t, 3, 600)
   establish(toy)
   const fleet: Fleet = {
@@ -407,7 +407,7 @@ test('a server that cannot be reached is not waited for', async (t) => {
 const calm = (path: string, text: string) =>
   declare({ ...noteType, name: 'calm', nonDisruptive: () => true }, path, { text })
 
-test('what ends no program is changed while another server is out, one at a time, and nobody hands over', async (t) => {
+test('applies non-disruptive changes one at a time, without a handover, while a server is down', async (t) => {
   const { toy, hosts } = oneOut(t)
   const result = await runCluster(toy, (dir) => [calm(`${dir}/config`, '2')], { hosts })
   t.deepEqual(result.errors, [])
@@ -419,7 +419,7 @@ test('what ends no program is changed while another server is out, one at a time
   t.deepEqual(applies(both), [])
 })
 
-test('a cluster that has lost its quorum is fixed server by server, without waiting for what one alone cannot bring', async (t) => {
+test('fixes a cluster without quorum server by server, and does not wait for a quorum in between', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   t.is((await runCluster(toy, (dir) => [note(`${dir}/config`, '1')])).exit, 0)
@@ -434,7 +434,7 @@ test('a cluster that has lost its quorum is fixed server by server, without wait
   t.deepEqual([...new Set(applies(result))], ['node-1', 'node-2', 'node-3'])
 })
 
-test('what is told of a server that was left alone is what it said last', async (t) => {
+test('reports the latest state of an unchanged server', async (t) => {
   const toy = toyCluster(t, 3)
   toy.write('node-1', 'up')
   toy.write('node-1', 'config', '1')
@@ -447,7 +447,7 @@ test('what is told of a server that was left alone is what it said last', async 
   t.like(told, { leader: 'node-1', outside: [] })
 })
 
-test('what a server is asked may hold a secret, which is told to nobody', async (t) => {
+test('never prints a secret in the script that queries a server', async (t) => {
   const toy = toyCluster(t, 1)
   establish(toy)
   const token = Secret.of('toy-token', 'b8a5d2c4-not-told')
@@ -482,7 +482,7 @@ test('a serial play stops at its first failure', async (t) => {
   t.is(result.errors.filter((message) => message.startsWith('not changed, because')).length, 2)
 })
 
-test('a serial play changes hosts at once where no program can end, and then the others one after the other', async (t) => {
+test('a serial play changes hosts in parallel where no program can stop, then the rest in turn', async (t) => {
   const toys = [1, 2, 3, 4].map((number) => toyHost(t, `node-${number}`))
   const [first, second, third, last] = toys.map(({ dir }) => dir)
   const lock = quote(`${first}/lock`)
@@ -514,7 +514,7 @@ test('a serial play changes hosts at once where no program can end, and then the
   t.false(existsSync(join(last ?? '', 'new')))
 })
 
-test('a server that goes down by its change stops the play', async (t) => {
+test('stops the play when a change takes a server down', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   const result = await runCluster(toy, (dir) => [note(`${dir}/config`, '2'), broken('crash', `rm -f ${dir}/up`)])
@@ -524,7 +524,7 @@ test('a server that goes down by its change stops the play', async (t) => {
   t.true(existsSync(join(toy.dirOf('node-3'), 'up')))
 })
 
-test('a play that needs a gate that stayed closed is skipped, and named', async (t) => {
+test('skips and reports a play whose required gate stayed closed', async (t) => {
   const toy = toyCluster(t, 3)
   const later = play(
     defineRole('later', z.strictObject({}), ({ host }) => [note(`${toy.dirOf(host.name)}/later`, '1')]),
@@ -557,7 +557,7 @@ test('a play that needs a gate that stayed closed is skipped, and named', async 
   t.false(existsSync(join(extra.dir, 'later')))
 })
 
-test('voters that are in no inventory are told in every run, and keep the last servers from being disrupted', async (t) => {
+test('reports voters outside the inventory in every run, and does not disrupt the last servers', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   const own = toy.toys.map(({ host }) => host.privateIp)
@@ -579,7 +579,7 @@ test('voters that are in no inventory are told in every run, and keep the last s
   )
 })
 
-test('a member that has failed and is in no inventory is told, with what lets the cluster forget it', async (t) => {
+test('reports a failed member outside the inventory, with a hint to remove it', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   const cluster: ClusterRole = {
@@ -603,7 +603,7 @@ test('a member that has failed and is in no inventory is told, with what lets th
   )
 })
 
-test('a run that leaves a server out of its cluster has failed, though the play had nothing to do there', async (t) => {
+test('fails when a server stays out of its cluster, even if the play changed nothing there', async (t) => {
   const toy = toyCluster(t, 3)
   establish(toy)
   toy.write('node-2', 'config', '2')
@@ -618,7 +618,7 @@ test('a run that leaves a server out of its cluster has failed, though the play 
   t.deepEqual([result.exit, result.errors[0]], [1, 'node-3 is not a voter of the cluster (waited 1 s)'])
 })
 
-test('fewer than three servers: no choice, but a warning', async (t) => {
+test('warns and continues when there are fewer than three servers', async (t) => {
   const toy = toyCluster(t, 1)
   establish(toy)
   const result = await runCluster(toy, (dir) => [note(`${dir}/config`, '2')])
