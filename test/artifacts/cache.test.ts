@@ -22,7 +22,7 @@ const inCache = () => {
   return existsSync(path) ? readdirSync(path) : []
 }
 
-test.serial('downloaded once, for all that ask at the same time and later', async (t) => {
+test.serial('downloads once for all concurrent and later requests', async (t) => {
   freshCache(t)
   const { url, requests } = await serve(t, new Map([['/x.zip', content]]))
   const one = { url: `${url}/x.zip`, sha256: sum, deadline: 10, maxSize }
@@ -32,7 +32,7 @@ test.serial('downloaded once, for all that ask at the same time and later', asyn
   t.deepEqual(inCache(), [sum])
 })
 
-test.serial('downloaded from servers that send all at once and close the connection', async (t) => {
+test.serial('downloads from servers that send everything at once and close the connection', async (t) => {
   freshCache(t)
   for (const size of [80_000, 90_000, 100_000, 110_000, 4_000_000]) {
     const big = Buffer.alloc(size, 'x')
@@ -49,7 +49,7 @@ test.serial('downloaded from servers that send all at once and close the connect
   }
 })
 
-test.serial('what lies in the cache is checked, and replaced when it is not right', async (t) => {
+test.serial('verifies a cached file, and replaces it when it is wrong', async (t) => {
   freshCache(t)
   const { url, requests } = await serve(t, new Map([['/x.zip', content]]))
   const path = join(process.env.XDG_CACHE_HOME ?? '', 'caravan/artifacts')
@@ -60,7 +60,7 @@ test.serial('what lies in the cache is checked, and replaced when it is not righ
   t.deepEqual(inCache(), [sum])
 })
 
-test.serial('the message names the URL, what was expected and what came; nothing is kept', async (t) => {
+test.serial('reports the URL with the expected and actual result, and keeps nothing', async (t) => {
   freshCache(t)
   const { url, server } = await serve(t, new Map([['/x.zip', content]]))
   const fails = async (path: string, message: string | RegExp, deadline = 10) => {

@@ -10,7 +10,7 @@ import { CaravanError } from '../../core/errors.ts'
 const text = readFileSync('versions.yaml', 'utf8')
 const catalogue = readCatalogue('versions.yaml')
 
-test('the sets hold no version that is refused, and every URL of theirs is whole', (t) => {
+test('the sets contain no refused version, and all their URLs are complete', (t) => {
   for (const set of SETS) {
     for (const program of PROGRAMS)
       t.notThrows(() => refuse(catalogue, program, catalogue.sets[set][program], `the set ${set}`))
@@ -25,18 +25,18 @@ test('the sets hold no version that is refused, and every URL of theirs is whole
   }
 })
 
-test('no way to a newer release leads over one that is refused', (t) => {
+test('no upgrade path includes a refused release', (t) => {
   for (const program of PROGRAMS)
     for (const version of programIn(catalogue, program).upgrades?.series ?? [])
       t.notThrows(() => refuse(catalogue, program, version, 'a series'))
 })
 
-test('a release of CrateDB that can lose data is refused', (t) => {
+test('rejects a CrateDB release that can lose data', (t) => {
   for (const version of ['6.0.5', '6.1.0', '6.2.3', '6.3.1'])
     t.throws(() => refuse(catalogue, 'crate', version, 'x'), { message: /^x: crate \S+ is not installed: it can lose/ })
 })
 
-test('licences by version', (t) => {
+test('returns the licence for each version', (t) => {
   t.is(licenceOf(catalogue, 'nomad', '1.6.5'), 'MPL-2.0; BUSL-1.1 from 1.6.6')
   for (const version of ['1.5.13', '1.6.6', '1.6.10', '1.7.0'])
     t.regex(licenceOf(catalogue, 'nomad', version), /^BUSL-1\.1/, version)
@@ -48,7 +48,7 @@ test('licences by version', (t) => {
   t.is(licenceOf(catalogue, 'coredns', '1.14.7'), 'Apache-2.0')
 })
 
-test('the open-source set is under open source licences, and nothing known is wrong with the current one', (t) => {
+test('the open-source set has open source licences, and the current set has no known problems', (t) => {
   for (const product of PROGRAMS) {
     const { current, 'open-source': open } = catalogue.sets
     t.notRegex(licenceOf(catalogue, product, open[product]), /^[^;]*(BUSL|unknown)/)

@@ -36,13 +36,13 @@ for (const [image, path] of [
   ['registry.k8s.io/pause:3.9', '/registry.k8s.io/v2/pause/manifests/3.9'],
   ['localhost:5000/a/b:1', '/localhost:5000/v2/a/b/manifests/1'],
 ] as const)
-  test(`the digest of ${image}`, async (t) => {
+  test(`resolves the digest of ${image}`, async (t) => {
     const { mirror, asked } = await registries(t)
     t.is(await digestOf(image, mirror), DIGEST)
     t.deepEqual(asked, [path, '/auth.example.com/token?service=r&scope=repository%3Acrate%3Apull', path])
   })
 
-test('a digest takes the place of the tag, also one that the inventory has', (t) => {
+test('replaces the tag with the digest, including a digest from the inventory', (t) => {
   const known = { 'localhost:5000/crate:5.10.16': DIGEST }
   t.is(imageIn(known, 'localhost:5000/crate:5.10.16'), `localhost:5000/crate@${DIGEST}`)
   t.is(imageIn(known, `crate:6.4.3@${DIGEST}`), `crate@${DIGEST}`)
@@ -50,7 +50,7 @@ test('a digest takes the place of the tag, also one that the inventory has', (t)
   t.is(imageIn(undefined, 'crate:6.4.3'), 'crate:6.4.3')
 })
 
-test('what was resolved once is kept in versions.lock; what cannot be is a warning', async (t) => {
+test('keeps a resolved digest in versions.lock, and warns when resolving fails', async (t) => {
   const { mirror, asked } = await registries(t)
   const { input, lock } = await publisher(t, await makeKey())
   const given = input({})
@@ -76,7 +76,7 @@ test('what was resolved once is kept in versions.lock; what cannot be is a warni
   t.deepEqual(asked, [])
 })
 
-test('an image of a program that is known: of the version that the inventory says, or that its tag has', async (t) => {
+test("takes the version of a known program's image from its tag or the inventory", async (t) => {
   const { mirror } = await registries(t)
   const { input } = await publisher(t, await makeKey())
   const { inventory, ...given } = input({})

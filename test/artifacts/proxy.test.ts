@@ -46,7 +46,7 @@ const read = async (url: string, env: Readonly<Record<string, string>>): Promise
   return (await promisify(execFile)(process.execPath, words, { env: { ...process.env, ...env } })).stdout
 }
 
-test('what is downloaded comes through the proxy of the environment', async (t) => {
+test('downloads through the proxy set in the environment', async (t) => {
   const { url: target, requests } = await serve(t, new Map([['/sums', Buffer.from('good')]]))
   const { url: HTTP_PROXY, asked } = await proxy(t, target)
   t.is(await read('http://publisher.test/sums', { HTTP_PROXY }), 'good')
@@ -55,7 +55,7 @@ test('what is downloaded comes through the proxy of the environment', async (t) 
   t.deepEqual(requests, ['/sums'])
 })
 
-test('https asks the proxy for a tunnel; NO_PROXY asks none', async (t) => {
+test('tunnels https through the proxy, and bypasses it for NO_PROXY', async (t) => {
   const { url: target } = await serve(t, new Map([['/sums', Buffer.from('good')]]))
   const { url, asked } = await proxy(t, target)
   // the server behind it speaks no TLS
@@ -65,7 +65,7 @@ test('https asks the proxy for a tunnel; NO_PROXY asks none', async (t) => {
   t.is(asked.length, 1)
 })
 
-test('a proxy that makes no sense is told with the URL', async (t) => {
+test('reports an invalid proxy with the URL', async (t) => {
   t.regex(
     await read('http://publisher.test/sums', { HTTP_PROXY: 'proxy.test:3128' }),
     /^http:\/\/publisher\.test\/sums should be the sums of x, but it could not be read: .*protocol/,

@@ -25,7 +25,7 @@ import { sha256 } from './server.ts'
 const key = await makeKey()
 const pins: Pins = { nomad: undefined }
 
-test('signed sums: read once, kept in the lock, and never asked for again', async (t) => {
+test('fetches signed sums once, and reads them from the lock afterwards', async (t) => {
   const { files, url, requests, lock, open } = await publisher(t, key)
   const paths = await publishSigned(files, key, 'nomad', '1.6.1')
   const { releases, save } = await open(pins)
@@ -62,7 +62,7 @@ test('signed sums: read once, kept in the lock, and never asked for again', asyn
   t.deepEqual([requests, readFileSync(lock, 'utf8')], [[], text])
 })
 
-test('with a lock that has everything, nothing that talks to the network or knows OpenPGP is loaded', async (t) => {
+test('loads no network or OpenPGP code when the lock is complete', async (t) => {
   const { files, input, open } = await publisher(t, key)
   await publishSigned(files, key, 'nomad', '1.6.1')
   const loaded = (): string =>
@@ -82,7 +82,7 @@ const { openReleases } = await import('./core/artifacts/releases.ts')
 await openReleases(JSON.parse(process.argv[1]))
 `
 
-test('published sums, one file for each archive; what else is in the lock stays', async (t) => {
+test('reads published sums from one file per archive, and keeps other lock entries', async (t) => {
   const { files, url, lock, open } = await publisher(t, key)
   await publishSigned(files, key, 'nomad', '1.6.1')
   for (const version of ['1.9.1', '1.10.0']) publishSums(files, cniArchive(version))
@@ -110,7 +110,7 @@ test('published sums, one file for each archive; what else is in the lock stays'
   ])
 })
 
-test('two runs at once keep what both verified, and do not agree to different sums', async (t) => {
+test('two concurrent runs keep what both verified, and reject conflicting sums', async (t) => {
   const { files, lock, open } = await publisher(t, key)
   for (const version of ['1.9.1', '1.10.0']) publishSums(files, cniArchive(version))
   const [one, other] = [await open({ 'cni-plugins': '1.9.1' }), await open({ 'cni-plugins': '1.10.0' })]
@@ -124,7 +124,7 @@ test('two runs at once keep what both verified, and do not agree to different su
   t.is(readFileSync(lock, 'utf8'), text)
 })
 
-test('a release is what an artifact takes', async (t) => {
+test('a release can be passed directly to an artifact', async (t) => {
   const { files, url, open } = await publisher(t, key)
   const { amd64 } = await publishSigned(files, key, 'nomad', '1.6.1')
   const { releases } = await open(pins, { by: 'controller' })
@@ -170,7 +170,7 @@ test('dataplaneapi: old versions have another name and layout', async (t) => {
   }
 })
 
-test('coredns and consul: where they are, without a mirror', async (t) => {
+test("coredns and consul: uses the publishers' URLs when there is no mirror", async (t) => {
   const { input } = await publisher(t, key)
   const own: Pins = { coredns: undefined, consul: undefined }
   const { downloads } = input({}).inventory
@@ -188,7 +188,7 @@ test('coredns and consul: where they are, without a mirror', async (t) => {
   t.is(url('amd64', 'consul'), 'https://releases.hashicorp.com/consul/1.16.6/consul_1.16.6_linux_amd64.zip')
 })
 
-test('a role that was not selected costs no request, and gets what has the right shape', async (t) => {
+test('gives an unselected role a placeholder release without any request', async (t) => {
   const { requests, open } = await publisher(t, key)
   const { releases, save } = await open({})
   await save()
@@ -200,7 +200,7 @@ test('a role that was not selected costs no request, and gets what has the right
   t.deepEqual(requests, [])
 })
 
-test('what a role did not declare it does not get', async (t) => {
+test('gives a role only the releases that it declared', async (t) => {
   const { open } = await publisher(t, key)
   const { releases } = await open({})
   t.throws(() => releases('amd64', pins, true)('consul'), {
@@ -209,7 +209,7 @@ test('what a role did not declare it does not get', async (t) => {
   })
 })
 
-test('an architecture that is not published is told to the hosts that have it', async (t) => {
+test('reports an unpublished architecture on the hosts that have it', async (t) => {
   const { files, url, lock, open } = await publisher(t, key)
   const { sums, signature } = await publishSigned(files, key, 'nomad', '1.6.1')
   const one = sumsOf({ 'nomad_1.6.1_linux_amd64.zip': archiveOf('nomad', '1.6.1', 'amd64') })
@@ -254,7 +254,7 @@ for (const [asked, versions, message] of REFUSED)
     t.deepEqual(requests, [])
   })
 
-test('a lock by a key that is not trusted any more, or without signature, does not count', async (t) => {
+test('ignores a lock entry that is unsigned or signed by a key that is no longer trusted', async (t) => {
   const { files, requests, lock, open } = await publisher(t, key)
   await publishSigned(files, key, 'nomad', '1.6.1')
   await (await open(pins)).save()
@@ -284,7 +284,7 @@ const BROKEN: readonly [text: string, message: RegExp][] = [
   [`nomad:\n  1.6.1: ${entry.replace('aaa', 'xyz')}`, /versions\.lock:2:\d+: x: must be a sha256/],
 ]
 for (const [text, message] of BROKEN)
-  test(`a broken lock: ${text}`, async (t) => {
+  test(`rejects a broken lock: ${text}`, async (t) => {
     const { lock, requests, open } = await publisher(t, key)
     writeFileSync(lock, text)
     const error = await t.throwsAsync(open(pins), { instanceOf: CaravanError, message })
@@ -292,7 +292,7 @@ for (const [text, message] of BROKEN)
     t.deepEqual([requests, readFileSync(lock, 'utf8')], [[], text])
   })
 
-test('every product that fails is told', async (t) => {
+test('reports every product that fails', async (t) => {
   const { url, open, server } = await publisher(t, key)
   const error = await t.throwsAsync(open({ nomad: undefined, coredns: undefined }), { instanceOf: AggregateError })
   t.deepEqual(
@@ -321,7 +321,7 @@ const publishDataPlaneApi = (files: Map<string, Uint8Array>, version: string) =>
   files.set(`${dataPlaneApi(version)}checksums.txt`, sumsOf(archives))
 }
 
-test('the Data Plane API has the major version of the HAProxy of each host, unless somebody asks for a version', async (t) => {
+test("matches the Data Plane API to each host's HAProxy major version, unless a version is set", async (t) => {
   const { files, requests, open } = await publisher(t, key)
   publishDataPlaneApi(files, '2.9.27')
   publishDataPlaneApi(files, '3.0.23')
@@ -341,7 +341,7 @@ test('the Data Plane API has the major version of the HAProxy of each host, unle
   t.deepEqual(requests, [])
 })
 
-test('hosts with HAProxy 3 keep the Data Plane API that their cluster has, and get that of a mirror without another', async (t) => {
+test("hosts with HAProxy 3 keep the cluster's Data Plane API, or get the only one on the mirror", async (t) => {
   const { files, open } = await publisher(t, key)
   publishDataPlaneApi(files, '2.9.27')
   const pinned: Pins = { dataplaneapi: undefined }

@@ -89,7 +89,7 @@ for (const [title, keyring, date, refused] of TABLE)
     else await t.throwsAsync(checked, { instanceOf: CaravanError, message: refused })
   })
 
-test('the whole way: what HashiCorp published ends in versions.lock', async (t) => {
+test("end to end: writes HashiCorp's published sums to versions.lock", async (t) => {
   if (!hasReal(t)) return
   const { files, requests, catalogue, lock, input, open } = await publisher(t, key)
   // Terraform stands in for Nomad: its sums are signed by the same key and laid out in the same way

@@ -33,7 +33,7 @@ for (const [product, from, to, way] of TABLE)
     t.is(wayTo(upgrades, from, to).join(' '), way)
   })
 
-test('each series is there once, the oldest first, and up to that of the set `current`', (t) => {
+test('lists each series once, from the oldest up to that of the set `current`', (t) => {
   for (const program of ['nomad', 'consul', 'crate'] as const) {
     const series = programIn(catalogue, program).upgrades?.series ?? []
     t.deepEqual([...series].sort(compareVersions), series)

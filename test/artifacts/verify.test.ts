@@ -150,12 +150,12 @@ const signs = async (t: Parameters<typeof publisher>[0], by: PrivateKey) => {
   return open(pins)
 }
 
-test('a key of RSA, and one that signs by a subkey', async (t) => {
+test('accepts an RSA key, and a key that signs with a subkey', async (t) => {
   await t.notThrowsAsync(signs(t, await makeKey({ type: 'rsa', rsaBits: 2048 })))
   await t.notThrowsAsync(signs(t, await makeKey({ subkeys: [{ sign: true }] })))
 })
 
-test('what gpg signs, as HashiCorp does', async (t) => {
+test('accepts a signature that gpg makes as HashiCorp does', async (t) => {
   if (!existsSync('/usr/bin/gpg')) {
     t.log('skipped: no gpg here')
     return t.pass()
@@ -182,7 +182,7 @@ test('what gpg signs, as HashiCorp does', async (t) => {
   }
 })
 
-test('armored signature, binary key, several keys in the keyring', async (t) => {
+test('accepts an armored signature, a binary key, and several keys in the keyring', async (t) => {
   const { files, open } = await publisher(t, key)
   const { signature } = await publishSigned(files, key, 'nomad', '1.6.1')
   const bytes = files.get(signature) ?? new Uint8Array()
@@ -191,7 +191,7 @@ test('armored signature, binary key, several keys in the keyring', async (t) => 
   await t.notThrowsAsync(open(pins))
 })
 
-test('the fingerprint of the inventory may be written as gpg prints it', async (t) => {
+test('accepts an inventory fingerprint in the format that gpg prints', async (t) => {
   const { files, open, input } = await publisher(t, key)
   await publishSigned(files, key, 'nomad', '1.6.1')
   const { downloads } = input({}).inventory
@@ -201,7 +201,7 @@ test('the fingerprint of the inventory may be written as gpg prints it', async (
   await t.notThrowsAsync(open(pins, { downloads: { ...downloads, keys: { hashicorp: spaced } } }))
 })
 
-test('of several trusted keys, the one that signed is in the lock, and either counts there', async (t) => {
+test('records which of several trusted keys signed, and accepts that lock later', async (t) => {
   const { files, requests, lock, open, input } = await publisher(t, key)
   await publishSigned(files, other, 'nomad', '1.6.1')
   const keys = { hashicorp: [fingerprintOf(key), fingerprintOf(other)] }
@@ -213,7 +213,7 @@ test('of several trusted keys, the one that signed is in the lock, and either co
   t.deepEqual(requests, [])
 })
 
-test("without a key in the inventory, the publisher's own is the one that counts", async (t) => {
+test("uses the publisher's own key when the inventory has none", async (t) => {
   const { files, open, input } = await publisher(t, key)
   await publishSigned(files, key, 'nomad', '1.6.1')
   const { downloads } = input({}).inventory
@@ -222,7 +222,7 @@ test("without a key in the inventory, the publisher's own is the one that counts
   })
 })
 
-test('a key that has expired since still proves what it signed before, and nothing later', async (t) => {
+test('accepts an expired key only for signatures made before it expired', async (t) => {
   const year = 365 * 24 * 3600
   const begin = new Date(Date.now() - 2 * year * 1000)
   const endless = await makeKey({ date: begin })

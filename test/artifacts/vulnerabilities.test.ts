@@ -31,7 +31,7 @@ const TABLE: readonly [version: string, ...holes: string[]][] = [
   ['2.1.0'],
 ]
 for (const [version, ...holes] of TABLE)
-  test(`the known vulnerabilities of ${version}`, (t) => {
+  test(`lists the known vulnerabilities of ${version}`, (t) => {
     const found = vulnerabilitiesOf(catalogue, { product: 'nomad', version })
     t.deepEqual(
       found.map(({ id, fixed }) => `${id} ${fixed}`),
@@ -48,7 +48,7 @@ const check = (accept: readonly string[], products: Partial<Record<Product, stri
     used(products),
   )
 
-test('what is not accepted is told at once, with the line that accepts it', (t) => {
+test('reports all unaccepted vulnerabilities at once, with the line that accepts them', (t) => {
   const error = t.throws(() => check(['CVE-2001-0002'], { nomad: '1.6.5', consul: '1.9.0', coredns: '1.0.0' }), {
     instanceOf: CaravanError,
     message: 'nomad 1.6.5, consul 1.9.0: known vulnerabilities that inventory.yaml does not accept',
@@ -63,7 +63,7 @@ test('what is not accepted is told at once, with the line that accepts it', (t) 
   )
 })
 
-test('what is accepted is said in one line', (t) => {
+test('prints accepted vulnerabilities in one line', (t) => {
   const accept = ['CVE-2001-0001', 'CVE-2001-0002', 'CVE-2001-0003']
   t.is(
     check(accept, { nomad: '1.6.5', consul: '1.9.0' }),
@@ -73,7 +73,7 @@ test('what is accepted is said in one line', (t) => {
   t.is(check([], { nomad: '2.0.4' }), undefined)
 })
 
-test('an image is known by its name and tag, and refused as a release is', async (t) => {
+test('identifies an image by name and tag, and rejects it like a release', async (t) => {
   const table: (readonly [image: string, known: string])[] = [
     ['crate:5.5.1', 'crate 5.5.1'],
     ['crate:5.5.1-amd64', 'crate 5.5.1'],
@@ -106,7 +106,7 @@ test('an image is known by its name and tag, and refused as a release is', async
   t.is(check('crate:5.5.1', 'CVE-2023-51982'), 'crate 5.5.1: 1 known vulnerability, accepted in inventory.yaml')
 })
 
-test('the image of a role is looked at before any host is asked', async (t) => {
+test("checks a role's image before it contacts any host", async (t) => {
   const asked = { role: 'crate', pins: {}, images: crate.images(crate.vars.parse({ image: 'crate:5.5.1' })) }
   await t.throwsAsync(
     openReleases({
@@ -119,7 +119,7 @@ test('the image of a role is looked at before any host is asked', async (t) => {
   )
 })
 
-test('a release with a known vulnerability costs no request where it is not accepted', async (t) => {
+test('makes no request for a release with an unaccepted vulnerability', async (t) => {
   const key = await makeKey()
   const { files, requests, open } = await publisher(t, key)
   await publishSigned(files, key, 'nomad', '1.6.1')

@@ -9,7 +9,7 @@ for (const [text, normal] of [
   ['2001:0db8::/32', '2001:db8::/32'],
   ['::/0', '::/0'],
 ] as const)
-  test(`a network: ${text}`, (t) => {
+  test(`accepts a network: ${text}`, (t) => {
     t.true(isNetwork(text))
     t.is(networkOf(text), normal)
   })
@@ -27,9 +27,9 @@ for (const text of [
   '::1%eth0',
   '1.2.3.4/32/32',
 ])
-  test(`not a network: ${JSON.stringify(text)}`, (t) => t.false(isNetwork(text)))
+  test(`rejects an invalid network: ${JSON.stringify(text)}`, (t) => t.false(isNetwork(text)))
 
-test('an address within networks of both families', (t) => {
+test('checks whether an address is within IPv4 and IPv6 networks', (t) => {
   const networks = ['203.0.113.0/24', '2001:db8::1']
   t.true(isWithin('203.0.113.200', networks))
   t.true(isWithin('2001:db8:0::1', networks))
@@ -45,4 +45,4 @@ for (const [address, bits, first] of [
   ['172.26.64.1', 12, '172.16.0.0'],
   ['10.33.77.5', 0, '0.0.0.0'],
 ] as const)
-  test(`the network of ${bits} bits around ${address}`, (t) => t.is(firstAddress(address, bits), first))
+  test(`computes the /${bits} network of ${address}`, (t) => t.is(firstAddress(address, bits), first))

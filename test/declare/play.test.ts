@@ -28,7 +28,7 @@ const cases: [options: PlayOptions, ...names: string[]][] = [
   [{ on: 'controller', except: 'servers' }, 'controller'],
 ]
 for (const [options, ...names] of cases) {
-  test(`the hosts of ${JSON.stringify(options)}`, (t) => {
+  test(`selects the hosts for ${JSON.stringify(options)}`, (t) => {
     t.deepEqual(
       hostsOfPlay(play(role, options), inventory).map(({ name }) => name),
       names,
@@ -36,7 +36,7 @@ for (const [options, ...names] of cases) {
   })
 }
 
-test('a play that is left without hosts by what it excepts is selected, and has nothing to do', (t) => {
+test('selects a play whose exceptions leave no hosts, and does nothing', (t) => {
   t.deepEqual([...selectPlays([play(role, { on: 'servers', except: 'all' })], [], inventory)], [0])
 })
 
@@ -48,7 +48,7 @@ for (const options of [{ on: 'server' }, { except: 'server' }]) {
   })
 }
 
-test('a play that is not selected may name a group that there is not', (t) => {
+test('an unselected play may name a group that does not exist', (t) => {
   const other = defineRole('other', z.strictObject({}), () => [])
   t.deepEqual([...selectPlays([play(role), play(other, { on: 'server' })], ['toy'], inventory)], [0])
 })

@@ -13,4 +13,4 @@ const TABLE: readonly [haproxy: string, api: string | undefined][] = [
   ['', undefined],
 ]
 for (const [haproxy, api] of TABLE)
-  test(`the Data Plane API of HAProxy ${haproxy || '(none)'}`, (t) => void t.is(dataPlaneApiFor(haproxy), api))
+  test(`chooses the Data Plane API for HAProxy ${haproxy || '(none)'}`, (t) => void t.is(dataPlaneApiFor(haproxy), api))

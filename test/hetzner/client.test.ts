@@ -7,7 +7,7 @@ import { problemsOf, project } from './project.ts'
 
 const SERVER = { name: 'node-1', server_type: 'cx23', image: 'debian-12', location: 'nbg1' }
 
-test('the description of the API refuses what is not in it', (t) => {
+test('rejects requests and responses that do not match the API description', (t) => {
   const asked = { method: 'POST', path: '/servers', query: new URLSearchParams(), token: '', body: { name: 'a' } }
   t.deepEqual(problemsOf(asked, { status: 201, body: {} }).slice(0, 2), [
     'POST /servers: request image: Invalid input: expected string, received undefined',
@@ -16,7 +16,7 @@ test('the description of the API refuses what is not in it', (t) => {
   t.deepEqual(problemsOf({ ...asked, method: 'GET' }, { status: 404, body: { error: {} } }).length, 2)
 })
 
-test('a project is filled, read in pages, and emptied', async (t) => {
+test('fills a project, reads it in pages, and empties it', async (t) => {
   const { hetzner } = await project(t)
   const { thing: network } = await hetzner.create('networks', {
     name: 'prod',
@@ -41,7 +41,7 @@ test('a project is filled, read in pages, and emptied', async (t) => {
   t.deepEqual(await hetzner.list('servers'), [])
 })
 
-test('firewall rules come back as Hetzner writes them, and one in use stays', async (t) => {
+test("returns firewall rules in Hetzner's format, and cannot delete a firewall in use", async (t) => {
   const { hetzner } = await project(t)
   const { thing: server } = await hetzner.create('servers', { ...SERVER, labels: { a: 'b' } })
   const rule = { direction: 'in', protocol: 'tcp', port: '22', source_ips: ['2001:0DB8:0:0::/64', '192.0.2.1/32'] }
@@ -69,14 +69,14 @@ for (const [what, token, body, message, hint] of [
   ['a name that is taken', 'writer', { ...SERVER, name: 'taken' }, /one of that name already/, /adopt/],
   ['a limit of the account', 'writer', SERVER, /^a limit of your account .*: server limit exceeded$/, /Limits/],
 ] as const)
-  test(`${what} is told with what to do`, async (t) => {
+  test(`reports ${what} with a hint`, async (t) => {
     const { as, hetzner } = await project(t, { limits: { servers: what.startsWith('a limit') ? 1 : 2 } })
     await hetzner.create('servers', { ...SERVER, name: 'taken' })
     const error = await t.throwsAsync(as(token).create('servers', body), { instanceOf: HetznerError, message })
     if (hint !== undefined) t.regex(error?.details.hint ?? '', hint)
   })
 
-test('a rate limit in the middle is waited for, as long as its headers say', async (t) => {
+test('waits out a rate limit for as long as its headers specify', async (t) => {
   const asked: number[] = []
   const fetch = async () => {
     asked.push(Date.now())
@@ -97,26 +97,26 @@ test('a rate limit in the middle is waited for, as long as its headers say', asy
   t.true((asked[1] ?? 0) - (asked[0] ?? 0) >= 240)
 })
 
-test('a rate limit that lasts is told', async (t) => {
+test('reports a rate limit that persists', async (t) => {
   const { hetzner, state } = await project(t)
   Object.assign(state.rate, { left: -RATE, at: Date.now() })
   await t.throwsAsync(hetzner.list('servers'), { message: /used up its requests/ })
 })
 
-test('what another action holds is waited for', async (t) => {
+test('waits for a resource that another action has locked', async (t) => {
   const { hetzner, state } = await project(t, { seconds: 0.1 })
   const { thing } = await hetzner.create('servers', SERVER)
   await hetzner.act('servers', thing.id, 'poweroff')
   t.is(state.things.servers?.[0]?.status, 'off')
 })
 
-test('an action that never ends is given up', async (t) => {
+test('gives up on an action that never ends', async (t) => {
   const { hetzner } = await project(t, { seconds: 60 })
   const { actions } = await hetzner.create('servers', SERVER)
   await t.throwsAsync(hetzner.finish(actions), { message: 'Hetzner has not finished after 2 s: create_server' })
 })
 
-test('what fails without an answer does not tell the token', async (t) => {
+test('does not print the token when a request gets no response', async (t) => {
   const open = (token: string) =>
     openHetzner({ endpoint: 'http://127.0.0.1:65001', token: Secret.of('HCLOUD_TOKEN', token), patience: 1 })
   await t.throwsAsync(open('secret').list('servers'), { message: /was not reached: .*ECONNREFUSED/ })

@@ -75,7 +75,7 @@ const said = ({ events }: Awaited<ReturnType<typeof toyRun>>): readonly string[]
   )
 
 test.serial(
-  'it is made with what the plan said, a second run changes nothing, and a rule by hand is taken away',
+  'creates the firewall as planned, changes nothing on a second run, and removes a manual rule',
   async (t) => {
     const { converge, firewall, hetzner, server, requests } = await cluster(t)
     const first = await converge(MANAGEMENT)
@@ -97,7 +97,7 @@ test.serial(
   },
 )
 
-test.serial('rules that would cut off this computer are refused before anything changes', async (t) => {
+test.serial('rejects rules that would lock out the controller, before any change', async (t) => {
   const { converge, firewall } = await cluster(t, { from: '198.18.0.7' })
   const refused = await converge(MANAGEMENT)
   t.is(refused.exit, 1)
@@ -113,7 +113,7 @@ test.serial('admits the new address of a controller that is locked out', async (
   t.is((await firewall())?.rules.length, RULES.length)
 })
 
-test.serial('what was before comes back where a host cannot be reached afterwards', async (t) => {
+test.serial('restores the former rules when a host becomes unreachable', async (t) => {
   const { converge, firewall, hetzner } = await cluster(t, { cut: true })
   const rule = { direction: 'in', protocol: 'tcp', port: '22', source_ips: [`${OURS}/32`] }
   await hetzner.create('firewalls', { ...{ name: 'prod', rules: [rule] } })
@@ -123,7 +123,7 @@ test.serial('what was before comes back where a host cannot be reached afterward
   t.deepEqual(await firewall(), before)
 })
 
-test.serial('one that is managed by a selector is refused, and so is another project', async (t) => {
+test.serial('rejects a firewall that uses a label selector, and a project without the servers', async (t) => {
   const { converge, hetzner, server } = await cluster(t)
   const apply_to = [{ type: 'label_selector', label_selector: { selector: 'role=web' } }]
   const { thing } = await hetzner.create('firewalls', { ...{ name: 'prod', rules: [], apply_to } })

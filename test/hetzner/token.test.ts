@@ -23,7 +23,7 @@ writeFileSync(
 )
 test.after.always(() => rmSync(room, { recursive: true }))
 
-test('the token is found where hcloud finds it', (t) => {
+test('finds the token where hcloud finds it', (t) => {
   t.is(findToken({ HCLOUD_CONFIG })?.reveal(), 'one')
   t.is(findToken({ HCLOUD_CONFIG, HCLOUD_CONTEXT: 'staging' })?.reveal(), 'two')
   t.is(findToken({ HCLOUD_CONFIG, HCLOUD_TOKEN: 'three' })?.reveal(), 'three')
@@ -31,11 +31,11 @@ test('the token is found where hcloud finds it', (t) => {
   t.is(findToken({ HCLOUD_CONFIG: join(room, 'none') }), undefined)
 })
 
-test('a context that is not there is told with the nearest one', (t) => {
+test('reports an unknown context, and suggests the closest name', (t) => {
   t.throws(() => findToken({ HCLOUD_CONFIG, HCLOUD_CONTEXT: 'stagin' }), { message: /no context "stagin".*staging/ })
 })
 
-test('without a token it is said how to give one; a broken file shows none', (t) => {
+test('explains how to provide a missing token, and prints no token from a broken file', (t) => {
   t.throws(() => requireToken({ HCLOUD_CONFIG: join(room, 'none') }), { message: 'there is no token for Hetzner' })
   const broken = join(room, 'broken.toml')
   writeFileSync(broken, 'token = "three\n')

@@ -18,17 +18,17 @@ hosts:
   b: { slot: 1 }
 `
 
-test('a host is taken out of hosts and groups, and comments stay', (t) => {
+test('removes a host from hosts and groups, and keeps comments', (t) => {
   const expected = text.replace('[ a, b ]', '[ a ]').replace('      - b\n', '').replace('  b: { slot: 1 }\n', '')
   t.is(withoutHost('b')(text), expected)
 })
 
-test('a host gets another name in hosts and groups, and keeps its place', (t) => {
+test('renames a host in hosts and groups, and keeps its position', (t) => {
   const expected = text.replace('[ a, b ]', '[ a, c ]').replace('- b\n', '- c\n').replace('  b: {', '  c: {')
   t.is(renamedHost('b', 'c')(text), expected)
 })
 
-test('a host that stands elsewhere is refused, and nothing is written', async (t) => {
+test('rejects a host that is not listed under hosts, and writes nothing', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'cv-names-'))
   t.teardown(() => rmSync(room, { recursive: true }))
   const file = join(room, 'inventory.yaml')

@@ -11,7 +11,7 @@ const fileWith = (t: ExecutionContext, text: string): string => {
   return join(room, 'inventory.yaml')
 }
 
-test('hosts get settings, and comments and everything else stay', async (t) => {
+test('adds settings to hosts, and keeps comments and everything else', async (t) => {
   const file = fileWith(t, '# ours\ngroups:\n  servers: [a, b] # two\nhosts:\n  a:\n    slot: 0 # first\n')
   await editHosts(file, {
     a: { set: { privateIp: '10.33.0.2' }, was: {} },
@@ -23,7 +23,7 @@ test('hosts get settings, and comments and everything else stay', async (t) => {
   )
 })
 
-test('what somebody has written since stays, and nothing else is written', async (t) => {
+test('writes nothing when a value was changed since it was read', async (t) => {
   const text = 'hosts:\n  a: { address: a.example.org }\n'
   const file = fileWith(t, text)
   const edit = { a: { set: { address: '198.51.100.1' }, was: { address: undefined } } }
@@ -31,7 +31,7 @@ test('what somebody has written since stays, and nothing else is written', async
   t.is(readFileSync(file, 'utf8'), text)
 })
 
-test('an inventory without hosts gets them', async (t) => {
+test('adds hosts to an inventory that has none', async (t) => {
   for (const text of ['hetzner: {}\n', 'hetzner: {}\nhosts: {}\n', 'hetzner: {}\nhosts:\n']) {
     const file = fileWith(t, text)
     await editHosts(file, { a: { set: { slot: 0 }, was: {} } })
@@ -39,7 +39,7 @@ test('an inventory without hosts gets them', async (t) => {
   }
 })
 
-test('versions change where they stand, and what the inventory accepts stays', async (t) => {
+test('changes versions in place, and keeps what the inventory accepts', async (t) => {
   const file = fileWith(
     t,
     '# ours\nversions:\n  set: open-source\n  accept: [CVE-2024-1329] # known\n  nomad: 1.6.1\nhosts:\n  a: { slot: 0 } # first\n',
@@ -59,7 +59,7 @@ test('versions change where they stand, and what the inventory accepts stays', a
   })
 })
 
-test('an inventory without versions gets them', async (t) => {
+test('adds versions to an inventory that has none', async (t) => {
   const file = fileWith(t, 'hosts:\n  a: {}\n')
   await editVersions(file, { set: 'current' }, { set: 'current', nomad: '1.6.2' })
   t.is(readFileSync(file, 'utf8'), 'hosts:\n  a: {}\nversions:\n  nomad: 1.6.2\n')

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { keepEdits, onMachines } from '../../lab/inventory.ts'
 
-test('what a person changed in the inventory of the lab stays when the lab writes it anew', (t) => {
+test('keeps manual edits when the lab rewrites its inventory', (t) => {
   const written = 'vars:\n  crate:\n    heap: 64m\n    cpu: 100\nhosts:\n  node-1: {}\n'
   const edited = 'vars:\n  crate:\n    heap: 80m\n    cpu: 100\nhosts:\n  node-1: {}\n'
   const fresh = 'vars:\n  crate:\n    heap: 64m\n    cpu: 100\nhosts:\n  node-1: {}\n  node-2: {}\n'
@@ -10,7 +10,7 @@ test('what a person changed in the inventory of the lab stays when the lab write
   t.is(keepEdits(edited, written, written.replace('64m', '96m')), edited, 'both changed it: the person is right')
 })
 
-test('the inventory of a project keeps its names, groups and vars on the machines of the lab', (t) => {
+test("a project's inventory keeps its names, groups and vars on the lab's machines", (t) => {
   const lab = {
     cluster: { name: 'lab', datacenter: 'dc1', network: '10.33.0.0/16' },
     vars: { docker: { settings: { 'insecure-registries': ['r'] } }, crate: { heap: '64m' } },

@@ -41,7 +41,7 @@ test('hosts get their groups, defaults and merged vars: all < group < host < com
   t.deepEqual(overridden.hosts[0]?.vars, { docker: { logMaxSize: '3m', files: 9 } })
 })
 
-test('versions and downloads: what is left out has its default', (t) => {
+test('uses defaults for omitted versions and downloads', (t) => {
   const { versions, downloads } = parse(good)
   t.deepEqual(versions, { set: 'current' })
   t.deepEqual(downloads, { by: 'host', keys: {} })
@@ -58,7 +58,7 @@ downloads: { mirror: 'http://127.0.0.1:8080/files/', by: controller, keys: { has
   })
 })
 
-test('a role that reads the vars of another one gets them checked, with their defaults', (t) => {
+test("validates and adds defaults when a role reads another role's vars", (t) => {
   const CrateVars = z
     .strictObject({ nodes: z.int().default(3), heap: z.string().default('1g') })
     .meta({ title: 'crate' })
@@ -76,7 +76,7 @@ test('a role that reads the vars of another one gets them checked, with their de
   })
 })
 
-test('private networks, and a public one that another firewall guards; an address of IPv6 has no port', (t) => {
+test('accepts private networks, a public one behind an external firewall, and an IPv6 address', (t) => {
   const read = (cluster: string, privateIp: string) =>
     parseInventory(`cluster: { ${cluster} }\nhosts: { a: { address: '2001:db8::1', privateIp: ${privateIp} } }`, 'i', {
       roles: [],
@@ -314,7 +314,7 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
 ]
 
 for (const [title, text, ...messages] of bad) {
-  test(`${title} is an error with its place`, (t) => {
+  test(`reports ${title} as an error with its location`, (t) => {
     const error = t.throws(() => parse(text), { instanceOf: InventoryError })
     const lines = error?.message.split('\n') ?? []
     t.is(lines.length, messages.length, error?.message)
@@ -325,7 +325,7 @@ for (const [title, text, ...messages] of bad) {
   })
 }
 
-test('all problems are told at once', (t) => {
+test('reports all problems at once', (t) => {
   const text = `groups:\n  g: [x]\nvars: { nope: {} }\nhosts:\n  a: { ${host}, slot: 1 }\n  b: { ${host} }`
   const error = t.throws(() => parse(text))
   t.is(error?.message.split('\n').length, 4, error?.message)
@@ -338,7 +338,7 @@ test('--vars are checked like the rest', (t) => {
   t.regex(wrong?.message ?? '', /^--vars docker\.files: files: .*number/)
 })
 
-test('hosts that are still to be made at Hetzner are told with what makes them', (t) => {
+test('reports hosts that do not exist at Hetzner yet, with the command that creates them', (t) => {
   const error = t.throws(() => parse('hetzner: {}\ngroups: { servers: [a, b] }\nhosts: { b: { slot: 1 } }\n'), {
     instanceOf: InventoryError,
     message: 'inventory.yaml: a, b: no address yet',
@@ -399,7 +399,7 @@ e ansible_host="203.0.113.5"
 ]
 
 for (const [kind, text, hosts] of ANSIBLE)
-  test(`an inventory of Ansible, ${kind}, is told how it becomes one of ours`, (t) => {
+  test(`explains how to convert an Ansible inventory, ${kind}`, (t) => {
     const error = t.throws(() => parse(text), { instanceOf: InventoryError })
     t.is(error?.message, 'inventory.yaml: this is an inventory of Ansible, which Caravan does not read')
     t.regex(error?.details.hint ?? '', new RegExp(`^npx zx playbooks/setup.mjs --hosts ${hosts} writes one`))

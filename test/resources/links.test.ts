@@ -100,7 +100,7 @@ for (const [name, make] of Object.entries(CHOSEN))
     }
   })
 
-test.serial('what belongs to a user is removed, and nothing that he links to', async (t) => {
+test.serial("removes a user's files, but not the targets of their links", async (t) => {
   if (!isRoot(t)) return
   for (let tries = 0; tries < 5; tries++) {
     const path = place(t)
@@ -112,7 +112,7 @@ test.serial('what belongs to a user is removed, and nothing that he links to', a
 })
 
 for (const [resource, directories] of FIXED)
-  test(`${describe(resource)} is refused where others can change ${directories}`, (t) =>
+  test(`${describe(resource)} is refused when other users can change ${directories}`, (t) =>
     t.is(onlyRoot(resource), `only_root ${directories}\n`))
 
 test('every type that writes at a path is in the list of writers', async (t) => {

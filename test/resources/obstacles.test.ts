@@ -118,7 +118,7 @@ const applyOf = async (
 }
 
 for (const [name, script, words] of OBSTACLES)
-  test(`law: what apply would refuse is an error of the plan: ${name}`, async (t) => {
+  test(`law: the plan fails when apply would refuse: ${name}`, async (t) => {
     const world = await privateHost(t)
     if (world === undefined) return
     const { url } = await serve(t, new Map([['/x', DOWNLOAD]]))
@@ -167,7 +167,7 @@ const LACKING: readonly (readonly [resource: Resource, script: string, words: Re
 ]
 
 for (const [resource, script, words] of LACKING)
-  test(`law: what apply would lack is an error of the plan: ${describe(resource)}, ${words.source}`, async (t) => {
+  test(`law: the plan fails when apply would lack something: ${describe(resource)}, ${words.source}`, async (t) => {
     const world = await privateHost(t)
     if (world === undefined) return
     const made = await sh(`set -e\n${script}`, world.options)

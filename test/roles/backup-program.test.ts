@@ -51,7 +51,7 @@ surplus "$work/names" "$work/holds"`)
   )
 })
 
-test('a backup of an older Caravan counts as full', async (t) => {
+test('counts a backup from an older Caravan as full', async (t) => {
   const { call } = running(t, { directory: '/mnt/x', keep: 1, keepDaily: 0, keepWeekly: 0 })
   const [first, second, third] = [0, 1, 2].map((day) => nameAt(START + day * 24 * HOUR))
   const { out } = await call(`printf '%s\\n' ${first}.age ${second}.age ${third}.age >"$work/names"
@@ -60,7 +60,7 @@ surplus "$work/names" "$work/holds"`)
   t.deepEqual(out, [`${first}.age`])
 })
 
-test('a backup of the future does not pass for the newest', async (t) => {
+test('does not treat a backup with a future date as the newest', async (t) => {
   const { root, call } = running(t, { directory: '/mnt/x' })
   const now = nameAt(Date.now())
   for (const name of [nameAt(START), now, nameAt(Date.now() + 9 * HOUR)]) writeFileSync(`${root}/place/${name}.age`, '')
@@ -100,7 +100,7 @@ test('a directory that is not mounted is an error, not an empty list', async (t)
   t.regex((await call('list')).err, /is on the disk of the system, and is lost with it$/)
 })
 
-test('a full directory keeps nothing of a file that did not fit', async (t) => {
+test('leaves no partial file when the directory is full', async (t) => {
   const { root, call } = running(
     t,
     { directory: '/mnt/x' },
@@ -131,7 +131,7 @@ take_keys`)
     )
   })
 
-test('a variable whose key is missing is found by decrypting it', async (t) => {
+test('detects a variable with a missing key by decrypting it', async (t) => {
   const listed = JSON.stringify([
     { Namespace: 'default', Path: 'old' },
     { Namespace: 'shop', Path: 'new/one' },

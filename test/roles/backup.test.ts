@@ -12,7 +12,7 @@ const PROGRAM = '/usr/local/lib/caravan/backup'
 const own = { ...hosts[0], vars: { crate: { backups: 'backups' } } }
 const on = (vars: Record<string, unknown>, given = { secrets }) => declared(backup, own, facts.debian12, vars, given)
 
-test('without a place the timers are off, and no token stays', (t) => {
+test('disables the timers and removes the token when no destination is set', (t) => {
   const resources = on({})
   t.deepEqual(names(resources), [
     'service caravan-backup.timer',
@@ -24,7 +24,7 @@ test('without a place the timers are off, and no token stays', (t) => {
   t.deepEqual(backup.health(input(backup, hosts[0], facts.debian12, {}, { secrets })), [])
 })
 
-test('with one, the program is one that sh understands, and holds no secret', (t) => {
+test('writes a valid sh program without secrets when a destination is set', (t) => {
   for (const vars of [S3, { directory: '/mnt/backups' }]) {
     const resources = on(vars)
     const program = textOf(resources, PROGRAM)
@@ -50,7 +50,7 @@ for (const [vars, name, calendar] of [
   [{ drill: 'weekly' }, 'caravan-backup-drill', /^Sun \*-\*-\* 02:47:00 UTC$/],
   [{ drill: 'monthly' }, 'caravan-backup-drill', /^\*-\*-01 02:47:00 UTC$/],
 ] as const)
-  test(`systemd takes the calendar for ${JSON.stringify(vars)}`, (t) => {
+  test(`systemd accepts the calendar for ${JSON.stringify(vars)}`, (t) => {
     const text = calendarOf(vars, name)
     t.regex(text, calendar)
     if (!existsSync(ANALYZE)) return t.log(`${ANALYZE} is not there: compared with a text only`)
@@ -58,7 +58,7 @@ for (const [vars, name, calendar] of [
     t.is(status, 0, stderr.toString())
   })
 
-test('CrateDB is told of the place by a statement of its own, with another name for another key', (t) => {
+test('creates a CrateDB repository for the destination, with a new name when the key changes', (t) => {
   const statement = () => JSON.parse(textOf(on(S3), '/etc/caravan-backup/repository.json')).stmt
   t.regex(statement(), /^CREATE REPOSITORY caravan_[0-9a-f]{8} TYPE s3 WITH \(access_key = 'KEY', secret_key = '/)
   t.regex(
@@ -73,11 +73,11 @@ test('CrateDB is told of the place by a statement of its own, with another name 
   t.not(nameIn(textOf(on(S3), PROGRAM)), nameIn(textOf(on(S3, { secrets: other }), PROGRAM)))
 })
 
-test('where the secrets have a passphrase there is nobody to encrypt to', (t) => {
+test('rejects backups when the secrets use a passphrase and have no recipients', (t) => {
   t.throws(() => on(S3, { secrets: { ...secrets, recipients: [] } }), { message: /it has a passphrase instead$/ })
 })
 
-test('a directory is a place only where CrateDB can write there too', (t) => {
+test('accepts a directory as destination only when CrateDB can write to it', (t) => {
   const vars = { directory: '/mnt/backups' }
   t.throws(() => declared(backup, hosts[0], facts.debian12, vars, { secrets }), {
     message: 'CrateDB cannot write to /mnt/backups: its nodes have no volume there',
@@ -85,14 +85,14 @@ test('a directory is a place only where CrateDB can write there too', (t) => {
   t.regex(textOf(on(vars), '/etc/caravan-backup/repository.json'), /TYPE fs WITH \(location = 'crate-caravan'\)/)
 })
 
-test('a system whose curl cannot sign is refused, where that is needed', (t) => {
+test('rejects a system whose curl cannot sign requests, when signing is required', (t) => {
   const vitals = { skew: 0, timeSynchronised: true }
   t.is(found(backup, facts.ubuntu2204, vitals, S3)[0]?.level, 'error')
   t.deepEqual(found(backup, facts.ubuntu2204, vitals, { directory: '/mnt/backups' }), [])
   t.deepEqual(found(backup, facts.ubuntu2404, vitals, S3), [])
 })
 
-test('vars that name no place, or two, are refused', (t) => {
+test('rejects vars that name no destination, or two', (t) => {
   for (const [vars, problem] of [
     [{ ...S3, directory: '/mnt/x' }, /backups have one location/],
     [{ s3: { ...S3.s3, url: 'https://fsn1.example.com' } }, /a bucket/],
@@ -103,7 +103,7 @@ test('vars that name no place, or two, are refused', (t) => {
     t.regex(JSON.stringify(backup.vars.safeParse(vars).error?.issues), problem)
 })
 
-test('status is not content with an old backup, or none', (t) => {
+test('status fails when the backup is old or missing', (t) => {
   const [check] = backup.health(
     input(backup, { ...hosts[0], vars: { crate: CrateVars.parse({}) } }, facts.debian12, S3, { secrets }),
   )
@@ -117,7 +117,7 @@ test('status is not content with an old backup, or none', (t) => {
   t.false(judged('lab-20261217-061700 -7260'))
 })
 
-test('status does not complain before the first backup is due', (t) => {
+test('status passes before the first backup is due', (t) => {
   const checks = backup.health(
     input(backup, { ...hosts[0], vars: { crate: CrateVars.parse({}) } }, facts.debian12, S3, { secrets }),
   )

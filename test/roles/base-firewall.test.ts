@@ -59,7 +59,7 @@ const SAYS = {
   containers: 'containers that ask for names, 172.26.64.0/20',
 }
 for (const [title, program, rules, ...dropped] of firewalls)
-  test(`a firewall that lets in: ${title}`, async (t) => {
+  test(`checks that the host's firewall admits the cluster: ${title}`, async (t) => {
     const tools = sandbox(t)
     for (const name of ['nft', 'iptables'])
       writeFileSync(

@@ -22,7 +22,7 @@ for (const [answer, well] of kernels)
   test(`kernel settings: ${well ? 'well' : 'bad'}: ${answer.slice(-50)}`, (t) =>
     t.is(hasSettings(262144).judge(answer, 0), well))
 
-test('a node asks every other one on the ports that hosts of the cluster need', async (t) => {
+test("a node checks the cluster's ports on every other node", async (t) => {
   const server = createServer().listen(0, '127.0.0.1')
   await new Promise((resolve) => server.once('listening', resolve))
   t.teardown(() => server.close())
@@ -45,7 +45,7 @@ test('a node asks every other one on the ports that hosts of the cluster need', 
   t.false(silent.judge(silent.read?.('') ?? '', 124))
 })
 
-test('what may listen publicly is what roles and the inventory ask for', (t) => {
+test('allows public listeners only on ports that roles or the inventory declare', (t) => {
   const portsOf = (): readonly Port[] => [
     { port: 8500, what: 'x', for: 'management' },
     { port: 443, udp: true, what: 'x', for: 'everybody' },

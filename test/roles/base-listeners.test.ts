@@ -58,7 +58,7 @@ const machines: readonly [title: string, listening: readonly string[], addresses
   ['no public address at all', [line('tcp', '0.0.0.0:80', 'nginx')], PRIVATE_ALONE, ''],
 ]
 for (const [title, listening, addresses, found] of machines)
-  test(`what listens publicly: ${title}`, async (t) => {
+  test(`checks for public listeners: ${title}`, async (t) => {
     const tools = sandbox(t)
     const tool = (name: string, says: string) =>
       writeFileSync(join(tools, name), `#!/bin/sh\ncat <<'END'\n${says}\nEND\n`, { mode: 0o755 })

@@ -30,7 +30,7 @@ const boots: readonly [title: string, files: Readonly<Record<string, string>>, h
   ['it did', { ...TEMPLATE, '/etc/hosts': "# Your system has configured 'manage_etc_hosts' as True.\n" }, 'template'],
 ]
 for (const [title, files, hosts] of boots) {
-  test(`whether a boot writes /etc/hosts anew: ${title}`, async (t) => {
+  test(`detects whether a boot rewrites /etc/hosts: ${title}`, async (t) => {
     const root = sandbox(t)
     for (const [path, text] of Object.entries(files)) {
       mkdirSync(dirname(join(root, path)), { recursive: true })
@@ -52,7 +52,7 @@ const known: readonly [title: string, names: string, answer: string][] = [
   ['one with another address', '10.33.0.2 node-1\n10.33.0.3 node-2\n203.0.113.4 node-3', 'node-3 is 203.0.113.4'],
 ]
 for (const [title, names, answer] of known) {
-  test(`a node knows all nodes: ${title}`, async (t) => {
+  test(`checks that a node resolves all node names: ${title}`, async (t) => {
     const tools = sandbox(t)
     // as getent(1) prints them: a line for each type of socket
     const getent = `#!/bin/sh\nwhile read -r address name; do [ "$name" != "$2" ] || { printf '%s      STREAM %s\\n%s      DGRAM\\n' "$address" "$name" "$address"; exit 0; }; done <<'END'\n${names}\nEND\nexit 2\n`
@@ -76,7 +76,7 @@ const files: readonly [title: string, before: string, after: string][] = [
   ['localhost', '127.0.0.1 localhost node-1', '127.0.0.1 localhost node-1'],
 ]
 for (const [title, before, after] of files) {
-  test(`a node is its private address for itself: ${title}`, async (t) => {
+  test(`maps a node's own name to its private address: ${title}`, async (t) => {
     const root = sandbox(t)
     const path = join(root, 'hosts')
     writeFileSync(path, `# x\n${before}\n`)
@@ -89,4 +89,4 @@ for (const [title, before, after] of files) {
   })
 }
 
-test('silence is not well', (t) => t.false(knowsNodes(nodes).judge('', 0)))
+test('fails the name check when the output is empty', (t) => t.false(knowsNodes(nodes).judge('', 0)))

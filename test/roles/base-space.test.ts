@@ -15,7 +15,7 @@ const { host } = input(
   {},
 )
 
-test('reports disks that roles write to, long before they are full, and stops a run that could not write', async (t) => {
+test('warns early about disks that roles fill, and stops a run that could not write', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const run = (script: string) => sh(script, world.options)
@@ -56,7 +56,7 @@ dd if=/dev/zero of="${path}/data" bs=1M count=${used} status=none`)
   t.regex(await plan(), /^\/run\/few has/)
 })
 
-test('is not well without an answer', (t) => {
+test('fails the disk check when the output is empty or reports a full disk', (t) => {
   const { judge } = spaceLeft(host)
   t.deepEqual(
     ['enough', '', '/ has 0 MB left (100 % used), and 5 % of its inodes are used'].map((answer) => judge(answer, 0)),
@@ -64,7 +64,7 @@ test('is not well without an answer', (t) => {
   )
 })
 
-test('reports a private interface that has another name than the host was set up with', async (t) => {
+test('reports a private interface whose name changed since the setup', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const check = interfaceIsKnown(host)

@@ -9,7 +9,7 @@ import { declared, facts, found, hosts, input, names } from './fixtures.ts'
 const fine = { skew: 0, timeSynchronised: true }
 
 for (const [machine, known] of Object.entries(facts)) {
-  test(`base on ${machine} declares the same things, bound to its own interface`, (t) => {
+  test(`base on ${machine} declares the same resources, bound to its own interface`, (t) => {
     for (const host of hosts) {
       const resources = declared(base, host, known)
       t.deepEqual(names(resources), [
@@ -43,7 +43,7 @@ for (const [machine, known] of Object.entries(facts)) {
   })
 }
 
-test('base names every host of the inventory on every host', (t) => {
+test('base writes the names of all inventory hosts on every host', (t) => {
   const blocks = declared(base, hosts[1], facts.cax11).filter(({ type }) => type.name === 'block')
   const content = '10.33.0.2 node-1\n10.33.0.3 node-2\n'
   t.deepEqual(
@@ -53,7 +53,7 @@ test('base names every host of the inventory on every host', (t) => {
   )
 })
 
-test('base without a private interface has nothing to clamp', (t) => {
+test('base clamps nothing when there is no private interface', (t) => {
   const resources = declared(base, hosts[0], { ...facts.debian12, privateInterface: undefined })
   t.false(names(resources).some((name) => name.includes('mss')))
 })
@@ -89,7 +89,7 @@ const findings: [
   ['another processor', { ...facts.debian12, arch: 'riscv64' }, fine, 'error: is a machine of riscv64'],
 ]
 for (const [title, known, vitals, ...messages] of findings) {
-  test(`base finds: ${title}`, (t) => {
+  test(`base reports in preflight: ${title}`, (t) => {
     t.deepEqual(
       found(base, known, vitals).map(({ level, message }) => `${level}: ${message}`),
       messages,
@@ -137,7 +137,7 @@ const held: readonly [title: string, answer: string, well: boolean, ...told: str
   ],
 ]
 for (const [title, answer, well, ...told] of held)
-  test(`fixes of held packages: ${title}`, async (t) => {
+  test(`checks held packages for pending fixes: ${title}`, async (t) => {
     const [, , , fixes] = base.health(input(base, hosts[0], facts.debian12, {}))
     const tools = await mkdtemp(join(tmpdir(), 'caravan-apt-'))
     t.teardown(() => rm(tools, { recursive: true }))
@@ -150,7 +150,7 @@ for (const [title, answer, well, ...told] of held)
     t.is(fixes?.judge(stdout.trim(), code), well)
   })
 
-test('a reboot that is due, and silence, are not well', (t) => {
+test('fails the check when a reboot is due or the output is empty', (t) => {
   const [, , , fixes, reboot] = base.health(input(base, hosts[0], facts.debian12, {}))
   t.true(reboot?.judge('no', 0))
   for (const answer of ['yes\nlinux-image-amd64', '']) t.false(reboot?.judge(answer, 0))

@@ -21,7 +21,7 @@ const member = (Name: string, Addr: string, dc: string, Status: unknown) => ({
   ProtocolMin: 1,
 })
 
-test('consul calls a host as the living member at its address', async (t) => {
+test('consul identifies a host as the alive member at its address', async (t) => {
   const token = secretsOf(consul.secrets).value('consul-dns-token')
   const told = [
     member('old', '10.33.0.2', 'dc0', 4),
@@ -41,7 +41,7 @@ const nomadApi = {
   token: secretsOf(nomad.secrets).value('nomad-management-token'),
 }
 
-test('nomad calls a server as the living member at its address, without its region', async (t) => {
+test('nomad identifies a server as the alive member at its address, without the region', async (t) => {
   const told = [member('old.global', '10.33.0.2', 'dc0', 'left'), member('alpha.global', '10.33.0.2', 'dc1', 'alive')]
   const { stdout } = await againstApi(t, nomadApi, askOf(nomad, server), {
     '/v1/agent/members': [200, JSON.stringify({ ServerName: 'x', Members: told })],
@@ -55,7 +55,7 @@ const nodes: readonly string[] = [
   '{"ID":"x","Datacenter":"dc1","Name":"alpha","HostNetworks":{"loopback":{"Name":"loopback"}},"ModifyIndex":16}',
 ]
 for (const [index, node] of nodes.entries())
-  test(`nomad calls a client as its node, ${index + 1}`, async (t) => {
+  test(`nomad identifies a client by its node name, ${index + 1}`, async (t) => {
     const script = askOf(nomad, client)
     // the id of its node is in a file
     const here = (revealed(script) as string).replace('read -r id </opt/nomad/data/client/client-id', 'id=x')

@@ -132,7 +132,7 @@ const revealedIn = (body: Record<string, unknown>): unknown =>
 
 const SHOP = { 'shop.example.com': { service: 'shop' } }
 
-test('for real: one host asks the authority, each serves what it got, and a new one asks nobody', async (t) => {
+test('for real: one host requests the certificate, all serve it, and a new host reuses it', async (t) => {
   const consul = await started(t)
   if (consul === undefined) return
   const port = await challenged(t)
@@ -163,7 +163,7 @@ test('for real: one host asks the authority, each serves what it got, and a new 
   t.regex(String(body), /^age-encryption\.org/)
 })
 
-test('for real: a certificate is renewed in the last third of its life, and a domain that is taken out goes', async (t) => {
+test('for real: renews a certificate in the last third of its life, and deletes a removed domain', async (t) => {
   const consul = await started(t)
   if (consul === undefined) return
   const port = await challenged(t)
@@ -198,7 +198,7 @@ test('for real: a certificate is renewed in the last third of its life, and a do
   t.is(status, 404)
 })
 
-test('for real: a domain that cannot have a certificate says why, and costs the others nothing', async (t) => {
+test('for real: reports why a domain gets no certificate, and continues with other domains', async (t) => {
   const consul = await started(t)
   if (consul === undefined) return
   const why = async (own: Node) => {
@@ -256,7 +256,7 @@ test('for real: a domain that cannot have a certificate says why, and costs the 
   t.deepEqual(both.served(), ['site.example.com.pem'])
 })
 
-test('for real: names a host that is off and still in DNS, and asks again once its record is gone', async (t) => {
+test('for real: names a host that is off but still in DNS, and retries once its record is gone', async (t) => {
   const consul = await started(t)
   if (consul === undefined) return
   const { root, call, asked, served } = node(t, consul, SHOP, await challenged(t))
@@ -277,7 +277,7 @@ test('for real: names a host that is off and still in DNS, and asks again once i
   t.deepEqual(served(), ['shop.example.com.pem'])
 })
 
-test('a proof goes into the zone of Hetzner that has the domain, and out again', async (t) => {
+test("adds the DNS challenge to the domain's Hetzner zone, and removes it again", async (t) => {
   const asked: string[] = []
   const server = createServer(async (request, response) => {
     const body = (await request.toArray()).join('')

@@ -36,7 +36,7 @@ const plugins: [says: string, code: number][] = [
   ['cannot execute', 1],
 ]
 for (const [says, code] of plugins) {
-  test(`cni: plugins that say ${says} are ${code === 0 ? 'right' : 'not'}`, async (t) => {
+  test(`cni: plugins that print ${says} are ${code === 0 ? 'right' : 'not'}`, async (t) => {
     const { code: came, stdout } = await sh(`
 dir=$(mktemp -d)
 for plugin in loopback bridge host-local firewall portmap; do

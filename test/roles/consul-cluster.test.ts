@@ -42,12 +42,12 @@ const answers: [title: string, output: string, health: typeof out][] = [
   ['JSON of nothing', 'null', out],
 ]
 for (const [title, output, health] of answers) {
-  test(`a server of consul: ${title}`, (t) => {
+  test(`parses the state of a Consul server: ${title}`, (t) => {
     t.like(consulCluster.parse(output, server), health)
   })
 }
 
-test('a server of consul tells who votes, also those that are in no inventory', (t) => {
+test('a Consul server reports all voters, including those outside the inventory', (t) => {
   const { voters } = consulCluster.parse(
     raft(['10.33.0.2', true, true], ['10.33.0.9', false, true], ['10.33.0.4', false, false]),
     server,
@@ -55,7 +55,7 @@ test('a server of consul tells who votes, also those that are in no inventory', 
   t.deepEqual(voters, ['10.33.0.2', '10.33.0.9'])
 })
 
-test('a server of consul tells whom it knows, and nothing where that is not a list', (t) => {
+test('a Consul server reports its members, or none when the answer is not a list', (t) => {
   const told = [
     { Name: 'node-1', Addr: '10.33.0.2', Status: 1 },
     { Name: 'old', Addr: '10.33.0.2', Status: 4 },
@@ -70,7 +70,7 @@ test('a server of consul tells whom it knows, and nothing where that is not a li
   t.is(consulCluster.parse(`${ofRaft}\n`, server).members, undefined)
 })
 
-test('what servers are asked is a secret, and its token stands in no argument', (t) => {
+test('keeps the server query secret, and its token out of arguments', (t) => {
   const secrets = secretsOf(consul.secrets)
   const token = secrets.value('consul-management-token').reveal()
   for (const question of [consulCluster.observe(server, secrets), consulCluster.handOver?.(server, secrets)]) {
@@ -89,7 +89,7 @@ const handOvers: [title: string, answers: Answers, code: number, stderr: string]
   ['nobody takes it', { [TRANSFER]: [500, 'cannot find peer'] }, 1, 'answers 500: cannot find peer'],
 ]
 for (const [title, answers, code, stderr] of handOvers) {
-  test(`the lead is handed over: ${title}`, async (t) => {
+  test(`transfers leadership: ${title}`, async (t) => {
     const secrets = secretsOf(consul.secrets)
     const token = secrets.value('consul-management-token')
     const api = { url: 'http://127.0.0.1:8500', header: 'x-consul-token', token }
@@ -119,7 +119,7 @@ const members = (...all: [name: string, status: number][]) =>
 const voting = (...all: [name: string, votes: boolean, healthy: boolean][]) =>
   JSON.stringify({ Healthy: true, Servers: all.map(([Name, Voter, Healthy]) => ({ Name, Voter, Healthy })) })
 
-test('a server is asked whether it refuses RPC in the clear, and a client has none', (t) => {
+test('checks that servers refuse unencrypted RPC, and skips the check on clients', (t) => {
   const all = [
     'has a leader',
     'has its peers',
@@ -190,7 +190,7 @@ for (const [name, answer, well] of said) {
   })
 }
 
-test('for management the pages may listen publicly, by TCP and on no wildcard; nothing else may', (t) => {
+test('allows only the web UI to listen publicly for management, on TCP and without a wildcard', (t) => {
   const listens = (answer: string) => judge('listens privately', answer, server, 'management')
   t.true(listens('tcp 198.18.33.11:8500\ntcp 127.0.0.1:8500'))
   t.false(listens('tcp 198.18.33.11:8501'))

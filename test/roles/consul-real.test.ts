@@ -65,7 +65,7 @@ const start = async (t: ExecutionContext): Promise<RealConsul | undefined> => {
   return undefined
 }
 
-test('each agent speaks for its own node alone; a cluster that shared a token is taken over', async (t) => {
+test('limits each agent to its own node, and migrates a cluster with a shared token', async (t) => {
   const consul = await start(t)
   if (consul === undefined) return
   const urls = { 'http://127.0.0.1:8500': consul.url }
@@ -109,7 +109,7 @@ test('each agent speaks for its own node alone; a cluster that shared a token is
   t.is((await consul.ask(of('consul-dns-token'), '/v1/agent/members')).status, 200)
 })
 
-test("Nomad's clients register services, and neither servers nor tokens", async (t) => {
+test("Nomad's clients can register services, but not as nomad or consul, and cannot create tokens", async (t) => {
   const consul = await start(t)
   if (consul === undefined) return
   const urls = { 'http://127.0.0.1:8500': consul.url }
@@ -152,7 +152,7 @@ const identity = (key: KeyObject, claims: object): string => {
   return [...parts, sign('sha256', Buffer.from(parts.join('.')), key).toString('base64url')].join('.')
 }
 
-test('a workload of Nomad gets a token of Consul by its identity: a service to write itself, a task to read', async (t) => {
+test("a workload's identity gets a Consul token: a service may register itself, a task may read", async (t) => {
   const consul = await start(t)
   if (consul === undefined) return
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })

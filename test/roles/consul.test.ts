@@ -50,7 +50,7 @@ for (const [machine, known] of Object.entries(facts)) {
   }
 }
 
-test('a server expects all servers, and looks for the others; a client looks for all, and expects nobody', (t) => {
+test('a server expects all servers and joins its peers; a client joins all and expects none', (t) => {
   const join = (own: Host) => textOf(on(own), '/etc/consul.d/consul-join.hcl')
   t.regex(join(server), /^retry_join = \["10\.33\.0\.3", "10\.33\.0\.4"\]$/m)
   t.regex(join(server), /^bootstrap_expect = 3$/m)
@@ -60,7 +60,7 @@ test('a server expects all servers, and looks for the others; a client looks for
   t.regex(textOf(on(client), '/etc/consul.d/consul.hcl'), /^server +\s= false$/m)
 })
 
-test('a host that joins later changes nothing that other agents start from', (t) => {
+test('adding a host does not change the startup configuration of other agents', (t) => {
   const later = given({ hosts: [...servers, client, host('node-5', '10.33.0.6', 4, [])] })
   const fifth = given({ hosts: [...servers, client, host('node-5', '10.33.0.6', 4)] })
   for (const own of [server, client]) {
@@ -74,7 +74,7 @@ test('a host that joins later changes nothing that other agents start from', (t)
   }
 })
 
-test('one server alone has nobody to find, so that its unit does not wait for that', (t) => {
+test('the unit of a single server does not wait to join peers', (t) => {
   const unit = (hosts: readonly Host[]) =>
     textOf(on(server, given({ hosts })), '/etc/systemd/system/consul.service').match(/^Type=.*$/m)?.[0]
   t.is(unit([server]), 'Type=exec')
@@ -82,7 +82,7 @@ test('one server alone has nobody to find, so that its unit does not wait for th
   t.is(unit(servers), 'Type=notify')
 })
 
-test('it restarts on what it reads at start, and reloads on what it reads again', (t) => {
+test('restarts when startup settings change, and reloads when reloadable settings change', (t) => {
   const { want } = byId(on(server), 'consul.service')
   t.deepEqual(names(want.restartOn), [
     'artifact consul /usr/local/bin/consul',
@@ -97,7 +97,7 @@ test('it restarts on what it reads at start, and reloads on what it reads again'
 const tokensOn = (own: Host, more: More = given()) => declared(tokens, own, facts.debian12, {}, more)
 const TOKENS = '/etc/consul.d/consul-tokens.hcl'
 
-test('tokens: its own for each agent, and the one for DNS by the version; servers begin with the one that makes all', (t) => {
+test('gives each agent its own token, the DNS token by version, and servers the management token', (t) => {
   const keys = (own: Host, version: string) =>
     [...textOf(tokensOn(own, given({}, version)), TOKENS).matchAll(/^ {4}(\w+) = "[0-9a-f-]{36}"/gm)].map(
       ([, key]) => key,
@@ -113,7 +113,7 @@ test('tokens: its own for each agent, and the one for DNS by the version; server
   t.false(join(client).includes('5ec2e7'))
 })
 
-test('what proves a reload changes with every token and the CA, and with nothing else', (t) => {
+test('changes the reload marker only when a token or the CA changes', (t) => {
   const check = (more: More) => byId(tokensOn(server, more), 'consul has read its tokens').want.unless
   const generation = (more: More) => / (\d+) /.exec(check(more).slice(check(more).indexOf('grep')))?.[1]
   const kinds = consul.secrets
@@ -130,7 +130,7 @@ test('what proves a reload changes with every token and the CA, and with nothing
   for (const name of ['consul-gossip-key', 'consul-management-token']) t.is(generation(renewed(name)), now, name)
 })
 
-test('a certificate has the names by which an agent is called', (t) => {
+test('a certificate contains all names of its agent', (t) => {
   const certificateOf = (own: Host, expose: Cluster['expose'] = 'private') => {
     const {
       subject,
@@ -177,7 +177,7 @@ for (const [expose, publicInterface, addresses, port] of listening) {
   })
 }
 
-test('secrets stand in two files that only consul reads, and each file is tried before it is installed', (t) => {
+test('keeps secrets in two files that only consul reads, and validates each file before install', (t) => {
   const resources = [...on(server), ...tokensOn(server)].filter(
     ({ id, type }) => type.name === 'file' && id.startsWith('/etc/consul.d/'),
   )
@@ -189,7 +189,7 @@ test('secrets stand in two files that only consul reads, and each file is tried 
   }
 })
 
-test('the last files are tried beside all that the agent reads, also what the inventory lets stay', (t) => {
+test('validates the last files with the whole configuration, including kept files', (t) => {
   const vars = { keep: ['telemetry.hcl'] }
   const all = [...on(server, given(), vars), ...declared(tokens, server, facts.debian12, vars, given())]
   const read = ['consul.hcl', 'consul-join.hcl', 'consul-tokens.hcl', 'settings.json', 'telemetry.hcl']
@@ -205,12 +205,12 @@ test('the last files are tried beside all that the agent reads, also what the in
   for (const name of read) t.true(check.includes(`! -path /etc/consul.d/${name} `), check)
 })
 
-test('settings of a person are a file of their own, that is read last', (t) => {
+test('writes user settings to a separate file that is read last', (t) => {
   const settings = { log_level: 'DEBUG' }
   t.deepEqual(JSON.parse(textOf(on(server, given(), { settings }), '/etc/consul.d/settings.json')), settings)
 })
 
-test('from apt: the package in its version, held, and the program where it puts it', (t) => {
+test("from apt: installs and holds the version, and uses the package's binary path", (t) => {
   const noReleases: More = given({ releases: () => t.fail() as never })
   const error = (vars: Record<string, unknown>) =>
     t.throws(() => on(server, noReleases, { from: 'apt', ...vars }))?.message
@@ -246,7 +246,7 @@ for (const [count, warns] of evenly) {
   })
 }
 
-test('policies and tokens are of the whole cluster, and made before an agent takes its own', (t) => {
+test('creates policies and tokens once per cluster, before an agent uses its token', (t) => {
   const resources = declared(acl, server, facts.debian12, {}, given())
   t.deepEqual(names(resources), [
     'http consul policy caravan-dns',
@@ -265,7 +265,7 @@ test('policies and tokens are of the whole cluster, and made before an agent tak
   t.deepEqual(names(tokensOn(server).filter(({ one }) => one)), shared)
 })
 
-test('the token of an agent is of its node alone; a new key makes another one beside it', (t) => {
+test("limits an agent's token to its node, and creates a second token for a new key", (t) => {
   const made = (more: More = given()) =>
     byId(declared(acl, server, facts.debian12, {}, more), 'consul token: The agent of node-4, for itself').want
   const request = made().apply(undefined)
@@ -279,7 +279,7 @@ test('the token of an agent is of its node alone; a new key makes another one be
   t.not(made(given({ secrets: { ...secrets, value } })).apply(undefined).body.AccessorID, request.body.AccessorID)
 })
 
-test('a token has its value, its identity and its policies; what is there is changed in place', (t) => {
+test("compares a token's value, identity and policies, and updates it in place", (t) => {
   const { type, want } = byId(declared(acl, server, facts.debian12, {}, given()), 'consul token: Answers to DNS')
   const accessor = derivedUuid(want.want.SecretID, 'accessor').reveal()
   const body = {

@@ -33,7 +33,7 @@ const fileOf = (path: string, vars: Record<string, unknown> = {}, host: (typeof 
 const corefile = (vars = {}, host = hosts[0]) => fileOf('/etc/coredns/Corefile', vars, host)
 const bare = (text: string) => text.replaceAll(/^ *#.*\n/gm, '')
 
-test('coredns listens on the private address alone, and asks its own agent and upstreams', (t) => {
+test('coredns listens only on the private address, and queries its own agent and upstreams', (t) => {
   t.is(
     bare(corefile().text),
     `consul:53 {
@@ -60,13 +60,13 @@ test('coredns listens on the private address alone, and asks its own agent and u
   t.like(corefile(), { owner: 'root', group: 'coredns', mode: '0640' })
 })
 
-test('coredns takes upstreams, and logs each query of both blocks when asked to', (t) => {
+test('coredns accepts upstreams, and logs the queries of both blocks on request', (t) => {
   const text = bare(corefile({ upstreams: ['198.51.100.1', '2001:db8::1'], log: true }).text)
   t.true(text.includes('    forward . 198.51.100.1 2001:db8::1 {\n'), text)
   t.is(text.match(/^ {4}errors\n {4}log$/gm)?.length, 2, text)
 })
 
-test('coredns tries a new Corefile in a copy that neither listens where the real one does nor asks anybody', (t) => {
+test('coredns validates a new Corefile in a copy that listens elsewhere and forwards nothing', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'coredns-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   const { text, validate } = corefile({ log: true })
@@ -89,7 +89,7 @@ test('coredns tries a new Corefile in a copy that neither listens where the real
   )
 })
 
-test('coredns tries for ever to start, and restarts on its binary, its unit and its Corefile', (t) => {
+test('coredns retries its start forever, and restarts when binary, unit or Corefile change', (t) => {
   const { text } = fileOf('/etc/systemd/system/coredns.service')
   for (const line of [
     'StartLimitIntervalSec=0',
@@ -151,7 +151,7 @@ const answers: [title: string, printed: string, dig: number, says: string, statu
   ],
 ]
 for (const [title, printed, dig, says, status] of answers) {
-  test(`coredns is asked, and the answer is ${title}`, (t) => {
+  test(`queries coredns and handles an answer that is ${title}`, (t) => {
     const script = `dig() { printf %s "$PRINTED"; return ${dig}; }\n${addressesOf('consul.service.consul', '10.33.0.2')}`
     const result = spawnSync('sh', ['-c', script], { env: { ...process.env, PRINTED: printed }, encoding: 'utf8' })
     t.is(result.stderr, '')
@@ -206,12 +206,12 @@ for (const [title, vars, ...messages] of refused) {
   })
 }
 
-test('coredns takes fifteen upstreams', (t) => {
+test('coredns accepts fifteen upstreams', (t) => {
   const upstreams = Array.from({ length: 15 }, (_, index) => `198.51.100.${index + 1}`)
   t.deepEqual(checkSchema(coredns.vars, { upstreams }).problems, [])
 })
 
-test('coredns keeps a host out whose upstream is a node of the cluster', (t) => {
+test('coredns rejects a host whose upstream is a cluster node', (t) => {
   const vitals = { skew: 0, timeSynchronised: true }
   t.deepEqual(found(coredns, facts.debian12, vitals), [])
   for (const { name, privateIp } of hosts) {

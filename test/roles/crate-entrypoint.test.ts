@@ -63,14 +63,14 @@ const SHARDS = [
 ]
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
-  test(`a node of CrateDB that gets ${signal} has others take over its shards, and ends`, async (t) => {
+  test(`a CrateDB node hands over its shards and exits on ${signal}`, async (t) => {
     const { arrival, asked, code, printed } = await container(t, 'all', SHARDS, signal)
     t.deepEqual(arrival, ['SELECT settings'])
     t.deepEqual(asked, ['SELECT settings', `${ALL} 'primaries'`, "SELECT 'ALTER ' crate-1", ...SHARDS])
     t.deepEqual([code, printed], [143, ['started -Cx=1', 'ended']])
   })
 
-test('copies come back once a node is back; none are taken away while others may not come back', async (t) => {
+test('re-enables replicas when a node returns, and moves no shards while allocation is limited', async (t) => {
   const left = await container(t, 'primaries', [], 'SIGINT')
   t.deepEqual(left.arrival, ['SELECT settings', 'RESET GLOBAL cluster.routing.allocation.enable'])
   t.deepEqual(left.asked, ['SELECT settings'])
@@ -78,7 +78,7 @@ test('copies come back once a node is back; none are taken away while others may
   t.deepEqual([none.arrival, none.asked], [['SELECT settings'], ['SELECT settings']])
 })
 
-test('for a host that is about to go away, others take over the shards while the node goes on', async (t) => {
+test('moves shards off a running node before its host is removed', async (t) => {
   const { asked, script, env } = await crate(t, 'all', SHARDS)
   const child = spawn('sh', ['-c', script, 'entrypoint', 'hand-over'], { env })
   const printed = text(child.stdout)

@@ -53,7 +53,7 @@ for (const [title, known, vars, message, hint] of cases) {
   })
 }
 
-test('less is reserved, more is left; a host whose slot has no node needs none', (t) => {
+test("counts Nomad's reserved memory, and requires none on a host without a CrateDB node", (t) => {
   const ask = (slot: number | undefined, reserved: object) => {
     const own = { ...hosts[0], slot, vars: { nomad: { reserved } } }
     return crate.preflight({ ...input(crate, own, small, { memory: 3500 }), vitals }).length
@@ -79,7 +79,7 @@ for (const [title, machines, vars] of proposals) {
   })
 }
 
-test('the set-up asks how much memory a node gets; the heap follows, and what is known already is not asked', async (t) => {
+test("setup asks for a node's memory unless it is already set, and derives the heap", async (t) => {
   const machines = [large, large, large]
   const ask = (reply: string, before = {}, overrides: Parameters<typeof askVars>[4] = []) => {
     const { dialog, asked } = dialogWith(person(reply))

@@ -22,7 +22,7 @@ diffTable(crateUserType, [
   ['absent', admin.want, { exists: false, opens: false, privileges: 0 }, ['state: absent → present']],
   ['too few privileges', admin.want, { ...all, privileges: 1 }, ['privileges: 1 of 4 → all']],
 ])
-test('diff: another password, which is not shown', (t) => {
+test('diff: reports a changed password without showing it', (t) => {
   const changes = crateUserType.diff(admin.want, { ...all, opens: false }, { triggersRestart: () => false })
   t.regex(changes.map(show).join(), /^password: another → secret, mark \w{8}$/)
 })
@@ -111,7 +111,7 @@ esac`,
   return { url, state, electing, world: { options, snapshot: async () => [JSON.stringify(state)] } }
 }
 
-test('law: made, given a password, given privileges, in the container of its job alone', async (t) => {
+test("law: creates the user and sets password and privileges, only in its job's container", async (t) => {
   const { url, state, world } = await crate(t)
   const own = declaredAt(url)
   t.deepEqual((await law(t, world, own)).map(show), ['state: absent → present'])
@@ -123,7 +123,7 @@ test('law: made, given a password, given privileges, in the container of its job
   await lawOfUnknown(t, world, own)
 })
 
-test('without a master CrateDB knows no user: that is waited for, and then it is as declared', async (t) => {
+test('waits for CrateDB to elect a master, then creates the user', async (t) => {
   const { url, state, electing, world } = await crate(t)
   const own = declaredAt(url)
   electing.for = 3
@@ -136,14 +136,14 @@ test('without a master CrateDB knows no user: that is waited for, and then it is
   t.deepEqual(state, { user: 'admin', password: 'Right1', privileges: 4 })
 })
 
-test('any password arrives as it is', async (t) => {
+test('passes any password unchanged', async (t) => {
   const { url, state, world } = await crate(t)
   const text = `it's "\\ $(id) ü\n\u0007: @x`
   await law(t, world, declaredAt(url, Secret.of('x', text)))
   t.is(state.password, text)
 })
 
-test('no container of the job, no Nomad and no curl cannot be observed', async (t) => {
+test("reports unknown when the job's container, Nomad or curl is missing", async (t) => {
   const { url, world } = await crate(t, { runs: false })
   t.deepEqual(await observe([declaredAt(url)], world.options), [
     new Unknown('no CrateDB of the job answers on this host'),

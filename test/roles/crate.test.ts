@@ -46,7 +46,7 @@ const lineOf = (text: string, pattern: RegExp): string =>
     .find((line) => pattern.test(line))
     ?.trim() ?? ''
 
-test('one job, its deployment, and one user of the whole cluster', (t) => {
+test('declares one job, its deployment and one user for the whole cluster', (t) => {
   const resources = declared()
   t.deepEqual(names(resources), ['nomadJob crate', 'nomadDeployment crate is deployed', 'crateUser admin'])
   t.true(resources.every(({ one }) => one))
@@ -54,7 +54,7 @@ test('one job, its deployment, and one user of the whole cluster', (t) => {
   t.is(resources[1]?.want.within, 3000)
 })
 
-test('where snapshots go to a directory, all nodes have it', (t) => {
+test('mounts the snapshot directory on all nodes', (t) => {
   const text = hcl({ backups: 'nfs' })
   t.regex(text, /volume "backups" \{\s+type\s+= "host"\s+source\s+= "nfs"/)
   t.regex(text, /"-Cpath\.repo=\/backups"/)
@@ -62,11 +62,11 @@ test('where snapshots go to a directory, all nodes have it', (t) => {
   t.notRegex(hcl(), /backups|path\.repo/)
 })
 
-test('the job is of the vars alone: a fourth host changes nothing of it', (t) => {
+test('does not change the job when a fourth host is added', (t) => {
   t.is(hcl({}, '1.6.1', [...hosts, { ...first, name: 'node-4', slot: 3 }]), hcl())
 })
 
-test('initial masters are slots 0 to 2 for ever; recovery waits for all, or for most', (t) => {
+test('keeps slots 0 to 2 as initial masters, and recovers with all nodes or a majority', (t) => {
   const four = [...hosts, { ...first, name: 'node-4', slot: 3 }]
   for (const [nodes, masters, most] of [
     [1, 'crate-0', 1],
@@ -80,7 +80,7 @@ test('initial masters are slots 0 to 2 for ever; recovery waits for all, or for 
   }
 })
 
-test('a node that was cut off comes back to its data, in the words of each version of Nomad', (t) => {
+test('lets a disconnected node return to its data, in the syntax of each Nomad version', (t) => {
   t.is(lineOf(hcl(), /disconnect/), 'max_client_disconnect = "24h"')
   t.is(lineOf(hcl({}, '1.7.7'), /disconnect/), 'max_client_disconnect = "24h"')
   for (const version of ['1.8.0', '1.10.5', '2.0.5']) {
@@ -89,7 +89,7 @@ test('a node that was cut off comes back to its data, in the words of each versi
   }
 })
 
-test('only the superuser is trusted, and only from within; or nobody is asked', (t) => {
+test('trusts only the local superuser, unless authentication is off', (t) => {
   const settings = (text: string) =>
     text
       .split('\n')
@@ -105,12 +105,12 @@ test('only the superuser is trusted, and only from within; or nobody is asked', 
   t.deepEqual(settings(hcl({ authentication: 'none' })), [])
 })
 
-test('data is in the volume, whatever the image says', (t) => {
+test('stores data in the volume, whatever the image sets', (t) => {
   t.is(lineOf(hcl(), /path\.data/), '"-Cpath.data=/data/data",')
   t.is(lineOf(hcl(), /blobs\.path/), '"-Cblobs.path=/data/blobs",')
 })
 
-test('names, sizes, settings and limits are those of the vars', (t) => {
+test('takes names, sizes, settings and limits from the vars', (t) => {
   const text = hcl({
     discoService: 'db-disco',
     heap: '2g',
@@ -147,7 +147,7 @@ const ANSWERED: readonly [title: string, status: number, text: string, told: str
   ['nothing', 200, '', ''],
 ]
 for (const [title, status, text, told] of ANSWERED)
-  test(`whether a node may be taken, asked in the container: ${title}`, async (t) => {
+  test(`checks in the container whether a node may stop: ${title}`, async (t) => {
     const server = createServer((_, response) => response.writeHead(status).end(text)).listen(0, '127.0.0.1')
     await once(server, 'listening')
     t.teardown(() => server.close())
@@ -173,7 +173,7 @@ const BEGINS: readonly [title: string, told: readonly string[], all: 'yes' | 'no
   ['a check without any output', [''], 'yes', 'a node does not answer'],
 ]
 for (const [title, told, all, reason] of BEGINS)
-  test(`whether a change may begin: ${title}`, async (t) => {
+  test(`checks whether a change may begin: ${title}`, async (t) => {
     const api = { url: 'http://127.0.0.1:8500', header: 'x-consul-token', token: secrets.value('consul-dns-token') }
     const script = Secret.of('x', `all=${all}\n${(mayReplace(secrets) as Secret).reveal()}`)
     const path = '/v1/health/checks/crate-copies?filter=Status%20!=%20passing'
@@ -183,14 +183,14 @@ for (const [title, told, all, reason] of BEGINS)
     t.deepEqual(asked, [`GET ${path} true`])
   })
 
-test('a change does not begin where Consul does not say whether it may', async (t) => {
+test('does not begin a change when the query to Consul fails', async (t) => {
   const api = { url: 'http://127.0.0.1:8500', header: 'x-consul-token', token: secrets.value('consul-dns-token') }
   const { code, stderr } = await againstApi(t, api, mayReplace(secrets), {})
   t.not(code, 0)
   t.regex(stderr, /404/)
 })
 
-test('copies are waited for, unless an outage is accepted or there is one node only', (t) => {
+test('waits for replicas, unless an outage is accepted or there is only one node', (t) => {
   const [job] = declared()
   t.regex(job?.want.hcl, /name {5}= "crate-copies"/)
   t.truthy(job?.want.mayReplace)
@@ -207,7 +207,7 @@ test('trace mounts a file that logs discovery', (t) => {
   t.regex(text, /data {8}= ".*logger.discovery.level = trace\\n/)
 })
 
-test('what is raised to try once more is changed in place', (t) => {
+test('changes only the attempt field of the job when attempt is raised', (t) => {
   t.deepEqual(
     hcl({ attempt: 2 })
       .split('\n')
@@ -216,17 +216,17 @@ test('what is raised to try once more is changed in place', (t) => {
   )
 })
 
-test('a deployment is given up soon after its node did not get well, but not before it could have stopped', (t) => {
+test('fails a deployment soon after a node stays unhealthy, but allows time for it to stop', (t) => {
   t.is(lineOf(hcl(), /kill_timeout/), 'kill_timeout = "300s"')
   t.is(lineOf(hcl(), /progress_deadline/), 'progress_deadline = "960s"')
   t.is(lineOf(hcl({ healthyDeadline: 20 }), /progress_deadline/), 'progress_deadline = "360s"')
 })
 
-test('nodes are looked at one by one', (t) => {
+test('constrains the job on a unique attribute, so that each node is evaluated separately', (t) => {
   t.regex(hcl(), /constraint \{\n\s+attribute = "\$\{attr\.unique\.network\.ip-address\}"\n\s+operator {2}= "is_set"/)
 })
 
-test('more nodes than slots', (t) => {
+test('rejects more nodes than slots', (t) => {
   t.throws(() => declared({ nodes: 5 }), { message: 'crate has 5 nodes, and no host has slot 3, 4' })
   t.throws(() => declared({}, '1.6.1', hosts.slice(1)), { message: 'crate has 3 nodes, and no host has slot 0' })
 })
@@ -246,7 +246,7 @@ const REFUSED: readonly [vars: Record<string, unknown>, message: RegExp][] = [
 ]
 for (const [vars, message] of REFUSED)
   test(`refused: ${JSON.stringify(vars)}`, (t) => void t.throws(() => crate.vars.parse(vars), { message }))
-test('a heap of three quarters is as much as there may be', (t) => {
+test('allows a heap of at most three quarters of the memory', (t) => {
   t.notThrows(() => crate.vars.parse({ heap: '3g', memory: 4096 }))
 })
 
@@ -261,7 +261,7 @@ const asked = (host: Host, nodes = 3) =>
     image: noProviders.image,
   })
 
-test('a host without a node of CrateDB is asked nothing', (t) => {
+test('runs no checks on a host without a CrateDB node', (t) => {
   t.is(asked(first).length, 7)
   t.deepEqual(asked({ ...first, slot: undefined }), [])
   t.deepEqual(asked({ ...first, slot: 3 }), [])
@@ -286,7 +286,7 @@ for (const [name, good, bad] of ANSWERS)
     for (const answer of bad) t.false(judged(check, answer, 0).well, answer)
   })
 
-test('our job is told from that of others, by what each version of it had', (t) => {
+test("distinguishes Caravan's job from foreign jobs by its metadata", (t) => {
   const withMeta = (Meta: Record<string, string> | null) => ({
     TaskGroups: [{ Services: null }, { Services: [{ Meta }] }],
   })

@@ -37,7 +37,7 @@ const raft = (...addresses: readonly string[]) => ({
   Servers: addresses.map((Address) => ({ ID: `id-${Address}`, Address })),
 })
 
-test('consul forgets a host: its vote, its member by whatever name, its token', (t) => {
+test("consul removes a host's vote, its member under any name, and its token", (t) => {
   const all = on(removedFromConsul(gone))
   const about = (id: string, body: unknown) => doneAbout(all, id, body)
   const [vote, member, token] = ['counts no vote of', 'has no member', 'knows no token of'].map(
@@ -57,7 +57,7 @@ test('consul forgets a host: its vote, its member by whatever name, its token', 
   t.false(names(on(removedFromConsul(gone, { comesBack: true }))).includes(`http ${token}`), 'it will need it again')
 })
 
-test('nomad forgets a host: its vote, its member unless that has left, its node', (t) => {
+test("nomad removes a host's vote, its node, and its member unless that has left", (t) => {
   const all = on(removedFromNomad(gone))
   const about = (id: string, body: unknown) => doneAbout(all, id, body)
   t.is(
@@ -72,7 +72,7 @@ test('nomad forgets a host: its vote, its member unless that has left, its node'
   t.is(about('nomad has no node node-3', []), undefined)
 })
 
-test('nomad forgets the node of a machine that another one has replaced, and no other', (t) => {
+test('nomad removes only the node of a replaced machine', (t) => {
   const all = on(noFormerNodes)
   const about = (...nodes: readonly (readonly [id: string, status: string, address?: string])[]) =>
     doneAbout(
@@ -92,7 +92,7 @@ test('nomad forgets the node of a machine that another one has replaced, and no 
   t.true(names(plays.flatMap(({ role }) => (role === noFormerNodes ? on(role) : []))).length > 0, 'the site does it')
 })
 
-test('jobs leave a host before it goes', (t) => {
+test('drains jobs from a host before it is removed', (t) => {
   const all = on(drainedNode(gone))
   const about = (node: object) =>
     doneAbout(all, 'nomad sends no job to node-3', [{ ID: 'abc', Name: 'node-3', Status: 'ready', ...node }])
@@ -101,7 +101,7 @@ test('jobs leave a host before it goes', (t) => {
   t.is(about({ SchedulingEligibility: 'eligible', Status: 'down' }), undefined)
 })
 
-test('a host that keeps data of CrateDB does not leave', (t) => {
+test('refuses to remove a host that holds CrateDB data', (t) => {
   t.throws(() => on(sparedByCrate(gone)), {
     message: "node-3 has slot 2, and with it the data of one of CrateDB's 3 nodes",
   })
@@ -112,7 +112,7 @@ for (const [role, path, status] of [
   [failedInConsul, 'consul', { alive: 1, failed: 4 }],
   [failedInNomad, 'nomad', { alive: 'alive', failed: 'failed' }],
 ] as const)
-  test(`${path} has noticed that a host is gone once it counts it as failed`, async (t) => {
+  test(`${path} waits until a stopped host counts as failed`, async (t) => {
     const [first] = on(role(gone))
     const port = path === 'consul' ? 8500 : 4646
     const scheme = path === 'consul' ? 'http' : 'https'
@@ -136,7 +136,7 @@ for (const [role, path, status] of [
     t.like(await asked(status.failed), { code: 0, stdout: '' })
   })
 
-test('nothing is deleted inside of a file system that is still mounted in the data of nomad', async (t) => {
+test("deletes nothing in a file system that is still mounted in Nomad's data directory", async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const run = (script: string) => sh(script, world.options)

@@ -50,7 +50,7 @@ test('docker keeps containers over a restart, rotates logs and uses the private 
   })
 })
 
-test('docker takes vars, and settings win', (t) => {
+test('docker applies vars, and settings override them', (t) => {
   const settings = daemon({ logMaxSize: '1m', logMaxFiles: 9, settings: { mtu: 1400, 'data-root': '/data' } })
   t.like(settings, { mtu: 1400, 'data-root': '/data', 'log-opts': { 'max-size': '1m', 'max-file': '9' } })
 })
@@ -62,12 +62,12 @@ const drivers: [settings: Record<string, unknown>, expected: Record<string, unkn
   [{ 'log-opts': { tag: 'x' } }, { 'log-driver': 'json-file', 'log-opts': { tag: 'x' } }],
 ]
 for (const [settings, expected] of drivers)
-  test(`docker gives options to the driver that knows them: ${JSON.stringify(settings)}`, (t) => {
+  test(`docker passes options only to a driver that supports them: ${JSON.stringify(settings)}`, (t) => {
     const all = daemon({ settings })
     for (const [key, value] of Object.entries(expected)) t.deepEqual(all[key], value)
   })
 
-test('docker takes no text for a boolean, and no key that cannot be one', (t) => {
+test('docker rejects text for a boolean, and an invalid key', (t) => {
   const { success, error } = DockerVars.safeParse({ settings: { debug: 'yes', 'log-level': 'info' } })
   t.false(success)
   t.deepEqual(
@@ -77,7 +77,7 @@ test('docker takes no text for a boolean, and no key that cannot be one', (t) =>
   t.false(DockerVars.safeParse({ settings: { "a'b": 1 } }).success)
 })
 
-test('docker-ce comes from its own repository, whose key it needs', (t) => {
+test('docker-ce comes from its own repository and requires its key', (t) => {
   const ce = (vars: Record<string, unknown>) =>
     declared(docker, hosts[0], facts.ubuntu2404, { package: 'docker-ce', ...vars })
   t.throws(() => ce({}), { message: 'docker-ce needs aptKey, the file of its key' })
@@ -127,7 +127,7 @@ const twice: [
   ['a plural of y', `${DEBIAN} --insecure-registry x`, '', '', { 'insecure-registries': ['y'] }, 'insecure-registries'],
 ]
 for (const [title, line, environment, file, settings, found] of twice)
-  test(`dockerd is told nothing twice: ${title}`, async (t) => {
+  test(`detects options in both dockerd's command line and its configuration: ${title}`, async (t) => {
     const directory = sandbox(t)
     writeFileSync(join(directory, 'systemctl'), systemctl(line, environment), { mode: 0o755 })
     writeFileSync(join(directory, 'systemctl.env'), file)
@@ -137,7 +137,7 @@ for (const [title, line, environment, file, settings, found] of twice)
     t.deepEqual([code, stdout], [found === '' ? 0 : 1, message])
   })
 
-test('docker restarts on its package and its configuration, by a reload first', (t) => {
+test('docker restarts when its package or configuration changes, and tries a reload first', (t) => {
   const resources = declared(docker, hosts[0], facts.debian12)
   const service = resources.find(({ id }) => id === 'docker.service')
   t.deepEqual(names(service?.want.restartOn), ['package docker.io', 'json /etc/docker/daemon.json'])

@@ -34,7 +34,7 @@ const guardsOf = (role: typeof consul | typeof nomad | typeof haproxy, cluster?:
 
 const OPENED = { consul: [8500], nomad: [4646], haproxy: [5432, 8404, 5555] }
 
-test('a role that opens public ports refuses to before the firewall guards them', async (t) => {
+test('a role refuses to open public ports before the firewall guards them', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const rules = (cluster: More['cluster']) =>
@@ -78,7 +78,7 @@ test('a role that opens public ports refuses to before the firewall guards them'
   }
 })
 
-test('nothing is asked for where no port is public, or another firewall guards it', (t) => {
+test('requires no guard when no port is public or the firewall is external', (t) => {
   for (const role of [consul, nomad, haproxy])
     for (const cluster of [inventory.cluster, { ...managed, firewall: 'external' }] as const)
       t.deepEqual(guardsOf(role, cluster), [], role.name)

@@ -25,7 +25,7 @@ const rules = (vars = {}, cluster: More['cluster'] = inventory.cluster, known = 
   )
 
 for (const [machine, known] of Object.entries(facts))
-  test(`firewall on ${machine}: the rules work before they are kept for the next boot`, (t) => {
+  test(`firewall on ${machine}: loads the rules before it saves them for the next boot`, (t) => {
     t.deepEqual(names(declared(firewall, own, known)), [
       'package nftables',
       'nftTable inet caravan',
@@ -36,7 +36,7 @@ for (const [machine, known] of Object.entries(facts))
     ])
   })
 
-test('the private network gets SSH and what roles have for it, hosts of the cluster get all', (t) => {
+test('opens SSH and role ports to the private network, and all ports to cluster hosts', (t) => {
   const text = rules()
   t.regex(
     text,
@@ -46,7 +46,7 @@ test('the private network gets SSH and what roles have for it, hosts of the clus
   t.notRegex(text, /eth0|4646|8501|th dport/)
 })
 
-test('further ports, trusted machines, and another port of SSH', (t) => {
+test('supports extra ports, trusted machines and a custom SSH port', (t) => {
   const text = rules({ ports: [8080, '9000-9010'], trusted: ['10.33.0.9', 'fd00::/8'] }, undefined, {
     ...facts.debian12,
     sshPort: 2222,
@@ -56,7 +56,7 @@ test('further ports, trusted machines, and another port of SSH', (t) => {
   t.regex(text, /tcp dport \{ 4200, 5432, 8080, 9000-9010 \} accept\n +udp dport \{ 8080, 9000-9010 \} accept/)
 })
 
-test('management addresses alone reach pages and APIs on public addresses', (t) => {
+test('only management addresses reach web UIs and APIs on public addresses', (t) => {
   const text = rules({}, managed)
   const pages = '{ 8500, 4646, 5432, 8404, 5555 }'
   t.true(text.includes(`ip saddr { 203.0.113.4 } tcp dport ${pages} accept`), text)
@@ -65,7 +65,7 @@ test('management addresses alone reach pages and APIs on public addresses', (t) 
   t.notRegex(rules({}, { ...managed, management: undefined, firewall: 'external' }), /eth0/)
 })
 
-test('at Hetzner: SSH from management addresses, and pages with expose: management; what is bound publicly for all', (t) => {
+test('at Hetzner: opens SSH and exposed web UIs to management addresses, and public binds to all', (t) => {
   const opened = (cluster: More['cluster'], vars = {}) => {
     const all = inventory.hosts.map((one) => ({ ...one, vars: { ...one.vars, haproxy: haproxy.vars.parse(vars) } }))
     const portsOf = portsIn(plays, { hosts: all, cluster: cluster ?? inventory.cluster })
@@ -83,7 +83,7 @@ test('at Hetzner: SSH from management addresses, and pages with expose: manageme
   t.true(opened({ ...managed, expose: 'private' }, { httpBind: ['*:443'] }).includes(`443 from ${everybody}`))
 })
 
-test('switched off: nothing stays, and public pages without a guard are refused', (t) => {
+test('removes everything when disabled, and rejects unguarded public web UIs', (t) => {
   const off = { enabled: false }
   t.deepEqual(names(declared(firewall, own, facts.debian12, off)), [
     'service caravan-firewall.service',
@@ -99,7 +99,7 @@ test('switched off: nothing stays, and public pages without a guard are refused'
   t.deepEqual(levels(managed, { enabled: true }), [])
 })
 
-test('status asks whether strangers are refused, unless the inventory lets them in', (t) => {
+test('status checks that unknown sources are refused, unless the inventory admits them', (t) => {
   const checks = (vars: Record<string, unknown>) => firewall.health(input(firewall, own, facts.debian12, vars))
   t.deepEqual(
     ['yes', 'no: strangers reach port 8300 by ens10', ''].map((answer) => checks({})[0]?.judge(answer, 0)),
@@ -185,7 +185,7 @@ ip link set enp7s0 down; ip link set enp7s0 name ens10; ip link set ens10 up`)
   t.is(await filters(), 'no: strangers reach port 8300 by ens10')
 })
 
-test('management ports stay closed to strangers when the public interface has another name', async (t) => {
+test('management ports stay closed to outsiders when the public interface is renamed', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const run = async (script: string) => {

@@ -58,13 +58,13 @@ garbageTable('haproxyConfig', (output) => haproxyConfigType.parse(output, [hapro
   '---\n',
 ])
 
-test('it owns its path, and a service looks at what was last written', (t) => {
+test('owns its path, and gives services the last written text as input', (t) => {
   const { id, want } = haproxyConfig('/etc/haproxy/haproxy.cfg', { content: CONTENT })
   t.is(haproxyConfigType.identity?.(id), 'path:/etc/haproxy/haproxy.cfg')
   t.deepEqual(haproxyConfigType.inputs?.(id, want), ['/var/lib/caravan/haproxy/%2Fetc%2Fhaproxy%2Fhaproxy.cfg'])
 })
 
-test('law: nothing there', async (t) => {
+test('law: creates a missing file', async (t) => {
   const directory = sandbox(t)
   const [change] = await law(t, directory, declared(directory))
   t.like(change, { property: 'state', from: 'absent', to: 'present' })
@@ -90,7 +90,7 @@ backend shop
   server one 10.0.0.1:80
 `
 
-test('law: what others had there before stays, but for what the role says of global; and so does a copy', async (t) => {
+test("law: keeps existing content, except the role's global settings, and saves a copy", async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'haproxy.cfg')
   writeFileSync(path, SHOP, { mode: 0o640 })
@@ -111,14 +111,14 @@ test('law: what others had there before stays, but for what the role says of glo
   t.is(statSync(`${path}.before-caravan`).mode & 0o777, 0o640)
 })
 
-test('a section of theirs with the name of one of the role is refused, with both versions', async (t) => {
+test("rejects a foreign section with the name of a role's section, and shows both versions", async (t) => {
   const directory = sandbox(t)
   writeFileSync(join(directory, 'haproxy.cfg'), 'backend web\n  server one 10.0.0.1:80\n  retries 9\n')
   const error = await t.throwsAsync(differences(declared(directory)), { instanceOf: ProbeError })
   t.is((error as ProbeError).details.detail, 'backend web\n  the role: retries 3\n  the file: retries 9')
 })
 
-test('law: given up on demand, it is still in the copy; and only the first one is kept', async (t) => {
+test('law: replaces foreign content on request, and keeps only the first copy', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'haproxy.cfg')
   writeFileSync(path, SHOP)
@@ -130,7 +130,7 @@ test('law: given up on demand, it is still in the copy; and only the first one i
   t.is(readFileSync(`${path}.before-caravan`, 'utf8'), SHOP)
 })
 
-test('law: what its package brought is replaced, and shown before', async (t) => {
+test("law: replaces the package's default file, and shows that in the plan", async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const resource = haproxyConfig('/etc/web.cfg', { content: CONTENT })
@@ -167,7 +167,7 @@ for (const name of HOSTILE)
     t.true(existsSync(join(directory, 's', encodeURIComponent(path))))
   })
 
-test('law: what was never observed', async (t) => {
+test('law: applies without an earlier probe', async (t) => {
   const directory = sandbox(t)
   await lawOfUnknown(t, directory, declared(directory))
 })
@@ -180,7 +180,7 @@ const shared = async (t: ExecutionContext, more: Partial<HaproxyConfigOptions> =
   return directory
 }
 
-test('written again by others without a change: nothing to do, and nothing foreign', async (t) => {
+test('reports no change and nothing foreign when the file is rewritten unchanged', async (t) => {
   const directory = sandbox(t)
   const resource = declared(directory, CONTENT, { mode: '0640' })
   await applyOnce(resource)
@@ -188,14 +188,14 @@ test('written again by others without a change: nothing to do, and nothing forei
   t.deepEqual([await changes(resource), await foreign(resource)], [[], []])
 })
 
-test('a server that others added is foreign, and no change', async (t) => {
+test('reports a server added from outside as foreign, not as a change', async (t) => {
   const directory = await shared(t, { mode: '0640' })
   const resource = declared(directory, CONTENT, { mode: '0640' })
   t.deepEqual(await changes(resource), [])
   t.deepEqual(await foreign(resource), ['backend web: - → server x 10.0.0.1:1'])
 })
 
-test('law: a change of the role is merged with it; the version counts on', async (t) => {
+test("law: merges a role's change with foreign content, and increments the version", async (t) => {
   const directory = await shared(t)
   const resource = declared(directory, CONTENT.replace('1-10', '1-20'))
   const [change, ...others] = await law(t, directory, resource)
@@ -212,7 +212,7 @@ test('law: a change of the role is merged with it; the version counts on', async
   t.deepEqual(await foreign(resource), ['backend web: - → server x 10.0.0.1:1'])
 })
 
-test('law: the role takes over what they added: only what is remembered changes', async (t) => {
+test('law: updates only the stored text when the role adopts a foreign addition', async (t) => {
   const directory = await shared(t)
   const before = readFileSync(join(directory, 'haproxy.cfg'), 'utf8')
   const resource = declared(directory, withServer(CONTENT))
@@ -222,7 +222,7 @@ test('law: the role takes over what they added: only what is remembered changes'
   t.deepEqual(await foreign(resource), [])
 })
 
-test('law: they are given up on demand, as the plan shows', async (t) => {
+test('law: discards foreign changes on request, as the plan shows', async (t) => {
   const directory = await shared(t)
   const resource = declared(directory, CONTENT, { foreign: 'replace' })
   t.deepEqual(await foreign(resource), [])
@@ -232,7 +232,7 @@ test('law: they are given up on demand, as the plan shows', async (t) => {
   )
 })
 
-test('both changed the same: refused, with both versions', async (t) => {
+test('rejects conflicting changes, and shows both versions', async (t) => {
   const directory = sandbox(t)
   await applyOnce(declared(directory))
   theyWrite(directory, (text) => text.replace('retries 3', 'retries 5'))
@@ -244,7 +244,7 @@ test('both changed the same: refused, with both versions', async (t) => {
   t.regex(error.details.hint ?? '', /foreign: replace/)
 })
 
-test('others write between the probe and the apply: it fails and theirs stays', async (t) => {
+test('fails and keeps a foreign write made between probe and apply', async (t) => {
   const directory = sandbox(t)
   await applyOnce(declared(directory))
   const resource = declared(directory, CONTENT.replace('1-10', '1-20'))
@@ -263,7 +263,7 @@ test('others write between the probe and the apply: it fails and theirs stays', 
   t.true(readFileSync(join(directory, 'haproxy.cfg'), 'utf8').includes('server x'))
 })
 
-test('law: a run that was cut off between the file and what is remembered is fixed', async (t) => {
+test('law: recovers from a run that wrote the file but not the stored text', async (t) => {
   const directory = await shared(t)
   const stamp = join(directory, 'state', encodeURIComponent(join(directory, 'haproxy.cfg')))
   const old = readFileSync(stamp)
@@ -275,7 +275,7 @@ test('law: a run that was cut off between the file and what is remembered is fix
   t.deepEqual(await foreign(resource), ['backend web: - → server x 10.0.0.1:1'])
 })
 
-test('law: a section of the role alone is changed back, and the rest of theirs stays', async (t) => {
+test('law: restores a section that only the role owns, and keeps other foreign changes', async (t) => {
   const directory = sandbox(t)
   const content = `${CONTENT}\nbackend ours\n  http-request return string 1\n`
   const more = { own: ['backend ours'] }
@@ -289,7 +289,7 @@ test('law: a section of the role alone is changed back, and the rest of theirs s
   t.deepEqual(await foreign(next), ['backend web: - → server x 10.0.0.1:1'])
 })
 
-test('law: what others changed in a section moves to its new name, and the old one is gone', async (t) => {
+test('law: moves foreign changes into a renamed section, and removes the old section', async (t) => {
   const directory = sandbox(t)
   const old =
     'frontend web\n  bind :80\n  http-request return string 1\n  default_backend web\n\nbackend web\n  mode http\n'
@@ -310,20 +310,20 @@ test('law: what others changed in a section moves to its new name, and the old o
   t.regex((await foreign(resource)).join(), /frontend web: absent → 2 lines/)
 })
 
-test('the version counts on also where the file had none', async (t) => {
+test('increments the version even when the file had none', async (t) => {
   const directory = sandbox(t)
   await applyOnce(declared(directory))
   await applyOnce(declared(directory, CONTENT.replace('1-10', '1-20')))
   t.regex(readFileSync(join(directory, 'haproxy.cfg'), 'utf8'), /^# _version=2\n/)
 })
 
-test('law: it is written again where somebody took it away', async (t) => {
+test('law: rewrites the file when it was deleted', async (t) => {
   const directory = await shared(t)
   rmSync(join(directory, 'haproxy.cfg'))
   await law(t, directory, declared(directory))
 })
 
-test('the mode is fixed where nobody else wrote', async (t) => {
+test('fixes the mode when there was no foreign write', async (t) => {
   const directory = sandbox(t)
   const resource = declared(directory, CONTENT, { mode: '0640' })
   await applyOnce({ ...resource, want: { ...resource.want, mode: '0644' } })
@@ -332,7 +332,7 @@ test('the mode is fixed where nobody else wrote', async (t) => {
   t.is(statSync(join(directory, 'haproxy.cfg')).mode & 0o777, 0o640)
 })
 
-test('a validator that says no leaves all as it was', async (t) => {
+test('changes nothing when the validator rejects the file', async (t) => {
   const directory = await shared(t)
   const before = readFileSync(join(directory, 'haproxy.cfg'), 'utf8')
   const resource = declared(directory, CONTENT.replace('1-10', '1-20'), { validate: '! grep -q \'1-20\' "$1"' })

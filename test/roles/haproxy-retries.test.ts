@@ -13,7 +13,7 @@ import { declared, facts, hosts, releasesOf, secretsOf, textOf } from './fixture
 
 const HAPROXY = '/usr/sbin/haproxy'
 
-test('for real: a SELECT that failed is asked again, and nothing that may write is', async (t) => {
+test('for real: retries a failed SELECT, but never a statement that may write', async (t) => {
   if (!existsSync(HAPROXY)) {
     t.log(`skipped: ${HAPROXY} is not installed`)
     return t.pass()

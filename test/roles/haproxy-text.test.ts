@@ -102,14 +102,14 @@ for (const [title, one, other, same] of SAME)
     t.is(sameConfig(parseConfig(other), parseConfig(one)), same)
   })
 
-test('it is written as the Data Plane API does', (t) => {
+test('formats the text as the Data Plane API does', (t) => {
   t.is(
     renderConfig(parseConfig(REWRITTEN)),
     `${OURS.slice(0, OURS.indexOf('\nbackend'))}${REWRITTEN.slice(REWRITTEN.indexOf('\nbackend'), REWRITTEN.indexOf('\nfrontend'))}`,
   )
 })
 
-test('the version that the Data Plane API counts', (t) => {
+test("reads the Data Plane API's version counter", (t) => {
   t.is(versionIn(REWRITTEN), 7)
   t.is(versionIn(OURS), undefined)
   t.is(versionIn('global\n  log "# _version=3"\n'), undefined)
@@ -214,7 +214,7 @@ test('keeps a change of one side, and accepts the same change on both', (t) => {
   )
 })
 
-test('what either side added is in the result, or it is a clash', (t) => {
+test('a merge keeps the additions of both sides or reports a conflict', (t) => {
   const all = (config: Config) => [...config].flatMap(([name, { lines }]) => lines.map((one) => `${name}: ${one}`))
   fc.assert(
     fc.property(configs, configs, configs, (base, ours, theirs) => {
@@ -229,7 +229,7 @@ test('what either side added is in the result, or it is a clash', (t) => {
   )
 })
 
-test('a merge settles: merged again with what was written, nothing changes', (t) => {
+test('merging again with the written result changes nothing', (t) => {
   fc.assert(
     fc.property(configs, configs, configs, (base, ours, theirs) => {
       const merged = mergeConfigs(base, ours, theirs)
@@ -242,7 +242,7 @@ test('a merge settles: merged again with what was written, nothing changes', (t)
   )
 })
 
-test('what is not to be seen is not in a change', (t) => {
+test('masks hidden values in a change', (t) => {
   const shown = (text: string) => text.replaceAll(/hash\d/g, '…')
   const changes = configChanges(
     parseConfig('userlist u\n  user a password hash1\n'),

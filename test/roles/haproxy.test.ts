@@ -86,7 +86,7 @@ for (const [machine, known] of Object.entries(facts))
     }
   })
 
-test('haproxy is held, and is reloaded, never restarted, on its package and on its configuration', (t) => {
+test('haproxy is held, and reloads without a restart when package or configuration change', (t) => {
   const { restartOn, reloadOn } = byId(on(), 'haproxy.service').want
   t.is(restartOn, undefined)
   t.deepEqual(names(reloadOn), ['package haproxy', 'haproxyConfig /etc/haproxy/haproxy.cfg'])
@@ -99,7 +99,7 @@ test('haproxy: nobody else reads hashes, whatever mode others write the file wit
   t.like(byId(on(), '/etc/haproxy/haproxy.cfg').want, { owner: 'root', group: 'haproxy', mode: '0640' })
 })
 
-test('haproxy finds CrateDB through the own node of Consul', (t) => {
+test('haproxy finds CrateDB through the local Consul agent', (t) => {
   const text = configOf(on({ slots: 20, httpService: 'web', pgService: 'db', httpTimeout: '7m', retries: 5 }))
   t.deepEqual(sectionOf(text, 'resolvers consul').slice(0, 1), ['nameserver local 127.0.0.1:8600'])
   const options = 'init-addr none resolvers consul resolve-opts allow-dup-ip resolve-prefer ipv4'
@@ -119,7 +119,7 @@ test('haproxy finds CrateDB through the own node of Consul', (t) => {
   t.true(sectionOf(text, 'defaults caravan').includes('option redispatch 1'))
 })
 
-test('haproxy leaves an instance before it may stop', (t) => {
+test('haproxy stops using an instance before it shuts down', (t) => {
   const lines = sectionOf(configOf(on()), 'resolvers consul')
   const seconds = (name: string) => Number(lines.find((line) => line.startsWith(`${name} `))?.match(/(\d+)s$/)?.[1])
   const whole = seconds('hold obsolete') + seconds('timeout resolve') + seconds('timeout retry')
@@ -127,14 +127,14 @@ test('haproxy leaves an instance before it may stop', (t) => {
   t.true(crate.vars.parse({}).shutdownDelay > USED_AFTER_LEAVING)
 })
 
-test('haproxy asks for the services by the names that the role crate gives them', (t) => {
+test('haproxy looks up the service names that the crate role registers', (t) => {
   const own = { ...hosts[0], vars: { crate: { httpService: 'db-http', pgService: 'db-pg' } } }
   const text = configOf(declared(haproxy, own, facts.debian12, { pgService: 'other' }, given()))
   t.regex(text, / _db-http\._tcp\.service\.consul /)
   t.regex(text, / _other\._tcp\.service\.consul /)
 })
 
-test('haproxy takes 401 for life where CrateDB asks for a password', (t) => {
+test('haproxy treats 401 as healthy when CrateDB requires a password', (t) => {
   const status = (crate: Record<string, unknown>) =>
     /expect status (\S+)/.exec(
       configOf(declared(haproxy, { ...hosts[0], vars: { crate } }, facts.debian12, {}, given())),
@@ -147,7 +147,7 @@ test('haproxy takes 401 for life where CrateDB asks for a password', (t) => {
 const binds = (resources: readonly Resource[]): readonly string[] =>
   [...configOf(resources).matchAll(/^ {2}bind (.*)$/gm)].map(([, bind = '']) => bind)
 
-test('haproxy listens privately, and with expose: management where the seed did', (t) => {
+test('haproxy listens privately, and on the management ports with expose: management', (t) => {
   t.deepEqual(binds(on()), ['10.33.0.2:4200', '10.33.0.2:5432', '127.0.0.1:8404'])
   t.deepEqual(binds(on({}, given({ cluster: management }))), ['10.33.0.2:4200', '*:5432', '*:8404'])
   const own = { httpBind: ['*:80', '[::]:443 ssl crt /etc/haproxy/site.pem'], pgBind: ['10.33.0.2:6432'] }
@@ -157,7 +157,7 @@ test('haproxy listens privately, and with expose: management where the seed did'
   t.is(api(given({ cluster: management })), '0.0.0.0')
 })
 
-test('haproxy asks who it is from elsewhere, with a hash that is a secret', (t) => {
+test('haproxy requires a login from remote clients, and keeps the hash secret', (t) => {
   const resources = on({ user: 'ops' }, given({ cluster: management }))
   t.true(isSecret(byId(resources, '/etc/haproxy/haproxy.cfg').want.content))
   const text = configOf(resources)
@@ -172,7 +172,7 @@ test('haproxy asks who it is from elsewhere, with a hash that is a secret', (t) 
   t.false(/password|auth/.test(configOf(bare)))
 })
 
-test('haproxy tells which configuration it has loaded: another one for each change', (t) => {
+test('haproxy reports an ID of its loaded configuration, which differs after each change', (t) => {
   const revision = (vars: Record<string, unknown>, own: (typeof hosts)[number] = hosts[0]) => {
     const all = declared(haproxy, own, facts.debian12, vars, given())
     const told = /string ([0-9a-f]{16})$/m.exec(configOf(all))?.[1] ?? ''
@@ -186,7 +186,7 @@ test('haproxy tells which configuration it has loaded: another one for each chan
   t.is(revision({}, hosts[1]), revision({}, hosts[0]), 'plans of hosts that differ by their address are shown together')
 })
 
-test('haproxy runs what others left in the file; what is not so is named', async (t) => {
+test('checks that haproxy runs the file, including foreign parts, and names what is missing', async (t) => {
   const port = await new Promise<number>((resolve) => {
     const server = createHttp((_, response) => response.end(loaded)).listen(0, '127.0.0.1', () =>
       resolve((server.address() as AddressInfo).port),
@@ -210,7 +210,7 @@ test('haproxy runs what others left in the file; what is not so is named', async
   t.regex((await said(text)).answer, /^HAProxy runs with another configuration/)
 })
 
-test('haproxy works beside a `listen stats` of before, and takes over its own sections by their former names', async (t) => {
+test('haproxy works beside an existing `listen stats`, and adopts its sections under old names', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'haproxy.cfg')
   const text = configOf(on())
@@ -249,7 +249,7 @@ test('haproxy works beside a `listen stats` of before, and takes over its own se
   )
 })
 
-test('haproxy: lines of the inventory join the section that there is', (t) => {
+test('haproxy adds inventory lines to the existing section', (t) => {
   const config = parseConfig(
     configOf(on({ extra: 'backend crate_http\n  server old 10.33.0.9:4200 check\nbackend more\n  mode tcp\n' })),
   )
@@ -257,7 +257,7 @@ test('haproxy: lines of the inventory join the section that there is', (t) => {
   t.deepEqual(config.get('backend more'), { head: 'backend more from caravan', lines: ['mode tcp'] })
 })
 
-test('haproxy from another repository', (t) => {
+test('installs haproxy from another repository', (t) => {
   const keys = mkdtempSync(join(tmpdir(), 'caravan-key-'))
   t.teardown(() => rmSync(keys, { recursive: true }))
   writeFileSync(join(keys, 'x.asc'), 'no key')
@@ -270,7 +270,7 @@ test('haproxy from another repository', (t) => {
   t.throws(() => on({ aptSource }), { message: /its key cannot be used/ })
 })
 
-test('the Data Plane API by its version', (t) => {
+test('configures the Data Plane API for its version', (t) => {
   for (const [version, api] of [
     ['2.7.1', 'v2'],
     ['2.9.27', 'v2'],
@@ -335,7 +335,7 @@ const VARIANTS: readonly (readonly [string, Record<string, unknown>, More])[] = 
   ['with lists', { httpBind: ['*:80', '[::1]:81', '10.33.0.2:82 accept-proxy'], retries: 0, slots: 200 }, given()],
 ]
 for (const [title, vars, more] of VARIANTS)
-  test(`HAProxy takes it, as it is and as it is written: ${title}`, async (t) => {
+  test(`HAProxy accepts the configuration, as declared and as written: ${title}`, async (t) => {
     const text = configOf(on(vars, more))
     for (const form of [text, renderConfig(parseConfig(text))]) {
       const said = await judged(t, form)
@@ -371,7 +371,7 @@ backend shop
 	server one 10.0.0.1:80 check
 `
 
-test('HAProxy takes what was there before beside the role, with the defaults that it had', async (t) => {
+test("HAProxy accepts existing sections beside the role's, with their earlier defaults", async (t) => {
   const text = configOf(on())
   const [ours, theirs] = [parseConfig(text), parseConfig(BEFORE)]
   const merged = mergeConfigs(baseBefore(ours, theirs), ours, theirs)
@@ -383,7 +383,7 @@ test('HAProxy takes what was there before beside the role, with the defaults tha
   if (said !== undefined) t.regex(said, /Configuration file is valid/)
 })
 
-test('HAProxy refuses what it does not know', async (t) => {
+test('HAProxy rejects an invalid configuration', async (t) => {
   const said = await judged(t, configOf(on({ extra: 'backend crate_http\n  nonsense 5\n' })))
   if (said !== undefined) t.regex(said, /unknown keyword 'nonsense' in 'backend' section|has the same name/)
 })
@@ -392,7 +392,7 @@ const VITALS = { skew: 0, timeSynchronised: true }
 const messages = (vars: Record<string, unknown>, more: More = given()) =>
   found(haproxy, facts.debian12, VITALS, vars, more).map(({ level, message }) => `${level}: ${message}`)
 
-test('what cannot be is said before anything is changed', (t) => {
+test('reports too few slots and port conflicts before any change', (t) => {
   t.deepEqual(messages({}), [])
   t.deepEqual(messages({ slots: 2 }), ['error: haproxy.slots is 2, but CrateDB has 3 nodes: some would never be used'])
   t.deepEqual(messages({ httpBind: ['10.33.0.2:5432'] }), [
@@ -407,7 +407,7 @@ test('what cannot be is said before anything is changed', (t) => {
   t.deepEqual(messages({ httpBind: ['10.33.0.2:80', '10.33.0.99:80'] }), [])
 })
 
-test('slots are compared with the nodes of CrateDB that the inventory says', (t) => {
+test('compares slots with the number of CrateDB nodes in the inventory', (t) => {
   const own = { ...hosts[0], vars: { crate: { nodes: 12 } } }
   const [finding] = haproxy.preflight({ ...input(haproxy, own, facts.debian12, {}, given()), vitals: VITALS })
   t.regex(finding?.message ?? '', /slots is 10, but CrateDB has 12 nodes/)
@@ -425,7 +425,7 @@ for (const [vars, message] of [
   [{ dataplaneapiVersion: 'latest' }, /version/],
   [{ dataPlaneApi: false }, /dataPlaneApi/],
 ] as const)
-  test(`a var that makes no sense: ${JSON.stringify(vars)}`, (t) => {
+  test(`rejects an invalid var: ${JSON.stringify(vars)}`, (t) => {
     t.regex(String(haproxy.vars.safeParse(vars).error), message)
   })
 
@@ -444,7 +444,7 @@ const ask = async ({ ask: question }: { ask: string | Secret }) => {
   return asked
 }
 
-test('the checks of a host', (t) => {
+test('lists the health checks of a host', (t) => {
   t.deepEqual(
     checks().map(({ name }) => name),
     [
@@ -460,7 +460,7 @@ test('the checks of a host', (t) => {
   t.is(checks({ dataplaneapi: false }).length, 5)
 })
 
-test('a check: the servers of a backend', (t) => {
+test('checks the servers of a backend', (t) => {
   const { judge } = check('servers of crate_http')
   t.true(judge('crate1=UP, crate2=UP 1/2, crate3=UP, BACKEND=UP', 0))
   for (const answer of [
@@ -473,7 +473,7 @@ test('a check: the servers of a backend', (t) => {
     t.false(judge(answer, 0), answer)
 })
 
-test('a check: the handshake of PostgreSQL, against what speaks it and what does not', async (t) => {
+test('checks the PostgreSQL handshake, and fails on other protocols', async (t) => {
   const speaks = (reply: (request: Buffer) => string) =>
     createServer((socket) => {
       socket.on('error', () => {})
@@ -502,7 +502,7 @@ test('a check: the handshake of PostgreSQL, against what speaks it and what does
   t.deepEqual(requests, ['0000000804d2162f'])
 })
 
-test('a check: HTTP, which asks for a password where CrateDB does; none is sent', async (t) => {
+test('checks that HTTP requires a password when CrateDB does, without sending one', async (t) => {
   let status = 401
   const server = createHttp(({ headers }, response) => {
     t.is(headers.authorization, undefined)
@@ -527,7 +527,7 @@ test('a check: HTTP, which asks for a password where CrateDB does; none is sent'
   }
 })
 
-test('a check: the Data Plane API of either major version, by its password', async (t) => {
+test('checks the Data Plane API of either major version with its password', async (t) => {
   let known = '/v3/info'
   const server = createHttp(({ url, headers }, response) => {
     const right = headers.authorization === `Basic ${Buffer.from('admin:password-number-1').toString('base64')}`
@@ -562,7 +562,7 @@ for (const [file, found] of defaults)
     t.deepEqual([code, stdout], [found === '' ? 0 : 1, found])
   })
 
-test('which HAProxy a host gets is known before it is installed', (t) => {
+test("determines a host's HAProxy version before it is installed", (t) => {
   const aptSource = {
     uri: 'https://haproxy.example.com',
     suite: 'bookworm-backports-3.2',

@@ -22,7 +22,7 @@ const roles: readonly [role: Role, vars: Record<string, unknown>, product: strin
   [haproxy, {}, 'dataplaneapi'],
 ]
 for (const [role, vars, product] of roles) {
-  test(`${role.name} on a host with IPv6 alone: ${product} must come another way`, (t) => {
+  test(`${role.name} on an IPv6-only host requires another source for ${product}`, (t) => {
     const say = (known: Facts, releases: Releases) =>
       found(role, known, vitals, vars, { releases }).map(({ level, message }) => `${level}: ${message}`)
     t.deepEqual(say(ipv6, from(GITHUB)), [
@@ -40,20 +40,20 @@ const resolvers: readonly [upstreams: readonly string[], well: boolean][] = [
   [['10.33.0.99'], true],
 ]
 for (const [given, well] of resolvers) {
-  test(`with IPv6 alone, coredns ${well ? 'can' : 'cannot'} ask ${given.join(' ')}`, (t) => {
+  test(`on an IPv6-only host, coredns ${well ? 'can' : 'cannot'} query ${given.join(' ')}`, (t) => {
     const say = (known: Facts) =>
       found(coredns, known, vitals, { upstreams: given }, { releases: from('https://mirror.example.com/x') }).length
     t.deepEqual([say(ipv6), say(facts.debian12)], [well ? 0 : 1, 0])
   })
 }
 
-test('a new inventory has resolvers that each of its machines reaches', (t) => {
+test('a new inventory has resolvers that all its machines can reach', (t) => {
   t.deepEqual(coredns.propose([facts.debian12, facts.debian13]), {})
   const proposed = coredns.propose([facts.debian12, ipv6])
   t.deepEqual(found(coredns, ipv6, vitals, proposed, { releases: from('https://mirror.example.com/x') }), [])
 })
 
-test('what listens on all IPv4 addresses is not on a public one of IPv6', (t) => {
+test('warns that an IPv4 wildcard does not listen on a public IPv6 address', (t) => {
   const say = (known: Facts, expose: 'private' | 'management') => {
     const cluster = { name: 'caravan', datacenter: 'dc1', network: '10.33.0.0/16', expose }
     return found(haproxy, known, vitals, { dataplaneapi: false }, { cluster }).map(({ level }) => level)
@@ -61,7 +61,7 @@ test('what listens on all IPv4 addresses is not on a public one of IPv6', (t) =>
   t.deepEqual([say(ipv6, 'management'), say(ipv6, 'private'), say(facts.debian12, 'management')], [['warning'], [], []])
 })
 
-test('containers of a host with IPv6 alone reach the cluster only', (t) => {
+test('containers on an IPv6-only host reach only the cluster', (t) => {
   t.deepEqual(found(nomad, facts.debian12, vitals), [])
   t.regex(found(nomad, ipv6, vitals)[0]?.message ?? '', /^containers reach nothing outside/)
   t.deepEqual(found(nomad, ipv6, vitals, { client: false }), [])

@@ -7,7 +7,7 @@ const vitals = { skew: 0, timeSynchronised: true }
 const seed = { nameservers: ['185.12.64.1'] }
 
 for (const [machine, known] of Object.entries(facts))
-  test(`netplan on ${machine}: nothing unless it is asked for, then the own CoreDNS first`, (t) => {
+  test(`netplan on ${machine}: does nothing by default, and lists the local CoreDNS first when enabled`, (t) => {
     t.deepEqual(declared(netplan, hosts[0], known), [])
     t.deepEqual(found(netplan, known, vitals), [])
     const wants = hosts.flatMap((host) => declared(netplan, host, known, seed).map(({ id, want }) => [id, want]))
@@ -19,7 +19,7 @@ for (const [machine, known] of Object.entries(facts))
     t.is(found(netplan, known, vitals, seed).length, known.resolved ? 0 : 1)
   })
 
-test('netplan says why it would be in vain, unless it only takes away', (t) => {
+test('netplan reports why nameservers would have no effect, unless it only removes them', (t) => {
   const known = { ...facts.debian13, publicInterface: undefined }
   t.deepEqual(
     found(netplan, known, vitals, seed).map(({ message }) => message),
@@ -31,7 +31,7 @@ test('netplan says why it would be in vain, unless it only takes away', (t) => {
   t.deepEqual(found(netplan, known, vitals, { nameservers: [] }), [])
 })
 
-test('netplan takes addresses alone', (t) => {
+test('netplan accepts only addresses', (t) => {
   const { problems } = checkSchema(netplan.vars, { nameservers: ['dns.example.com'] })
   t.deepEqual(
     problems.map(({ message }) => message),

@@ -63,7 +63,7 @@ esac`,
   }
 }
 
-test('what lost its network goes, with the tasks in it and its address; what has one stays', async (t) => {
+test('removes only containers that lost their network, with their tasks and addresses', async (t) => {
   const { code, did, leases, marked, stdout } = await boot(t)
   t.is(code, 0)
   t.deepEqual(did, ['stop -t 30 task-of-lost', 'rm -f lost', 'rm -f off'])
@@ -72,20 +72,20 @@ test('what lost its network goes, with the tasks in it and its address; what has
   t.regex(stdout, /^removed the container nomad_init_lost, which has lost its network$/m)
 })
 
-test('numbers of processes go on far away from those of a boot, and elsewhere at each boot', async (t) => {
+test('moves process IDs far from those of a boot, to a different range each time', async (t) => {
   const [one, other] = await Promise.all([boot(t), boot(t)])
   for (const { number = 0 } of [one, other]) t.true(number >= 4194304 / 4 && number < (4194304 * 3) / 4)
   t.not(one.number, other.number)
 })
 
-test('without a way to move the numbers the networks are still fixed', async (t) => {
+test('still fixes the networks when process IDs cannot be moved', async (t) => {
   const { code, did, stdout } = await boot(t, { numbers: false })
   t.is(code, 0)
   t.is(did.length, 3)
   t.regex(stdout, /process numbers could not be moved on/)
 })
 
-test('once for each boot', async (t) => {
+test('runs once per boot', async (t) => {
   const { code, did, leases, number } = await boot(t, { marked: true })
   t.is(code, 0)
   t.deepEqual(did, [])
@@ -93,13 +93,13 @@ test('once for each boot', async (t) => {
   t.is(number, undefined)
 })
 
-test('without Docker nothing is taken for lost, and the next start tries again', async (t) => {
+test('removes nothing when Docker is unavailable, and retries at the next start', async (t) => {
   const { code, leases, marked } = await boot(t, { docker: false })
   t.not(code, 0)
   t.is(leases.length, 5)
   t.false(marked)
 })
 
-test('it is a program', (t) => {
+test('installs the script as an executable owned by root', (t) => {
   t.like(afterBoot(), { id: AFTER_BOOT, want: { mode: '0755', owner: 'root' } })
 })

@@ -45,12 +45,12 @@ const said: [title: string, output: string, health: ServerHealth][] = [
   ['the servers are not told', '"10.33.0.2:4647"\n', { healthy: true, leader: true, voter: false }],
 ]
 for (const [title, output, health] of said) {
-  test(`a server that says: ${title}`, (t) => {
+  test(`parses the state of a Nomad server: ${title}`, (t) => {
     t.like(nomadCluster.parse(output, own), health)
   })
 }
 
-test('a server tells who votes, also those that are in no inventory', (t) => {
+test('a server reports all voters, including those outside the inventory', (t) => {
   const configuration = raft(['10.33.0.2:4647', true], ['10.33.0.9:4647', true], ['10.33.0.4:4647', false])
   t.deepEqual(nomadCluster.parse(`"10.33.0.2:4647"\n${configuration}\n`, own).voters, ['10.33.0.2', '10.33.0.9'])
   t.is(nomadCluster.parse('"10.33.0.2:4647"\n', own).voters, undefined)
@@ -64,7 +64,7 @@ const RAFT = '/v1/operator/raft/configuration'
 
 const MEMBERS = '/v1/agent/members'
 
-test('a server is asked whom it follows, then who votes, and who else it knows', async (t) => {
+test('queries a server for its leader, then the voters, then the members', async (t) => {
   const members = [
     ['node-1.global', '10.33.0.2', 'alive'],
     ['old.global', '10.33.0.2', 'failed'],
@@ -89,7 +89,7 @@ test('a server is asked whom it follows, then who votes, and who else it knows',
   })
 })
 
-test('before ACLs are bootstrapped the token is refused, and the peers are asked for', async (t) => {
+test('queries the peers when the token is refused before the ACL bootstrap', async (t) => {
   const peers = '["10.33.0.2:4647"]'
   const { stdout } = await observe(t, {
     [LEADER]: [200, '"10.33.0.2:4647"'],
@@ -99,7 +99,7 @@ test('before ACLs are bootstrapped the token is refused, and the peers are asked
   t.like(nomadCluster.parse(stdout, own), { healthy: true, leader: true, voter: true })
 })
 
-test('a server without a leader is asked no more, since it would wait for one', async (t) => {
+test('sends no more queries to a server without a leader, because they would block', async (t) => {
   const { stdout, asked } = await observe(t, { [LEADER]: [200, '""'] })
   t.like(nomadCluster.parse(stdout, own), out)
   t.is(asked.length, 1)
@@ -123,7 +123,7 @@ const handOvers: [title: string, answers: Answers, code: number, last: string][]
   ['an older Nomad', {}, 0, `${TRANSFER}10.33.0.3:4647`],
 ]
 for (const [title, answers, code, last] of handOvers) {
-  test(`the lead goes to another server: ${title}`, async (t) => {
+  test(`transfers leadership to another server: ${title}`, async (t) => {
     const peers = '["10.33.0.2:4647","10.33.0.3:4647","10.33.0.4:4647"]'
     const came = await againstApi(t, api, nomadCluster.handOver?.(own, secrets), {
       '/v1/status/peers': [200, peers],

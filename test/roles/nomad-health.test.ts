@@ -24,7 +24,7 @@ const checksOf = (own: Host, vars = {}): readonly HealthCheck[] =>
     image: noProviders.image,
   })
 
-test('servers are asked for voters, and clients for what runs there', (t) => {
+test('checks voters on servers, and workloads on clients', (t) => {
   const titles = (own: Host, vars = {}) => checksOf(own, vars).map(({ name }) => name)
   const runs = ['node', 'ports of allocations', 'ports are private']
   const names = ['names in a container', 'names in a container of node-4']
@@ -51,7 +51,7 @@ test('servers are asked for voters, and clients for what runs there', (t) => {
   ])
 })
 
-test('what needs a token is a secret; what starts something is deep', (t) => {
+test('marks checks with a token as secret, and checks that start something as deep', (t) => {
   const those = (which: (check: HealthCheck) => boolean) =>
     checksOf(server).flatMap((check) => (which(check) ? [check.name] : []))
   t.deepEqual(
@@ -165,13 +165,13 @@ for (const [index, [title, answer, status, well]] of answers.entries()) {
   })
 }
 
-test('of an allocation that does not start the reason is told', (t) => {
+test('reports why an allocation does not start', (t) => {
   const check = checksOf(server).find(({ name }) => name === 'allocations start') as HealthCheck
   const { answer } = judged(check, pending('node-1', 250, 'Received', 'Missing: kv.get(apps/x)'), 0)
   t.is(answer, 'web.g[0] on node-1 for 4 min: Missing: kv.get(apps/x)')
 })
 
-test('of a port that is not forwarded the name is told', (t) => {
+test('names a port that is not forwarded', (t) => {
   const check = checksOf(server).find(({ name }) => name === 'ports of allocations') as HealthCheck
   t.is(judged(check, web, 0).answer, 'web.web[0] http 10.33.0.2:20001 is not forwarded')
 })

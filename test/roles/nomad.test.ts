@@ -66,7 +66,7 @@ const READY = 'ready nomad runs jobs here, by a healthy docker'
 for (const [machine, known] of Object.entries(facts)) {
   for (const version of ['1.6.1', '1.8.0', '1.10.5']) {
     for (const expose of ['private', 'management'] as const) {
-      test(`nomad ${version} on ${machine}, ${expose}: the same resources, and a client gets ready`, (t) => {
+      test(`nomad ${version} on ${machine}, ${expose}: declares the same resources, and waits for a client`, (t) => {
         const more = given({ cluster: { ...cluster, expose } }, version)
         t.deepEqual(names(declared(nomad, server, known, {}, more)), agentFor(version))
         t.deepEqual(names(declared(nomad, client, known, {}, more)), [...agentFor(version), READY])
@@ -88,7 +88,7 @@ const speeds: readonly [version: string, machine: keyof typeof facts, compute: s
   ['2.0.5', 'cax11', undefined],
 ]
 for (const [version, machine, compute] of speeds) {
-  test(`nomad ${version} knows the CPUs of ${machine}, or is told`, (t) => {
+  test(`nomad ${version} detects the CPUs of ${machine}, or gets cpu_total_compute`, (t) => {
     const resources = declared(nomad, server, facts[machine], {}, given({}, version))
     t.is(/^ *(cpu_total_compute.*)$/m.exec(textOf(resources, CONFIG))?.[1], compute)
     t.is(names(resources).includes('package dmidecode'), !version.startsWith('1.6.'))
@@ -98,7 +98,7 @@ for (const [version, machine, compute] of speeds) {
   })
 }
 
-test('the configuration of a server that is a client too', (t) => {
+test('configures a server that is also a client', (t) => {
   const lines = textOf(on(server), CONFIG)
     .split('\n')
     .map((line) => line.trim().replaceAll(/ +/g, ' '))
@@ -175,7 +175,7 @@ image_delay = "24h"
   )
 })
 
-test('a client alone, and a server alone', (t) => {
+test('configures a client-only host and a server-only host', (t) => {
   const blocks = (text: string) => [...text.matchAll(/^(\w+)( "\w+")? \{/gm)].map(([, name]) => name)
   const common = ['addresses', 'advertise', 'acl', 'tls', 'telemetry']
   t.deepEqual(blocks(textOf(on(client), CONFIG)), [...common, 'client', 'plugin'])
@@ -214,7 +214,7 @@ server {
   t.false(single.includes('server_join'))
 })
 
-test('a host that joins later changes nothing that other agents start from', (t) => {
+test('adding a host does not change the startup configuration of other agents', (t) => {
   const later = given({ hosts: [...servers, client, host('node-5', '10.33.0.6', 4, [])] })
   const fifth = given({ hosts: [...servers, client, host('node-5', '10.33.0.6', 4)] })
   for (const own of [server, client]) {
@@ -228,7 +228,7 @@ test('a host that joins later changes nothing that other agents start from', (t)
   }
 })
 
-test('it restarts on what it reads at start, and on certificates only where a reload would kill it', (t) => {
+test('restarts when startup settings change, and for certificates only if a reload would kill it', (t) => {
   const start = [
     'artifact nomad /usr/local/bin/nomad',
     'file /etc/systemd/system/nomad.service',
@@ -253,7 +253,7 @@ test('it restarts on what it reads at start, and on certificates only where a re
   }
 })
 
-test('the unit follows the version', (t) => {
+test('writes the unit for the installed version', (t) => {
   const lines = (version: string) => {
     const resources = on(server, given({}, version))
     const { noBlock } = byId(resources, 'nomad.service').want
@@ -265,7 +265,7 @@ test('the unit follows the version', (t) => {
   t.false(/^Requires=/m.test(textOf(on(server), UNIT)))
 })
 
-test('Consul: a token for servers, another one for clients, and identities of workloads, which servers make', (t) => {
+test('Consul: servers and clients get separate tokens, and servers create workload identities', (t) => {
   const consul = (own: Host, version: string) => textOf(on(own, given({}, version)), '/etc/nomad.d/consul.hcl')
   const has = (name: string) => `token   = "${secrets.value(name).reveal()}"\n`
   for (const version of ['1.6.1', '1.9.7', '1.10.5']) {
@@ -295,7 +295,7 @@ for (const [agents, version, all] of mayWrite) {
   })
 }
 
-test('the keys in Consul that jobs may read: by the token of a node, until they have identities', (t) => {
+test("grants jobs their Consul keys through the node's token, until they have identities", (t) => {
   const keys = (text: string) => [...text.matchAll(/^key_prefix "(.*)" \{ policy = "read" \}$/gm)].map(([, key]) => key)
   const vars = { consulKeys: ['web/', 'db'] }
   for (const [version, ofNodes, ofTasks] of [
@@ -315,7 +315,7 @@ test('the keys in Consul that jobs may read: by the token of a node, until they 
   t.false(nomad.vars.safeParse({ consulKeys: ['a" { policy = "write" }'] }).success)
 })
 
-test('exposed for management it listens publicly too, by a certificate of its public name', (t) => {
+test('also listens publicly with expose: management, and adds the public name to the certificate', (t) => {
   const http = (own: Host, more: More) => /^ {2}http = (".*")$/m.exec(textOf(on(own, more), CONFIG))?.[1]
   const named = (more: More) => byId(on(client, more), '/etc/nomad.d/tls/agent.pem').want.names
   t.is(http(server, given()), '"127.0.0.1 10.33.0.2"')
@@ -329,12 +329,12 @@ test('exposed for management it listens publicly too, by a certificate of its pu
   t.deepEqual(alias, ['server.global.nomad', 'localhost', '127.0.0.1', '10.33.0.2'])
 })
 
-test('a client stops before Docker and starts after it; a server alone has no part in that', (t) => {
+test("orders a client's unit after Docker, but not the unit of a server-only host", (t) => {
   t.regex(textOf(on(server), UNIT), /^PartOf=docker\.service$[\s\S]*^WantedBy=multi-user\.target docker\.service$/m)
   t.notRegex(textOf(on(server, given(), { client: false }), UNIT), /docker/)
 })
 
-test('host volumes: their directories, in the unit, and those of a slot on hosts that have one', (t) => {
+test('declares host volume directories, also in the unit, and slot volumes only on hosts with a slot', (t) => {
   const vars = {
     hostVolumes: {
       'crate-data[slot]': { path: '/srv/crate', owner: '1000', group: '1000', mode: '0750' },
@@ -354,7 +354,7 @@ test('host volumes: their directories, in the unit, and those of a slot on hosts
   t.throws(() => on(server, given(), { hostVolumes: { log: vars.hostVolumes['log-2'] } }), { message: /into a unit/ })
 })
 
-test('vars are refused with a reason', (t) => {
+test('rejects invalid vars with a reason', (t) => {
   for (const vars of [
     { version: '1.6' },
     { heartbeatGrace: '60' },
@@ -368,7 +368,7 @@ test('vars are refused with a reason', (t) => {
     t.false(nomad.vars.safeParse(vars).success, JSON.stringify(vars))
 })
 
-test('the API and the files of secrets are for root alone', (t) => {
+test('only root can use the API and read the secret files', (t) => {
   const resources = on(server)
   t.is(byId(resources, '/etc/nomad.d/consul.hcl').want.mode, '0600')
   t.is(byId(resources, JOIN).want.mode, '0600')
@@ -377,7 +377,7 @@ test('the API and the files of secrets are for root alone', (t) => {
   t.false(textOf(resources, CONFIG).includes('5ec2e7'))
 })
 
-test('its files are tried beside all that the agent reads, also what the inventory lets stay', (t) => {
+test('validates its files with the whole configuration, including kept files', (t) => {
   const resources = on(server, given(), { keep: ['telemetry.hcl'] })
   const read = ['consul.hcl', 'nomad-join.hcl', 'nomad.hcl', 'settings.json', 'storage.hcl', 'telemetry.hcl']
   for (const own of ['nomad-join.hcl', 'settings.json'])
@@ -395,7 +395,7 @@ const messages = (known: Parameters<typeof found>[1], vars = {}, more: More = {}
     ({ level, message }) => `${level}: ${message}`,
   )
 
-test('findings', (t) => {
+test('reports a missing private interface, and a host that is neither server nor client', (t) => {
   t.deepEqual(messages(facts.debian12), [])
   t.deepEqual(messages({ ...facts.debian12, privateInterface: undefined }), [
     'error: no interface has its private address 10.33.0.2, and Nomad would put ports on the public one',
@@ -418,7 +418,7 @@ test('findings', (t) => {
   )
 })
 
-test("a private network that has the addresses of Nomad's containers is refused, unless they get others", (t) => {
+test("rejects a private network that overlaps the containers' subnet, unless that is changed", (t) => {
   const own = (network: string, vars = {}) =>
     messages(facts.debian12, vars, { cluster: { ...cluster, network } as Cluster })
   const error = (network: string) => [
@@ -431,7 +431,7 @@ test("a private network that has the addresses of Nomad's containers is refused,
   t.is(own('10.0.0.0/8', { settings }).length, 1)
 })
 
-test('access control is one of the cluster; workloads have their own from 1.10 on; then nodes get ready', (t) => {
+test('sets up ACLs once per cluster, workload identities from 1.10 on, then waits for nodes', (t) => {
   const clients = ['http consul policy caravan-nomad', "http consul token: Nomad's clients"]
   const cluster = ['http management token of nomad', 'http acl policy reader of nomad', ...clients]
   const resources = declared(acl, server, facts.debian12, {}, given())
@@ -454,7 +454,7 @@ test('access control is one of the cluster; workloads have their own from 1.10 o
   ])
 })
 
-test('a token that Nomad does not know is to be bootstrapped with', (t) => {
+test('plans the ACL bootstrap when Nomad rejects the token', (t) => {
   const [bootstrap] = declared(acl, server, facts.debian12, {}, given())
   const answer = (status: number, text: string) => {
     const resource = bootstrap as Resource
@@ -475,7 +475,7 @@ const nodes: [title: string, node: object, status: number, said: string][] = [
   ['down', { Drivers: { docker: driver(true) }, LastDrain: { Status: 'complete' }, Status: 'down' }, 1, 'not ready'],
 ]
 for (const [title, node, status, said] of nodes) {
-  test(`a node asks for itself, by its own secret: ${title}`, async (t) => {
+  test(`a node queries its own state with its own secret: ${title}`, async (t) => {
     const directory = sandbox(t)
     writeFileSync(join(directory, 'client-id'), 'id-of-the-node')
     writeFileSync(join(directory, 'secret-id'), 'own-secret')

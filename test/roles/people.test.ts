@@ -54,7 +54,7 @@ test('replaces a token that was given more rights, removes a copy, and ignores f
   )
 })
 
-test('changes only the recipients of people, and never locks out the one who runs it', async (t) => {
+test('changes only the recipients of people, and never locks out the current user', async (t) => {
   const room = sandbox(t)
   const [own, hers] = [await makeIdentity(join(room, 'own')), await makeIdentity(join(room, 'hers'))]
   const roles = [{ name: 'people', secrets: { token: 'uuid' } }] as const

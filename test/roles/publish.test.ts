@@ -69,7 +69,7 @@ for (const [name, publish, message] of [
     t.regex(all[0] ?? '', message)
   })
 
-test('publish takes domains, paths, wildcards and redirects', (t) => {
+test('publish accepts domains, paths, wildcards and redirects', (t) => {
   t.deepEqual(
     said({
       'shop.example.com': { service: 'shop', login: true },
@@ -82,14 +82,14 @@ test('publish takes domains, paths, wildcards and redirects', (t) => {
   )
 })
 
-test('without publish nothing of it is on a host, and haproxy.cfg is as it was', (t) => {
+test('adds nothing to a host or to haproxy.cfg when publish is not set', (t) => {
   const all = publishing({})
   t.notRegex(textOf(all, '/etc/haproxy/haproxy.cfg'), /publish/)
   t.false(names(all).some((name) => /caravan-certificates|:80|lego/.test(name)))
   t.deepEqual(haproxy.ports({ host: hosts[0], cluster, vars: haproxy.vars.parse({}) }).length, 2)
 })
 
-test('publish opens ports 80 and 443 to everybody, and these alone', (t) => {
+test('publish opens only ports 80 and 443 to everybody', (t) => {
   const vars = haproxy.vars.parse({ publish: { 'a.example.com': { service: 'shop' } } })
   const open = haproxy.ports({ host: hosts[0], cluster, vars }).filter((port) => port.for === 'everybody')
   t.deepEqual(
@@ -98,13 +98,13 @@ test('publish opens ports 80 and 443 to everybody, and these alone', (t) => {
   )
 })
 
-test('publish refuses a port that another setting has', (t) => {
+test('publish refuses a port that another setting uses', (t) => {
   const vars = { publish: { 'a.example.com': { service: 'shop' } }, httpBind: ['*:443'] }
   const [finding] = found(haproxy, facts.debian12, { skew: 0, timeSynchronised: true }, vars, more)
   t.is(finding?.message, 'port 443 is used twice: by httpBind (*:443) and by publish (*:443)')
 })
 
-test('publish names what has port 80 or 443 already', async (t) => {
+test('publish names the program that already uses port 80 or 443', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-ports-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   const config = join(directory, 'haproxy.cfg')
@@ -138,7 +138,7 @@ test('status names a service without instances', (t) => {
   t.false(checks[0]?.judge('none yet', 1))
 })
 
-test('publish refuses a page of the cluster that nobody may open', (t) => {
+test('publish refuses a cluster web UI when there are no management addresses', (t) => {
   const vars = { publish: { 'nomad.example.com': { page: 'nomad' } } }
   const vitals = { skew: 0, timeSynchronised: true }
   t.deepEqual(found(haproxy, facts.debian12, vitals, vars, more), [])
@@ -146,7 +146,7 @@ test('publish refuses a page of the cluster that nobody may open', (t) => {
   t.is(finding?.message, 'haproxy.publish has a page of the cluster at nomad.example.com, and nobody may open it')
 })
 
-test('a server that publishes nothing lets the hosts that do share certificates', (t) => {
+test('a server that publishes nothing still lets publishing hosts share certificates', (t) => {
   const client = { ...hosts[1], groups: [], vars: { haproxy: { publish: { 'a.example.com': { service: 'shop' } } } } }
   const known = { ...more, hosts: [hosts[0], client] }
   const all = declared(haproxy, hosts[0], facts.debian12, {}, known)
@@ -156,7 +156,7 @@ test('a server that publishes nothing lets the hosts that do share certificates'
   )
 })
 
-test('keys and tokens of certificates are in files that root alone reads', (t) => {
+test('only root can read the keys and tokens of certificates', (t) => {
   const all = publishing({ 'a.example.com': { service: 'shop' } })
   for (const name of ['account.pem', 'identity', 'consul.curl']) {
     const { want } = byId(all, `/etc/caravan-certificates/${name}`)
@@ -288,7 +288,7 @@ const withOwn = (text: string, publish: Record<string, unknown>) => {
   return declared(haproxy, hosts[0], facts.debian12, { publish }, given)
 }
 
-test('own certificates are found by their names, each with its key', async (t) => {
+test('finds user-supplied certificates by name, each with its key', async (t) => {
   const [shop, all] = [await signed('shop.example.com'), await signed('*.example.net')]
   const text = [shop.certificate, all.key, all.certificate, shop.key].join('')
   const resources = withOwn(text, {
@@ -305,7 +305,7 @@ test('own certificates are found by their names, each with its key', async (t) =
   t.true(names(reloadOn).includes('file /etc/haproxy/caravan-certificates/served/shop.example.com.pem'))
 })
 
-test('own certificates that cannot be served are refused before any host is changed', async (t) => {
+test('rejects unusable user-supplied certificates before any host is changed', async (t) => {
   const [shop, other] = [await signed('shop.example.com'), await signed('other.example.com')]
   const publish = { 'shop.example.com': { service: 'shop', certificate: 'own' } }
   const said = (text: string) => t.throws(() => withOwn(text, publish))?.message ?? ''

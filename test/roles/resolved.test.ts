@@ -28,7 +28,7 @@ for (const [machine, own] of Object.entries(expected)) {
   })
 }
 
-test('resolved asks the CoreDNS of its own node, and listens for nobody else', (t) => {
+test('resolved queries the local CoreDNS, and serves only its own host', (t) => {
   for (const host of hosts) {
     const resources = declared(resolved, host, facts.debian12)
     const text = Buffer.from(resources.find(({ id }) => id === path)?.want.content).toString()
@@ -50,7 +50,7 @@ MulticastDNS=no
   }
 })
 
-test('resolved waits for both kinds of names, and starts nothing by asking', (t) => {
+test('resolved waits for both kinds of names, and its query starts nothing', (t) => {
   const checks = declared(resolved, hosts[0], facts.ubuntu2204, { publicName: 'www.example.com' })
     .filter(({ type }) => type.name === 'ready')
     .map(({ want }) => want.check)
@@ -61,7 +61,7 @@ test('resolved waits for both kinds of names, and starts nothing by asking', (t)
   ])
 })
 
-test('resolved warns where it manages nothing, until that is said to be right', (t) => {
+test('resolved warns when it manages nothing, until that is confirmed', (t) => {
   const external = { resolver: 'external' }
   t.deepEqual(found(resolved, facts.debian12, vitals), [])
   t.like(found(resolved, facts.debian13, vitals), [

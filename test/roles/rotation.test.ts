@@ -73,7 +73,7 @@ const cases = [
   [nomad, 'consul-nomad-server-token', ['command consul tells of services by the token in use'], []],
 ] as const
 for (const [role, name, working, ended] of cases)
-  test(`while ${name} is being changed, ${role === nomad ? 'agents' : 'the cluster'} of ${role.name} have both, then one`, (t) => {
+  test(`rotating ${name}, ${role === nomad ? 'agents' : 'the cluster'} of ${role.name} have both, then one`, (t) => {
     t.deepEqual(names(besides(role as typeof consulAcl, name, false)), working)
     const atLast = besides(role as typeof consulAcl, name, true)
     t.deepEqual(names(atLast), ended)
@@ -81,7 +81,7 @@ for (const [role, name, working, ended] of cases)
     t.true(atLast.every(({ one }) => one))
   })
 
-test('a gossip key is known, in use or forgotten only where all agents answer', (t) => {
+test('counts a gossip key as installed, in use or removed only when all agents answer', (t) => {
   const inUse = secretsOf(consulAcl.secrets).value('consul-gossip-key').reveal()
   const other = OTHER.reveal()
   const pool = { Keys: { [inUse]: 2, [other]: 2 }, PrimaryKeys: { [inUse]: 2 }, NumNodes: 2 }
@@ -98,7 +98,7 @@ test('a gossip key is known, in use or forgotten only where all agents answer', 
   t.true(holds(gone, { Keys: { [inUse]: 2 } }))
 })
 
-test('a former management token keeps its place in the list, so that no leader makes it anew', (t) => {
+test('keeps a former management token without policies, so that no leader recreates it', (t) => {
   const [ended] = besides(consulAcl, 'consul-management-token', true)
   const token = { AccessorID: 'a', SecretID: OTHER.reveal(), Policies: [{ ID: 'x' }] }
   t.is(ended?.want.find([{ SecretID: 'x' }, token]), token)
@@ -107,7 +107,7 @@ test('a former management token keeps its place in the list, so that no leader m
   t.like(ended?.want.apply({ kind: 'present', body: token }), { path: '/v1/acl/token/a', body: { Policies: [] } })
 })
 
-test('no token of another value stands in what a process list shows', (t) => {
+test('keeps rotated tokens out of the process list', (t) => {
   for (const [role, name] of cases)
     for (const resource of besides(role as typeof consulAcl, name, false).filter(({ type }) => type.name === 'command'))
       t.true(

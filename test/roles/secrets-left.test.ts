@@ -68,7 +68,7 @@ for (const host of [inventory.hosts[0], inventory.hosts[4]] as Host[])
     )
   })
 
-test('a server that becomes a client keeps nothing that servers alone know', (t) => {
+test('a server that becomes a client keeps no server-only secrets', (t) => {
   const [server] = inventory.hosts as readonly Host[]
   const client = resourcesOn({ ...(server as Host), groups: [] }, plays)
   const rewritten = new Set(filesOf(client))

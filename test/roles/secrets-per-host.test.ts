@@ -71,7 +71,7 @@ const sentTo = async (own: Host) => {
 const SHARED = ['consul-dns-token', 'consul-gossip-key', 'dataplaneapi-password', 'dataplaneapi-salt']
 
 for (const own of hosts.filter((one) => !isServer(one)))
-  test(`${own.name}, which is not a server, is sent its own token, and what all hosts or all clients have`, async (t) => {
+  test(`${own.name}, not a server, gets only its own token and secrets shared by all hosts or clients`, async (t) => {
     const { probes, changes, asked } = await sentTo(own)
     t.deepEqual(
       secretsIn([...probes, ...changes, ...asked]),
@@ -81,7 +81,7 @@ for (const own of hosts.filter((one) => !isServer(one)))
   })
 
 for (const own of hosts.filter(isServer))
-  test(`${own.name}, a server, makes the tokens of others, and is sent no key that makes more`, async (t) => {
+  test(`${own.name}, a server, creates the other hosts' tokens but gets no key to derive more`, async (t) => {
     const { probes, changes, asked } = await sentTo(own)
     const all = secretsIn([...probes, ...changes, ...asked])
     t.deepEqual(values.flatMap(([name]) => (all.includes(name) ? [] : [name])).sort(), [

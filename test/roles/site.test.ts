@@ -22,7 +22,7 @@ const unopened = await openSecrets({
 })
 
 for (const [machine, known] of Object.entries(facts)) {
-  test(`the whole site on ${machine} has no conflict, also where nothing was opened since no role is selected`, (t) => {
+  test(`compiles the whole site on ${machine} without conflict, and nothing when no role is selected`, (t) => {
     for (const own of hosts) {
       const providers = { ...noProviders, secrets: unopened.secrets, releases: () => releasesOf('1.15.4') }
       const entries = compile(plays, new Set(plays.keys()), { ...own, facts: known }, inventory, providers)
@@ -32,7 +32,7 @@ for (const [machine, known] of Object.entries(facts)) {
   })
 }
 
-test('a part of the site needs no group of the rest', (t) => {
+test('a part of the site does not require the groups of other parts', (t) => {
   const [own] = inventoryOf(roles, 4).hosts.slice(3)
   const alone = { ...inventory, hosts: own === undefined ? [] : [own], groups: {} }
   const selected = selectPlays(plays, ['base'], alone)

@@ -28,14 +28,14 @@ const device = (t: ExecutionContext, content: string | Buffer, known = '') => {
 }
 const BLANK = Buffer.alloc(17 * 1024 * 1024)
 
-test('a blank device is formatted, once', async (t) => {
+test('formats a blank device once', async (t) => {
   const { resource, options } = device(t, BLANK)
   t.is((await differences(resource, options)).length, 1)
   t.is((await applyOnce(resource, options)).code, 0)
   t.deepEqual(await differences(resource, options), [])
 })
 
-test('a device that holds anything is never formatted', async (t) => {
+test('never formats a device that holds data', async (t) => {
   const late = Buffer.from(BLANK)
   late[16 * 1024 * 1024 - 1] = 1
   for (const [content, known] of [
@@ -53,14 +53,14 @@ test('a device that holds anything is never formatted', async (t) => {
   }
 })
 
-test('a device that is not there', async (t) => {
+test('reports a missing device', async (t) => {
   const { unless, run } = blankOnly('/dev/disk/by-id/scsi-0HC_Volume_none', 'ext4')
   const ran = await applyOnce(command('x', { unless, run }))
   t.is(ran.code, 1)
   t.is(ran.stdout, 'there is no /dev/disk/by-id/scsi-0HC_Volume_none: attach the volume to this host\n')
 })
 
-test('a bare directory with data in it is not sealed', async (t) => {
+test('does not seal an unmounted directory that holds data', async (t) => {
   const directory = sandbox(t)
   mkdirSync(join(directory, 'place/data'), { recursive: true })
   const ran = await applyOnce(command('x', bareIsSealed(join(directory, 'place'))))

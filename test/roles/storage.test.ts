@@ -6,7 +6,7 @@ const DEVICE = '/dev/disk/by-id/scsi-0HC_Volume_1'
 const onDevice = (more = {}) => ({ volumes: { 'crate-data': { device: DEVICE, ...more } } })
 
 for (const [machine, known] of Object.entries(facts))
-  test(`storage on ${machine}: a directory of the root disk, offered by the host's slot`, (t) => {
+  test(`storage on ${machine}: offers a directory on the root disk under the host's slot`, (t) => {
     for (const host of hosts) {
       const resources = declared(storage, host, known)
       t.deepEqual(names(resources), [
@@ -30,11 +30,11 @@ client {
     }
   })
 
-test('a host without a slot keeps nothing', (t) => {
+test('a host without a slot stores nothing', (t) => {
   t.deepEqual(declared(storage, { ...hosts[0], slot: undefined }, facts.debian12), [])
 })
 
-test('on a device: formatted if blank, sealed, mounted, and the data below', (t) => {
+test('on a device: formats it if blank, seals and mounts the path, and puts the data below it', (t) => {
   const resources = declared(storage, hosts[1], facts.debian12, onDevice())
   t.deepEqual(names(resources).slice(1, -2), [
     `command file system of ${DEVICE}`,
@@ -54,7 +54,7 @@ test('on a device: formatted if blank, sealed, mounted, and the data below', (t)
   t.regex(String(resources.at(-1)?.want.content), /path {6}= "\/var\/lib\/nomad-volumes\/crate-data\/data"/)
 })
 
-test('xfs, elsewhere, of somebody else', (t) => {
+test('supports xfs, a custom path and a custom owner', (t) => {
   const vars = onDevice({ fsType: 'xfs', path: '/srv/db', owner: 70, group: 71, mode: '0700' })
   const resources = declared(storage, hosts[0], facts.ubuntu2404, vars)
   t.deepEqual(names(resources).slice(1, 2), ['package xfsprogs'])

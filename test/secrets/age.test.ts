@@ -6,7 +6,7 @@ const now = Date.parse('2027-12-20T12:00:00Z')
 const ca = await makeSecret('ca', 'ca')
 const ends = /ends 20\d\d-\d\d-\d\d/
 
-test('each secret says since when it is in use, and a CA when it ends', (t) => {
+test('reports since when each secret is in use, and when a CA expires', (t) => {
   const values = {
     secrets: { young: 'x', old: 'x', ca },
     since: { young: '2027-12-19', ca: '2027-12-20' },
@@ -18,7 +18,7 @@ test('each secret says since when it is in use, and a CA when it ends', (t) => {
   t.like(young, { name: 'young', days: 1, text: 'since 2027-12-19, is being changed' })
 })
 
-test('due is what is too old, and a CA whose last year has begun', (t) => {
+test('marks a secret as due when it is too old, and a CA in its last year', (t) => {
   const values = { secrets: { young: 'x', old: 'x', ca }, since: { young: '2027-12-19', ca: '2027-12-20' } }
   t.deepEqual([...dueIn(values, 365, now)], [['old', 'is in use for 368 days']])
   t.deepEqual([...dueIn(values, 368, now)], [])

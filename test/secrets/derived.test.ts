@@ -4,7 +4,7 @@ import { Secret } from '../../core/secrets/secret.ts'
 
 const key = Secret.of('a key', Buffer.alloc(32, 1).toString('base64'))
 
-test('each name has a UUID of its own, and always the same', (t) => {
+test('derives a distinct, stable UUID for each name', (t) => {
   const one = derivedUuid(key, 'node-1')
   t.is(one.reveal(), derivedUuid(key, 'node-1').reveal())
   // computed by: openssl dgst -sha256 -mac hmac, over `caravan: node-1`; then version 8 and variant 2

@@ -44,14 +44,14 @@ test('hcl', (t) => {
   )
 })
 
-test('sh, by the real one', (t) => {
+test('escapes for sh, checked with a real shell', (t) => {
   const values = fc.sample(fc.string({ unit: 'binary' }), numRuns).filter((value) => !value.includes('\0'))
   const source = 'a=<%= it.value %>\nprintf "%s\\0" "$a"\n'
   const input = values.map((value) => rendered('x.sh.ejs', source, value)).join('')
   t.deepEqual(spawnSync('sh', { input, maxBuffer: 1e9 }).stdout.toString().split('\0'), [...values, ''])
 })
 
-test('hcl, by a real parser: terraform', (t) => {
+test("escapes for hcl, checked with terraform's parser", (t) => {
   if (spawnSync('terraform', ['version']).status !== 0) {
     t.log('skipped: no terraform here')
     return t.pass()

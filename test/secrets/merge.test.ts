@@ -35,24 +35,24 @@ for (const [title, base, ours, theirs, merged, undecided] of merges)
     t.deepEqual([result.secrets, result.undecided], [merged, undecided])
   })
 
-test('what is undecided stays so until a person has chosen', (t) => {
+test('keeps a conflict undecided until a person chooses', (t) => {
   const open = store({ a: '2' }, { undecided: { a: '3' } })
   t.deepEqual(mergeStores(open, open, store({ a: '2', b: '1' }, { undecided: { a: '3' } })).undecided, { a: '3' })
   t.is(mergeStores(open, store({ a: '3' }), open).undecided, undefined)
 })
 
-test('whom one side let in comes in, whom one side shut out stays out', (t) => {
+test('applies the added and removed recipients of both sides', (t) => {
   const to = (...recipients: string[]) => ({ recipients, secrets: {} })
   t.deepEqual(mergeStores(to('a', 'b'), to('a', 'c'), to('a', 'b', 'd')).recipients, ['a', 'c', 'd'])
 })
 
-test('it comes from both, so that servers that know either file take it', (t) => {
+test('keeps the history of both sides, so that servers with either file accept the result', (t) => {
   const ours = store({}, { history: ['1', '2', 'x'] })
   const theirs = store({}, { history: ['1', '2', 'y', 'z'] })
   t.deepEqual([...(mergeStores(store({}), ours, theirs).history ?? [])].sort(), ['1', '2', 'x', 'y', 'z'])
 })
 
-test('a rotation of one side goes on, with its days; of two sides none is guessed', (t) => {
+test("keeps one side's rotation with its dates, and rejects rotations on both sides", (t) => {
   const base = store({ a: 'old', b: 'b' }, { since: { b: '2026-12-17' } })
   const begun = store(base.secrets, { since: base.since, rotating: { a: { stage: 'add', other: 'new' } } })
   const used = store(

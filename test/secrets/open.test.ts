@@ -42,7 +42,7 @@ const input = (at: { file: string; identity: string }, more: Partial<SecretsInpu
   ...more,
 })
 
-test('new ones are in memory until they are saved, and the same afterwards', async (t) => {
+test('keeps new secrets in memory until they are saved, and reads the same values back', async (t) => {
   const at = await place()
   const first = await openSecrets(input(at))
   const key = first.secrets(consul, true).value('consul-gossip-key').reveal()
@@ -59,7 +59,7 @@ test('new ones are in memory until they are saved, and the same afterwards', asy
   t.is(readFileSync(at.file, 'utf8'), before, 'it is not written again')
 })
 
-test('a role that comes later adds its own, and the others stay', async (t) => {
+test('adds the secrets of a new role, and keeps the existing ones', async (t) => {
   const at = await place()
   const first = await openSecrets(input(at))
   await first.file?.save(new Map())
@@ -77,7 +77,7 @@ test('a role that comes later adds its own, and the others stay', async (t) => {
     )
 })
 
-test('what uses no secret needs neither file nor identity, and no server is asked', async (t) => {
+test('needs no file, identity or server query when the selected roles use no secret', async (t) => {
   const at = await place(false)
   const { secrets, file } = await openSecrets(input(at, { selected: [docker], established: () => t.fail() as never }))
   await file?.save(new Map())
@@ -95,7 +95,7 @@ test('a role that is not selected gets no real value', async (t) => {
   t.not(secrets(consul, false).value('consul-token').reveal(), secrets(consul, true).value('consul-token').reveal())
 })
 
-test('only what a role declared is given', async (t) => {
+test('gives a role only the secrets that it declared', async (t) => {
   const { secrets } = await openSecrets(input(await place()))
   const own = secrets(consul, true)
   t.throws(() => own.value('haproxy-password'), { instanceOf: DeclarationError })
@@ -183,20 +183,20 @@ const wrong: readonly [title: string, given: () => Promise<SecretsInput>, messag
   ],
 ]
 for (const [title, given, message, hint] of wrong)
-  test(`it stops, and says what to do: ${title}`, async (t) => {
+  test(`stops with a hint: ${title}`, async (t) => {
     const error = await t.throwsAsync(openSecrets(await given()), { instanceOf: CaravanError })
     t.regex(error?.message ?? '', message)
     t.regex(error?.details.hint ?? '', hint)
   })
 
-test('a passphrase is asked for on a terminal', async (t) => {
+test('prompts for a passphrase on a terminal', async (t) => {
   const at = await place()
   await writeStore(at.file, { recipients: [], secrets: {} }, { kind: 'passphrase', passphrase: 'x' })
   const { file } = await openSecrets(input(at, { askPassphrase: async () => 'x' }))
   await t.notThrowsAsync(async () => file?.save(new Map()))
 })
 
-test('each kind that is made is one', async (t) => {
+test('generates a valid secret of each kind', async (t) => {
   for (const kind of ['key', 'uuid', 'password', 'salt', 'ca'] as const) {
     const [one, other] = [await makeSecret('x', kind), await makeSecret('x', kind)]
     t.is(unfit(kind, one), undefined, kind)
@@ -215,7 +215,7 @@ test('each kind that is made is one', async (t) => {
     for (const bad of ['', 'x', 1, null, {}]) t.truthy(unfit(kind, bad))
 })
 
-test('openssl agrees with an authority and what it signs', async (t) => {
+test('openssl accepts a CA and the certificates that it signs', async (t) => {
   const dir = mkdtempSync(join(room, 'ssl'))
   const made = await makeAuthority('Caravan test CA')
   // as `consul tls ca create` writes it

@@ -6,7 +6,7 @@ import { Secret } from '../../core/secrets/secret.ts'
 
 const salt = async () => Secret.of('s', String(await makeSecret('s', 'salt')))
 
-test('it is what openssl makes with the same salt, and always the same', async (t) => {
+test('produces the same hash as openssl for the same salt, every time', async (t) => {
   for (const password of ['abcdefghijkl', 'Hello world!', 'x'.repeat(200), 'A1b2C3d4E5f6G7h8J9k0L1m2N3p4Q5r6']) {
     const own = await salt()
     const hash = passwordHash(Secret.of('p', password), own).reveal()

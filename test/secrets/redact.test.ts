@@ -20,12 +20,12 @@ const FORMS: readonly (readonly [string, string])[] = [
   ['base64 of URLs', Buffer.from(token.reveal()).toString('base64url')],
 ]
 for (const [title, form] of FORMS)
-  test(`${title} is taken out`, (t) => {
+  test(`redacts ${title}`, (t) => {
     const text = redact(`line 3: ${form}: bad`)
     t.regex(text, /^line 3: ("|a=)?\[secret token\]"?: bad$/)
   })
 
-test('whatever is around it, nothing of its base64 is left but what it shares with its neighbours', (t) => {
+test('redacts a secret inside any base64 text, except characters shared with its neighbours', (t) => {
   for (const before of ['', 'a', 'ab', 'abc'])
     for (const after of ['', 'x', 'xy', 'xyz']) {
       const all = Buffer.from(`${before}${token.reveal()}${after}`).toString('base64')
@@ -33,7 +33,7 @@ test('whatever is around it, nothing of its base64 is left but what it shares wi
     }
 })
 
-test('lines of a key are taken out one by one, and lines of a file that holds a secret are not', (t) => {
+test('redacts single lines of a key, but not single lines of a file that holds a secret', (t) => {
   const key = Secret.of('key', '-----BEGIN KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASCBKcwggSj\n-----END KEY-----\n')
   t.is(redactor([key])('error: MIIEvQIBADANBgkqhkiG9w0B'), 'error: [secret key]')
   const file = render('a.hcl.ejs', 'datacenter = "dc1"\nencrypt = <%= it.token %>\n', { token })
@@ -43,7 +43,7 @@ test('lines of a key are taken out one by one, and lines of a file that holds a 
   t.is(whole(`the file:\n${(file as Secret).reveal()}`), 'the file:\n[secret a.hcl.ejs]\n')
 })
 
-test('a secret is taken out as its file has it', (t) => {
+test('redacts a secret in the form that its file uses', (t) => {
   const dollar = Secret.of('dollar', '${x}%{y}')
   const file = render('a.hcl.ejs', 'a = <%= it.dollar %>', { dollar }) as Secret
   t.is(redactor([file])(`1: ${file.reveal().slice(4)}`), '1: "[secret dollar]"')
@@ -51,17 +51,17 @@ test('a secret is taken out as its file has it', (t) => {
   t.is(redactor([unit])('near: /x pa\\x22ss\\x20\\x3cw\\x26rd\\x3e/+ü'), 'near: /x [secret token]')
 })
 
-test('of two secrets where one begins as the other nothing is left over', (t) => {
+test('leaves no remainder when one secret is a prefix of another', (t) => {
   const both = redactor([Secret.of('short', 'abcdef'), Secret.of('long', 'abcdefghi')])
   t.is(both('abcdefghi abcdef'), '[secret long] [secret short]')
 })
 
-test('what is too short to be told from other text stays', (t) => {
+test('does not redact a value that is too short to distinguish from other text', (t) => {
   t.is(redactor([Secret.of('x', 'abc')])('abc YWJj'), 'abc [secret x]')
   t.is(redactor([])('abc'), 'abc')
 })
 
-test('any secret is taken out of any text', (t) => {
+test('redacts any secret from any text', (t) => {
   fc.assert(
     fc.property(hostile, hostile, hostile, (before, value, after) => {
       const wanted = value.trim()

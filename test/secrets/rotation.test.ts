@@ -6,7 +6,7 @@ import type { Store } from '../../core/secrets/store.ts'
 
 const store: Store = { recipients: [], secrets: { a: 'old', b: 'b' } }
 
-test('a value comes, is used, and the one before ends and is forgotten', (t) => {
+test('a rotation adds a value, uses it, then ends and drops the former value', (t) => {
   const begun = beginRotation(store, { a: 'new' })
   t.deepEqual([begun.secrets, begun.rotating], [store.secrets, { a: { stage: 'add', other: 'new' } }])
   const used = advance(begun, begun.rotating, '2026-12-17')
@@ -19,7 +19,7 @@ test('a value comes, is used, and the one before ends and is forgotten', (t) => 
   t.is(advance(ended, ended.rotating).rotating, undefined)
 })
 
-test('one that was begun keeps its next value, and a late host skips no stage', (t) => {
+test('a rotation in progress keeps its next value, and a late host skips no stage', (t) => {
   const begun = beginRotation(store, { a: 'new' })
   t.deepEqual(beginRotation(begun, { a: 'newer', b: 'c' }).rotating, {
     a: { stage: 'add', other: 'new' },
@@ -29,7 +29,7 @@ test('one that was begun keeps its next value, and a late host skips no stage', 
   t.deepEqual(advance(used, begun.rotating), used)
 })
 
-test('roles see the other value, and trust both CAs until the former one has ended', async (t) => {
+test('roles get the other value, and trust both CAs until the former CA has ended', async (t) => {
   const [one, next] = [await makeSecret('ca', 'ca'), await makeSecret('ca', 'ca')]
   const role = { name: 'toy', secrets: { a: 'uuid', ca: 'ca' } } as const
   const own: Store = { recipients: [], secrets: { a: 'old', ca: one } }

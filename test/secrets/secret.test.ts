@@ -64,7 +64,7 @@ for (const [way, show] of Object.entries(WAYS))
     t.false(text.includes('98, 49, 57') || text.includes('62 31 39'))
   })
 
-test('where it is shown it is shown by its name, and text that needs it is an error with a hint', (t) => {
+test('prints a secret as its name, and throws with a hint when it is used as text', (t) => {
   t.is(inspect({ token }), '{ token: [secret the token] }')
   t.is(JSON.stringify({ token }), '{"token":"[secret the token]"}')
   const error = t.throws<DeclarationError>(() => `${token}`, { instanceOf: DeclarationError })
@@ -72,7 +72,7 @@ test('where it is shown it is shown by its name, and text that needs it is an er
   t.regex(error?.details.at ?? '', /^test\/secrets\/secret\.test\.ts:\d+$/)
 })
 
-test('it is revealed by name, as text or as bytes that are one’s own', (t) => {
+test('reveals its value only on request, as text or as a copy of the bytes', (t) => {
   t.is(token.reveal(), VALUE)
   const bytes = token.revealBytes()
   bytes.fill(0)
@@ -92,7 +92,7 @@ test('a secret cannot be empty or changed', (t) => {
   t.false(isSecret({ ...token }))
 })
 
-test('secrets are found and revealed however deep they are', (t) => {
+test('finds and reveals secrets at any depth', (t) => {
   const loop: Record<string, unknown> = { a: [{ token }], bytes: new Uint8Array(9) }
   loop.self = loop
   t.deepEqual(secretsIn(loop), [token])

@@ -63,7 +63,7 @@ test('a file with a secret arrives as it is, for its owner alone, and is never t
   nothingLeaks(t, [...first.events, ...second.events], next, config(token), config(next))
 })
 
-test('an error of a host that prints the file does not hold the secret, but all the rest', async (t) => {
+test("redacts only the secret when a host's error prints the file", async (t) => {
   const host = toyHost(t)
   const path = join(host.dir, 'join.hcl')
   const validate = 'cat "$1"; base64 "$1"; sed "s/^/bad: /" "$1" >&2; exit 3'
@@ -77,7 +77,7 @@ test('an error of a host that prints the file does not hold the secret, but all 
   nothingLeaks(t, events)
 })
 
-test('a secret that another file holds is not shown by its diff', async (t) => {
+test('a diff does not show a secret from another file', async (t) => {
   const host = toyHost(t)
   writeFileSync(join(host.dir, 'old'), `a = 1\nencrypt = ${VALUE}\n`)
   const { events } = await toyRun([host], {
@@ -90,7 +90,7 @@ test('a secret that another file holds is not shown by its diff', async (t) => {
   nothingLeaks(t, events)
 })
 
-test('a JSON file with a secret is merged, for its owner alone, and no value is told', async (t) => {
+test('merges a JSON file with a secret, for its owner only, and prints no value', async (t) => {
   const host = toyHost(t)
   const path = join(host.dir, 'x.json')
   writeFileSync(path, '{"theirs": 1.0, "a": {"token": "old-token-0123"}}')
@@ -120,7 +120,7 @@ test('roles may own different keys of a JSON file, of which some are secret', (t
   t.is(one.type.merge?.(one.want, json('/x', { merge: { a: 'b' }, mode: '0600' }).want), undefined)
 })
 
-test('a block with a secret is kept, and not told', async (t) => {
+test('writes a block with a secret, and never prints it', async (t) => {
   const host = toyHost(t)
   const path = join(host.dir, 'x')
   const resource = block(path, { name: 'a', content: token })
@@ -131,7 +131,7 @@ test('a block with a secret is kept, and not told', async (t) => {
   nothingLeaks(t, events)
 })
 
-test('two different secrets for one file contradict each other', async (t) => {
+test('two different secrets for one file conflict', async (t) => {
   const host = toyHost(t)
   const path = join(host.dir, 'x')
   const both = (other: Secret) => ({

@@ -35,7 +35,7 @@ const withAge = (() => {
 if (!withAge) console.warn('skipped: what the program age makes of our files, because it is not installed')
 const byAge = withAge ? test : test.skip
 
-test('what is written is read back, whatever the values are', async (t) => {
+test('reads back any values that it wrote', async (t) => {
   const path = fresh('secrets.age')
   const text = fc.oneof(fc.string({ unit: 'grapheme' }), fc.string({ unit: 'binary' }))
   const value = fc.oneof(text, fc.record({ certificate: text, key: text }))
@@ -60,7 +60,7 @@ test('the file is for its owner, armored, and leaves nothing beside it', async (
   t.deepEqual(readdirSync(join(path, '..')), ['secrets.age'])
 })
 
-test('a passphrase opens what it locked', async (t) => {
+test('decrypts a file with the passphrase that encrypted it', async (t) => {
   const path = fresh('secrets.age')
   const lock: FileKey = { kind: 'passphrase', passphrase: 'six words would be much better' }
   const store: Store = { recipients: [], secrets: { a: 'x' } }
@@ -71,7 +71,7 @@ test('a passphrase opens what it locked', async (t) => {
   await t.throwsAsync(unlock(path, readFileSync(path), wrong), { message: /the passphrase is wrong/ })
 })
 
-test('where nothing can be written the old file stays, and the message says so', async (t) => {
+test('keeps the old file and reports that when the write fails', async (t) => {
   const path = join(room, 'missing-directory', 'secrets.age')
   const error = await t.throwsAsync(writeStore(path, { recipients, secrets: {} }, mine), { instanceOf: CaravanError })
   t.regex(error?.message ?? '', /secrets\.age cannot be written: ENOENT/)
@@ -96,13 +96,13 @@ const wrong: readonly [title: string, content: () => Promise<Uint8Array>, messag
   ['a list', () => encrypted('[hidden-value]'), /the whole is not as it should be/],
 ]
 for (const [title, content, message] of wrong)
-  test(`a file that is ${title} is an error that quotes nothing of it`, async (t) => {
+  test(`rejects a file that is ${title}, without quoting it`, async (t) => {
     const error = await t.throwsAsync(unlock('secrets.age', await content(), mine), { instanceOf: CaravanError })
     t.regex(error?.message ?? '', message)
     t.notRegex(JSON.stringify(error?.details) + error?.message, /hidden-value/)
   })
 
-test('what is not an age file is known for none', async (t) => {
+test('detects a file that is not an age file', async (t) => {
   for (const text of ['', 'secrets: {}', '-----BEGIN AGE ENCRYPTED FILE-----\nx', '<html>'])
     t.is(keyKindOf(Buffer.from(text)), undefined, text)
   t.is(keyKindOf(await encrypted('x')), 'identities')

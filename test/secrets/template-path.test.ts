@@ -5,7 +5,7 @@ import test from 'ava'
 import { render } from '../../core/secrets/template.ts'
 import { madeFrom, ownTemplates } from '../../core/secrets/template-path.ts'
 
-test('a template that stands for one of Caravan says what it was made from, and so whether it is behind', (t) => {
+test('detects from its origin line whether a template override is out of date', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'caravan-templates-'))
   t.teardown(() => rmSync(root, { recursive: true }))
   const write = (path: string, text: string) => {
@@ -29,6 +29,6 @@ test('a template that stands for one of Caravan says what it was made from, and 
   t.deepEqual(found()[0], { name: 'web/a.conf.ejs', isBehind: false })
 })
 
-test('the line that says what it was made from is not in the file', (t) => {
+test('omits the origin line from the rendered file', (t) => {
   t.is(render('web/a.conf.ejs', madeFrom('port = 2\n'), {}), 'port = 2\n')
 })

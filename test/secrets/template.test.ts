@@ -24,13 +24,13 @@ for (const [title, data, message] of refused) {
   })
 }
 
-test('a template that is missing, or of a syntax that nobody knows, is an error that names it', (t) => {
+test('names the template when it is missing or its syntax is unknown', (t) => {
   t.throws(() => template('base/none.service.ejs'), { message: /template base\/none\.service\.ejs: .*no such file/i })
   t.throws(() => template('base/x.toml.ejs'), { message: /base\/x\.toml\.ejs/ })
   t.throws(() => render('base/x.toml.ejs', '', {}), { message: /Caravan cannot escape values for \.toml/ })
 })
 
-test('a value that cannot be written is named by its line, also in a loop', (t) => {
+test('reports the line of a value that cannot be written, also in a loop', (t) => {
   const source = 'a = 1\n<% for (const port of it.ports) { -%>\nlisten <%= port %>;\n<% } -%>\n'
   const error = t.throws<DeclarationError>(() => render('a/b.conf.ejs', source, { ports: [1, 2, undefined] }))
   t.is(error?.details.at, 'templates/a/b.conf.ejs:3')
@@ -45,7 +45,7 @@ test('an error names the line of the template', (t) => {
 
 const token = Secret.of('token', 'b1946ac9-2492d234')
 
-test('with a secret anywhere in its data a template is a secret, which knows what it is made from', (t) => {
+test('a template with a secret anywhere in its data is a secret, and records its sources', (t) => {
   const data = [{ token }, { a: { b: [1, { token }] } }, { map: new Map([['a', token]]) }]
   for (const one of data) {
     const whole = render('a.hcl.ejs', 'x = 1\n', one)
@@ -57,7 +57,7 @@ test('with a secret anywhere in its data a template is a secret, which knows wha
   t.is(render('a.hcl.ejs', 'x = 1\n', { a: [{}] }), 'x = 1\n')
 })
 
-test('the type of a template says whether it is a secret', (t) => {
+test("a template's type shows whether it is a secret", (t) => {
   const none: string = template(clamp, { interface: 'a', rule: 'b', deep: { list: ['c'] } })
   const all: Secret = template(clamp, { interface: 'a', rule: 'b', deep: { token } })
   const some: string | Secret = template(clamp, { interface: 'a', rule: 'b', tokens: [token] as readonly Secret[] })
@@ -91,7 +91,7 @@ for (const [source, data = { token }] of failures)
     t.regex(error?.message ?? '', /^template a\.hcl\.ejs: /)
   })
 
-test('text of a template that looks like a value stays as it is', (t) => {
+test('keeps template text that looks like a value unchanged', (t) => {
   t.is(
     render('a.hcl.ejs', 'a = "caravan-0;"\nb = <%= it.x %>', { x: '\ufffc; caravan-1;' }),
     'a = "caravan-0;"\nb = "\ufffc; caravan-1;"',

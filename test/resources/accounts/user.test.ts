@@ -55,7 +55,7 @@ garbageTable('user', (output) => userType.parse(output, [user('nomad')]), [
   `${line}\n--\n--\n`,
 ])
 
-test('parse: what is left out is absent; membership is read from the groups', (t) => {
+test('parse: treats an omitted user as absent, and reads membership from the groups', (t) => {
   const all = [user('root'), user('nomad'), user('gone')]
   const output =
     'nomad:x:990:990::/home/nomad:/bin/sh\nroot:x:0:0:root:/root:/bin/sh\n--\nnomad:x:990:\nadm:x:4:syslog,nomad\nx:x:5:nomad2\n'
@@ -66,7 +66,7 @@ test('parse: what is left out is absent; membership is read from the groups', (t
   ])
 })
 
-test('merge: groups are united, the rest complements', (t) => {
+test('merge: unites the groups and combines the other fields', (t) => {
   t.deepEqual(
     userType.merge?.(want({ groups: ['a'], uid: 1 }), want({ groups: ['b', 'a'], home: '/x' })),
     want({ groups: ['a', 'b'], uid: 1, home: '/x' }),

@@ -124,7 +124,7 @@ const place = (t: ExecutionContext) => {
   return { dir, write, look }
 }
 
-test('probe: nothing; data; data elsewhere, by the configuration; keys, of which only sums are told', async (t) => {
+test('probe: finds data in the default and configured directories, and returns only sums of keys', async (t) => {
   const { dir, write, look } = place(t)
   write('data/other', '')
   t.deepEqual(await look(), nothing)
@@ -140,7 +140,7 @@ test('probe: nothing; data; data elsewhere, by the configuration; keys, of which
   t.deepEqual(await look(), { ...nothing, signed: true, keys: [sum(KEY), sum(OTHER)] })
 })
 
-test('probe: an agent that runs tells of its data by the files that it has open, and of its servers', async (t) => {
+test("probe: finds a running agent's data through its open files, and reports its servers", async (t) => {
   const { dir, write, look } = place(t)
   const { url } = await serve(t, new Map([['/v1/status/peers', Buffer.from('["10.0.0.1:8300","10.0.0.9:8300"]')]]))
   write('running/raft/raft.db', '')

@@ -44,7 +44,7 @@ garbageTable('name of agent', (output) => namedType.parse(output, [named('toyage
   'x\n',
 ])
 
-test('probe: what the agent says counts, and a secret question is asked', async (t) => {
+test('probe: returns the name that the agent reports, also for a secret query', async (t) => {
   const ask = Secret.of('question', 'echo "node-2 dc2"')
   t.deepEqual(await observe([named('toyagent', options), named('other', { ...options, ask })]), [
     undefined,
@@ -62,7 +62,7 @@ const stopped = async (t: ExecutionContext, mark: string, config: string) => {
   return namedType.parse(stdout, all)[0]
 }
 
-test('probe: a server that does not run is called as its configuration says, once it belongs to a cluster', async (t) => {
+test("probe: reads a stopped server's name from its configuration, once it is in a cluster", async (t) => {
   const consul = 'datacenter           = "dc1"\nnode_name            = "node-7"\n'
   t.deepEqual(await stopped(t, 'toyagent', consul), { name: 'node-7', datacenter: 'dc1' })
   t.deepEqual(await stopped(t, 'toyagent', 'name = "node-8"\ndatacenter = "dc1"\n'), {

@@ -70,7 +70,7 @@ diffTable(aptRepositoryType, [
   ],
 ])
 
-test('the source in full', (t) => {
+test('writes all fields of the source', (t) => {
   const full = aptRepository('x', {
     ...options,
     uris: ['https://a.example.com/x', 'http://b.example.com'],
@@ -124,7 +124,7 @@ wrongTable([
   ],
 ])
 
-test('a former key and its successor: either, or both, and nothing else', (t) => {
+test('accepts a former key, its successor or both, and rejects any other key', (t) => {
   const other = Buffer.from(KEY).fill(7, 4, 8)
   const fingerprint = [FINGERPRINT.toLowerCase(), ...fingerprintsOf(other)]
   for (const content of [KEY, other, Buffer.concat([KEY, other])])
@@ -189,7 +189,7 @@ const local = (content: Buffer) =>
     key: { content, fingerprint: fingerprintsOf(keyringOf(content)) },
   })
 
-test('law: a signed repository, by the real apt', async (t) => {
+test('law: adds a signed repository with the real apt', async (t) => {
   const world = await place(t)
   if (world === undefined) return
   const run = async (script: string) => (await sh(script, world.options)).stdout
@@ -263,7 +263,7 @@ const OTHERS: readonly [title: string, file: string, text: string, found: boolea
   ['ours', 'example.sources', 'URIs: https://apt.example.com\nSuites: bookworm', false],
 ]
 
-test('the same repository in a foreign file is an error of the plan', async (t) => {
+test('fails the plan when a foreign file has the same repository', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   for (const [title, name, text, found] of OTHERS) {
@@ -280,7 +280,7 @@ test('the same repository in a foreign file is an error of the plan', async (t) 
   })
 })
 
-test('a key is read from a file of this computer too', (t) => {
+test('also reads a key from a file on the controller', (t) => {
   const path = join(sandbox(t), 'key')
   writeFileSync(path, KEY)
   t.deepEqual(aptRepository('example', { ...options, key: { source: path, fingerprint: FINGERPRINT } }).want, want)

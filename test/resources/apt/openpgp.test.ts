@@ -14,13 +14,13 @@ const FINGERPRINT6 = 'CB186C4F0609A697E4D52DFA6C722B0C1F1E27C18A56708F6525EC27BA
 const armor = (bytes: Uint8Array, more = ''): string =>
   `-----BEGIN PGP PUBLIC KEY BLOCK-----\n${more}\n${Buffer.from(bytes).toString('base64')}\n-----END PGP PUBLIC KEY BLOCK-----\n`
 
-test('the examples of the RFC, as bytes and in armor', (t) => {
+test("reads the RFC's examples, binary and armored", (t) => {
   t.deepEqual(fingerprintsOf(ED25519), [FINGERPRINT])
   t.deepEqual(fingerprintsOf(V6), [FINGERPRINT6])
   t.deepEqual(fingerprintsOf(Buffer.concat([ED25519, V6])), [FINGERPRINT, FINGERPRINT6])
 })
 
-test('armor of one block or several, with text around them, is the same as bytes', (t) => {
+test('reads one or several armored blocks with surrounding text like binary input', (t) => {
   for (const text of [
     armor(ED25519, 'Version: x\n'),
     armor(ED25519).replaceAll('\n', '\r\n'),
@@ -47,10 +47,10 @@ const BAD: readonly [bytes: Uint8Array | string, message: RegExp][] = [
   [armor(ED25519).replace('xjME', '<xjM'), /base64/],
 ]
 for (const [bytes, message] of BAD)
-  test(`no keyring: ${JSON.stringify(Buffer.from(bytes).toString('latin1').slice(0, 60))}`, (t) =>
+  test(`rejects a non-keyring: ${JSON.stringify(Buffer.from(bytes).toString('latin1').slice(0, 60))}`, (t) =>
     void t.throws(() => fingerprintsOf(keyringOf(Buffer.from(bytes))), { instanceOf: TypeError, message }))
 
-test('any bytes are a keyring or a reason', (t) => {
+test('returns fingerprints or throws a TypeError for any bytes', (t) => {
   const bytes = fc.oneof(
     fc.uint8Array(),
     fc.uint8Array().map((more) => Buffer.concat([ED25519, more])),
@@ -67,7 +67,7 @@ test('any bytes are a keyring or a reason', (t) => {
   t.pass()
 })
 
-test('as gpg says, of all its kinds of keys', (t) => {
+test('agrees with gpg for all its key types', (t) => {
   if (!existsSync('/usr/bin/gpg')) {
     t.log('skipped: no gpg here')
     return t.pass()

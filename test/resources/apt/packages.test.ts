@@ -81,18 +81,18 @@ const ROWS: readonly [row: string, have: PackageHave][] = [
 for (const [row, have] of ROWS)
   test(`parse: ${JSON.stringify(row)}`, (t) => t.deepEqual(parse(`${DPKG}\n${row}\n`), have))
 
-test('parse: another architecture by its name; no dpkg at all', (t) => {
+test('parse: handles a foreign architecture by name, and a missing dpkg', (t) => {
   t.deepEqual(parse(`${DPKG}\ngit|i386|1|install|installed|ok\n`, 'git:i386'), installed)
   t.deepEqual(parse('unknown\n'), new Unknown('the host has no dpkg'))
 })
 
-test('a package that is new ends no program, another version may', (t) => {
+test('treats a new package as non-disruptive, and a version change as disruptive', (t) => {
   const quiet = (property: string, from: string) => packageType.nonDisruptive?.([{ property, from, to: '' }])
   t.deepEqual([quiet('state', 'absent'), quiet('hold', 'off')], [true, true])
   t.deepEqual([quiet('state', 'broken'), quiet('version', '1'), quiet('state', 'installed')], [false, false, false])
 })
 
-test('the newest is what apt would install, unless a version was asked for', (t) => {
+test("takes apt's candidate as the newest version, unless a version is requested", (t) => {
   const newest = asNewest(one('git', { hold: true })) as Resource<PackageWant>
   t.regex(String(packageType.probe([newest])), /apt-cache policy git /)
   t.notRegex(String(packageType.probe([one('git')])), /apt-cache/)
@@ -108,7 +108,7 @@ test('the newest is what apt would install, unless a version was asked for', (t)
   t.is(asNewest(removed), removed)
 })
 
-test('merge: a pin and a hold complement; absent contradicts', (t) => {
+test('merge: combines a pin and a hold, and conflicts with absent', (t) => {
   t.deepEqual(packageType.merge?.(want({ version: '1' }), want({ hold: true })), want({ version: '1', hold: true }))
   t.is(packageType.merge?.(want({ version: '1' }), want({ version: '2' })), undefined)
   t.is(packageType.merge?.(want({ hold: true }), want({ hold: false })), undefined)
@@ -116,7 +116,7 @@ test('merge: a pin and a hold complement; absent contradicts', (t) => {
   t.is(packageType.merge?.(absent, absent), absent)
 })
 
-test('one resource a package', (t) => {
+test('declares one resource per package', (t) => {
   const all = packages(['git', { name: 'docker.io', hold: true }])
   t.deepEqual(
     all.map(({ id }) => id),
@@ -169,7 +169,7 @@ const repository = async (t: ExecutionContext): Promise<World | undefined> => {
   return world
 }
 
-test('law: install, pin, hold, fix and remove, by the real apt', async (t) => {
+test('law: installs, pins, holds, fixes and removes with the real apt', async (t) => {
   const world = await repository(t)
   if (world === undefined) return
   const sums = async () => (await sh('cat /var/lib/dpkg/info/caravan-aa.md5sums', world.options)).stdout
@@ -193,7 +193,7 @@ test('law: install, pin, hold, fix and remove, by the real apt', async (t) => {
   t.deepEqual(await lawOf(gone('caravan-no-such')), [])
 })
 
-test('apply: many at once are one transaction', async (t) => {
+test('apply: installs many packages in one transaction', async (t) => {
   const world = await repository(t)
   if (world === undefined) return
   const first = await applyOnce(one('caravan-aa'), world.options)
@@ -217,7 +217,7 @@ test('apply: many at once are one transaction', async (t) => {
   )
 })
 
-test('fails: unknown names, and what would take others along', async (t) => {
+test('fails: unknown names, and a removal that would remove other packages', async (t) => {
   const world = await repository(t)
   if (world === undefined) return
   const reason = async (resource: Resource<PackageWant>) => {
@@ -240,7 +240,7 @@ test('fails: unknown names, and what would take others along', async (t) => {
   t.regex((await reason(one('caravan-cc'))) ?? '', /^apt would also remove caravan-(aa|bb), which nothing asks for/)
 })
 
-test('the lists are refreshed when they are old or do not offer it, and only then', async (t) => {
+test('refreshes the lists only when they are old or lack the package', async (t) => {
   const world = await repository(t)
   if (world === undefined) return
   const installAfter = async (before: string): Promise<string> => {

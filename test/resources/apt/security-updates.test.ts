@@ -6,7 +6,7 @@ const { type, want } = securityUpdates()
 const context = { triggersRestart: () => false, nothingBefore: true }
 const changes = (output: string) => type.diff(want, type.parse(output, [securityUpdates()])[0], context)
 
-test('each fix that waits is a change', (t) => {
+test('reports each pending fix as a change', (t) => {
   t.deepEqual(changes(''), [])
   t.deepEqual(changes('passwd 1:4.13+dfsg1-1 1:4.13.1+dfsg1-0+deb12u1\nlibssl3 3.0.1 3.0.2\n'), [
     { property: 'passwd', from: '1:4.13+dfsg1-1', to: '1:4.13.1+dfsg1-0+deb12u1' },

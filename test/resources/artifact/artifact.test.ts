@@ -153,7 +153,7 @@ garbageTable('artifact', (output) => parse(output), [
   `stamp\n= h\n+ ${LINE}\nx 12 34\nend\n`,
 ])
 
-test('parse: files by their stamp', (t) => {
+test('parse: identifies files by their stamp', (t) => {
   const is = (output: string, expected: Partial<Stamp>, paranoid = false) => t.like(parse(output, paranoid), expected)
   is('absent\nend\n', { header: undefined, present: false })
   is('present\nend\n', { header: undefined, present: true })
@@ -170,7 +170,7 @@ test('parse: files by their stamp', (t) => {
   is(`stamp\n= h\n= u\n- 12 /x\nend\n`, { files: [{ path: '12 /x', same: false }] as never })
 })
 
-test('whose it is: a file is owned by its path, many by their name; a service restarts on the stamp', (t) => {
+test('identifies one file by path and many by name, and gives services the stamp as input', (t) => {
   const many = artifact('cni', { url: 'https://example.com/cni.tgz', sha256: A, to: '/opt/cni/bin/' })
   t.is(identityOf(declared({})()), 'path:/usr/local/bin/nomad')
   t.is(identityOf(many), 'artifact:cni')
@@ -228,7 +228,7 @@ const place = async (t: ExecutionContext, more: readonly (readonly [string, Uint
   return { ...server, directory, bin: join(directory, 'bin'), at, world, env }
 }
 
-test('law: one file of a zip, by the host', async (t) => {
+test('law: installs one file from a zip that the host downloads', async (t) => {
   const { at, world, bin, requests, directory } = await place(t)
   const one = at('/x.zip', { member: 'nomad' })
   t.deepEqual((await law(t, world, one)).map(show), ['state: absent → x.zip'])
@@ -295,7 +295,7 @@ test('prefetches nothing for a change of owner, or when the controller downloads
   t.deepEqual([scriptOf('host', 'owner'), scriptOf('controller', 'state')], [undefined, undefined])
 })
 
-test('an upgrade while the program runs: what runs keeps its file, and the path is never missing or half', async (t) => {
+test("an upgrade keeps a running program's file, and the path is never missing or partial", async (t) => {
   const sleep = readFileSync(execFileSync('sh', ['-c', 'command -v sleep']).toString().trim())
   const { at, bin, env } = await place(t, [
     ['/1.zip', makeZip([{ name: 'nomad', content: sleep }])],
@@ -318,7 +318,7 @@ test('an upgrade while the program runs: what runs keeps its file, and the path 
   t.is(running.exitCode, null)
 })
 
-test('law: only the mode differs, and nothing is downloaded', async (t) => {
+test('law: downloads nothing when only the mode differs', async (t) => {
   const { at, world, bin, requests } = await place(t)
   await law(t, world, at('/bare', {}))
   const { ino } = statSync(join(bin, 'x'))
@@ -326,7 +326,7 @@ test('law: only the mode differs, and nothing is downloaded', async (t) => {
   t.deepEqual([requests.length, statSync(join(bin, 'x')).ino], [1, ino])
 })
 
-test('law: all files of a tar archive, below a directory, with and without what stands before', async (t) => {
+test('law: unpacks a whole tar archive into a directory, with and without strip', async (t) => {
   const { at, world, bin, directory } = await place(t)
   await law(t, world, at('/x.tgz', { to: `${bin}/` }))
   const names = ['bridge', 'build', 'build/below', "build/below/it's $(touch pwned)", 'build/dataplaneapi', 'loopback']
@@ -373,7 +373,7 @@ for (const name of HOSTILE.filter((one) => !/[\n\r]/.test(one)))
     t.deepEqual(readdirSync(bin).sort(), [name, `${name}2`, 'all'].sort())
   })
 
-test('the stamp: what it notices, and what takes hashing', async (t) => {
+test('detects most changes through the stamp, and the rest only by hashing', async (t) => {
   const { at, world, bin, directory, env } = await place(t)
   const one = at('/bare', {})
   const again = async (resource: Resource<ArtifactWant>) => (await differences(resource, { env })).map(show)
@@ -412,7 +412,7 @@ test('the stamp: what it notices, and what takes hashing', async (t) => {
   )
 })
 
-test('a directory below its own that others can change gets nothing', async (t) => {
+test('refuses to write to a subdirectory that other users can change', async (t) => {
   const { at, bin, env } = await place(t)
   mkdirSync(join(bin, 'build'))
   chmodSync(join(bin, 'build'), 0o777)
@@ -422,7 +422,7 @@ test('a directory below its own that others can change gets nothing', async (t) 
   t.deepEqual(readdirSync(join(bin, 'build')), [])
 })
 
-test('a run that was cut off leaves nothing in place, and the next one goes on', async (t) => {
+test('an interrupted run installs nothing, and the next run resumes', async (t) => {
   const { at, world, bin, directory } = await place(t)
   mkdirSync(join(directory, 'state/artifacts/.x.work/out'), { recursive: true })
   writeFileSync(join(bin, '.x.caravan'), 'half')
@@ -445,7 +445,7 @@ const byController = async (resource: Resource<ArtifactWant>, directory: string,
   return { ran: await fragment(text, { env: { ...env, PATH: `${directory}/path:${process.env.PATH}` } }), sent, text }
 }
 
-test.serial('by the controller: the host needs no network', async (t) => {
+test.serial('by the controller: installs on a host without network access', async (t) => {
   const { at, bin, directory, env, requests } = await place(t)
   process.env.XDG_CACHE_HOME = sandbox(t)
   mkdirSync(join(directory, 'path'))
@@ -485,7 +485,7 @@ test.serial('by the controller: the host needs no network', async (t) => {
   t.deepEqual([ran.code, sent], [0, []])
 })
 
-test.serial('by the controller: an upload that was changed on its way is not installed', async (t) => {
+test.serial('by the controller: rejects an upload that was changed in transit', async (t) => {
   const { at, bin, directory, env } = await place(t)
   process.env.XDG_CACHE_HOME = sandbox(t)
   for (const resource of [at('/bare', { by: 'controller' }), at('/x.tgz', { by: 'controller', member: 'bridge' })]) {
@@ -573,7 +573,7 @@ test('fails, names the URL and what came, and leaves what is there', async (t) =
   t.false(existsSync(join(directory, 'outside')))
 })
 
-test('a directory in the place of one of many files', async (t) => {
+test('fails when a directory is in the place of one of many files', async (t) => {
   const { at, bin, env } = await place(t)
   mkdirSync(join(bin, 'bridge'))
   const { code, stderr } = await applyOnce(at('/x.tgz', { to: `${bin}/` }), { env })
@@ -589,7 +589,7 @@ const pathOf = (program: string): string =>
     .toString()
     .trim()
 
-test('what the host lacks is named, with the way out', async (t) => {
+test('names a tool that the host lacks, and how to fix it', async (t) => {
   const { at, directory, env } = await place(t)
   const only = (...programs: string[]) => {
     const path = join(directory, 'only')

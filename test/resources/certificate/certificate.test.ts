@@ -132,7 +132,7 @@ garbageTable('certificate', (output) => certificateType.parse(output, [certifica
   '-\nnoon\n',
 ])
 
-test('it is owned by its path, which is also its input; it is never shown', (t) => {
+test('uses its path as identity and input, and never shows its content', (t) => {
   t.is(certificateType.identity?.('/x'), 'path:/x')
   t.deepEqual(certificateType.inputs?.('/x', want), ['/x'])
   t.true(certificateType.sensitive?.(want))
@@ -158,7 +158,7 @@ for (const name of HOSTILE)
     )
   })
 
-test('what is issued: names, times, usages, and the key that fits', async (t) => {
+test('issues a certificate with the right names, times, usages and key', async (t) => {
   const path = join(sandbox(t), 'x.pem')
   await lawOfUnknown(t, sandbox(t), certificate(path, { ...options, days: 30 }))
   const one = issued(path)
@@ -175,7 +175,7 @@ test('what is issued: names, times, usages, and the key that fits', async (t) =>
   t.true(one.validFromDate.getTime() < Date.now())
 })
 
-test('OpenSSL agrees, and so does a TLS server with the one file', async (t) => {
+test('OpenSSL and a TLS server accept the single file', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x.pem')
   for (const by of [ca, other]) {
@@ -208,7 +208,7 @@ test('OpenSSL agrees, and so does a TLS server with the one file', async (t) => 
   }
 })
 
-test('no line of a key is ever brought home', async (t) => {
+test('never returns a line of a key to the controller', async (t) => {
   const directory = sandbox(t)
   const path = (name: string) => join(directory, name)
   await applyOnce(certificate(path('both'), options))
@@ -246,7 +246,7 @@ for (const [title, days] of [
   ['two years behind', -730],
   ['a month ahead', 30],
 ] as const)
-  test.serial(`a controller whose clock is ${title}: the host keeps what it has, and says why`, async (t) => {
+  test.serial(`keeps the host's certificate and reports why when the controller's clock is ${title}`, async (t) => {
     const directory = sandbox(t)
     const path = join(directory, 'x')
     await law(t, directory, certificate(path, options))
@@ -278,7 +278,7 @@ test('the key of a CA is in nothing that a host is sent', async (t) => {
   t.false(sent.includes(numberIn(stored.key)))
 })
 
-test('a CA that ends signs no longer than it lives, and at last not at all', async (t) => {
+test("limits a certificate to the CA's lifetime, and fails when the CA is about to expire", async (t) => {
   const directory = sandbox(t)
   const short = await authority('short', 10, false)
   await law(t, directory, certificate(join(directory, 'x'), { ...options, ca: short }))
@@ -293,7 +293,7 @@ test('a CA that ends signs no longer than it lives, and at last not at all', asy
   t.deepEqual(snapshot(directory, { times: true }), before)
 })
 
-test('to observe and to compare takes no key', async (t: ExecutionContext) => {
+test('probes and compares without a key', async (t: ExecutionContext) => {
   const blind: CertificateAuthority = {
     certificate: ca.certificate,
     signingKey: () => t.fail('the key was asked for') as never,

@@ -16,7 +16,7 @@ const make = (directory: string, name: string): string => {
   return path
 }
 
-test('tells the certificate of the file from another one, and from none', async (t) => {
+test("detects whether the served certificate is the file's, a different one, or missing", async (t) => {
   const directory = sandbox(t)
   const [own, other] = [make(directory, 'own'), make(directory, 'other')]
   const server = createServer({ key: readFileSync(`${own}.key`), cert: readFileSync(`${own}.pem`) })

@@ -34,7 +34,7 @@ wrongTable([
   ),
 ])
 
-test('it conflicts with a file at its path; a service may restart on it', (t) => {
+test('conflicts with a file at its path, and can trigger a service restart', (t) => {
   t.is(absentType.identity?.('/x'), fileIdentity('/x'))
   t.deepEqual(absentType.inputs?.('/x', { recursive: false }), ['/x'])
   t.deepEqual(absentType.merge?.({ recursive: false }, { recursive: true }), { recursive: true })
@@ -54,7 +54,7 @@ for (const name of HOSTILE)
     t.deepEqual(readdirSync(join(directory, name)), [])
   })
 
-test('links and what is not a file go; what a link leads to stays', async (t) => {
+test('removes links and special files, and keeps link targets', async (t) => {
   const directory = sandbox(t)
   const path = (name: string) => join(directory, name)
   mkdirSync(path('target'))
@@ -68,7 +68,7 @@ test('links and what is not a file go; what a link leads to stays', async (t) =>
   t.true(existsSync(path('target/kept')))
 })
 
-test('a directory that is not empty, or that is reached through a link, stays', async (t) => {
+test('keeps a directory that is not empty or is reached through a link', async (t) => {
   const directory = sandbox(t)
   mkdirSync(join(directory, 'real/full/inner'), { recursive: true })
   symlinkSync('real', join(directory, 'link'))
@@ -82,7 +82,7 @@ test('a directory that is not empty, or that is reached through a link, stays', 
   t.deepEqual(snapshot(directory, { times: true }), before)
 })
 
-test('what is mounted there is never emptied, a bind mount of the same device either', async (t) => {
+test('never empties a mount, not even a bind mount of the same device', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const { code, stderr } = await sh(

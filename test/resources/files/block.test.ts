@@ -40,7 +40,7 @@ garbageTable('block', (output) => blockType.parse(output, [block('/x', { name: '
   '-\n-\n',
 ])
 
-test('it is a part of the file, and has an identity of its own', (t) => {
+test('is a part of the file, with its own identity', (t) => {
   const { id } = block('/a#b', { name: 'n', content: '' })
   t.is(id, '/a#b#n')
   t.is(blockType.partOf?.(id), 'path:/a#b')
@@ -100,12 +100,12 @@ for (const name of HOSTILE)
     t.deepEqual(readdirSync(directory), [name])
   })
 
-test('law: what was never observed', async (t) => {
+test('law: applies without an earlier probe', async (t) => {
   const directory = sandbox(t)
   await lawOfUnknown(t, directory, block(join(directory, 'x'), { name: 'n', content: 'x' }))
 })
 
-test('whatever stood around the block stays byte for byte', async (t) => {
+test('keeps the text around the block byte for byte', async (t) => {
   const path = join(sandbox(t), 'x')
   const bytes = fc.uint8Array({ maxLength: 200 })
   await fc.assert(
@@ -122,7 +122,7 @@ test('whatever stood around the block stays byte for byte', async (t) => {
   )
 })
 
-test('the mode of a file that its owner cannot write stays', async (t) => {
+test('keeps the mode of a read-only file', async (t) => {
   const path = join(sandbox(t), 'x')
   writeFileSync(path, 'a\n')
   chmodSync(path, 0o444)
@@ -156,7 +156,7 @@ for (const half of HALVES)
     t.deepEqual(snapshot(directory), before)
   })
 
-test('fails: neither a link nor a directory is written through', async (t) => {
+test('fails: the path is a link or a directory', async (t) => {
   const directory = sandbox(t)
   writeFileSync(join(directory, 'target'), 'a\n')
   symlinkSync('target', join(directory, 'link'))
@@ -172,7 +172,7 @@ test('fails: neither a link nor a directory is written through', async (t) => {
   t.is(readFileSync(join(directory, 'target'), 'utf8'), 'a\n')
 })
 
-test('fails: a file over 1 MiB is nothing for a block', async (t) => {
+test('fails: the file is over 1 MiB', async (t) => {
   const path = join(sandbox(t), 'x')
   writeFileSync(path, Buffer.alloc(1024 * 1024 + 1))
   await t.throwsAsync(differences(block(path, { name: 'n', content: '' })), { message: /over 1 MiB/ })

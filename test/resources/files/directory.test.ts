@@ -41,7 +41,7 @@ garbageTable('directory', (output) => directoryType.parse(output, [directory('/x
   'o\n41ed:0:0:0:root\n',
 ])
 
-test('merge: parents complements, the rest must be equal', (t) => {
+test('merge: combines parents, and requires the other fields to be equal', (t) => {
   t.deepEqual(directoryType.merge?.(want({ parents: true }), want()), want({ parents: true }))
   t.is(directoryType.merge?.(want({ mode: '0700' }), want()), undefined)
 })
@@ -60,12 +60,12 @@ for (const name of HOSTILE)
     t.deepEqual(readdirSync(root), [name])
   })
 
-test('law: what was never observed', async (t) => {
+test('law: applies without an earlier probe', async (t) => {
   const root = sandbox(t)
   await lawOfUnknown(t, root, directory(join(root, 'x'), me))
 })
 
-test('fails: parents are never made silently', async (t) => {
+test('fails: a parent is missing and parents is not set', async (t) => {
   const root = sandbox(t)
   const { code, stderr } = await applyOnce(directory(join(root, 'a', 'b'), me))
   t.is(code, 1)
@@ -74,7 +74,7 @@ test('fails: parents are never made silently', async (t) => {
 })
 
 for (const kind of ['file', 'link'])
-  test(`fails: a ${kind} in its place stays`, async (t) => {
+  test(`fails: a ${kind} is in its place, and is kept`, async (t) => {
     const root = sandbox(t)
     mkdirSync(join(root, 'target'))
     if (kind === 'file') writeFileSync(join(root, 'x'), 'precious')
@@ -86,7 +86,7 @@ for (const kind of ['file', 'link'])
     t.deepEqual(snapshot(root, { times: true }), before)
   })
 
-test('fails: a read-only directory, without the rights of root', async (t) => {
+test('fails: a read-only directory, without root', async (t) => {
   const root = sandbox(t, { nobody: true })
   chmodSync(root, 0o555)
   const { code, stderr } = await applyOnce(directory(join(root, 'x')), { nobody: true })
@@ -94,7 +94,7 @@ test('fails: a read-only directory, without the rights of root', async (t) => {
   t.regex(stderr, /Permission denied/)
 })
 
-test('the root directory can be looked at', async (t) => {
+test('probes the root directory', async (t) => {
   const [found] = (await observe([directory('/')])) as readonly PathState[]
   t.is(found?.kind, 'directory')
 })

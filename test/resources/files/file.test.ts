@@ -119,7 +119,7 @@ const WRONG: readonly [path: string, FileOptions, RegExp][] = [
 
 wrongTable(WRONG.map(([path, options, message]) => [() => file(path, options), message]))
 
-test('garbage of a probe names the type', (t) => {
+test("names the type when a probe's output is unexpected", (t) => {
   const all = [file('/etc/x', { content: '' }), file('/etc/y', { content: '' })]
   const line = '81a4:0:0:0:root:root'
   const sum = sha256Of(Buffer.from(''))
@@ -144,14 +144,14 @@ test('garbage of a probe names the type', (t) => {
     })
 })
 
-test('merge: equal wants only, content by value', (t) => {
+test('merge: accepts only equal declarations, and compares content by value', (t) => {
   const want = (options: FileOptions) => file('/etc/x', options).want
   t.truthy(fileType.merge?.(want({ content: 'a' }), want({ content: Buffer.from('a') })))
   t.is(fileType.merge?.(want({ content: 'a' }), want({ content: 'b' })), undefined)
   t.is(fileType.merge?.(want({ content: 'a' }), want({ content: 'a', mode: '0600' })), undefined)
 })
 
-test('a service restarts on the path, which is also the identity', (t) => {
+test('uses its path as identity and as input for services', (t) => {
   t.deepEqual(fileType.inputs?.('/a b', file('/a b', { content: '' }).want), ['/a b'])
   t.is(fileType.identity?.('/a b'), 'path:/a b')
 })
@@ -173,7 +173,7 @@ for (const name of HOSTILE)
     t.deepEqual(readdirSync(join(directory, name)), [name])
   })
 
-test('law: one probe for hostile neighbours of all kinds', async (t) => {
+test('law: probes hostile neighbours of all kinds at once', async (t) => {
   const directory = sandbox(t)
   const path = (name: string) => join(directory, name)
   execFileSync('mkfifo', [path('fifo')])
@@ -195,7 +195,7 @@ test('law: one probe for hostile neighbours of all kinds', async (t) => {
   )
 })
 
-test('the probe brings home what differs, unless it is sensitive or over 64 KiB', async (t) => {
+test('the probe returns differing content, unless it is sensitive or over 64 KiB', async (t) => {
   const directory = sandbox(t)
   const path = (name: string) => join(directory, name)
   for (const name of ['same', 'differs', 'sensitive']) writeFileSync(path(name), name)
@@ -210,7 +210,7 @@ test('the probe brings home what differs, unless it is sensitive or over 64 KiB'
   )
 })
 
-test('law: a symbolic link and a FIFO are replaced; what the link points at stays', async (t) => {
+test("law: replaces a symbolic link or a FIFO, and keeps the link's target", async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x')
   writeFileSync(join(directory, 'target'), 'target')
@@ -222,7 +222,7 @@ test('law: a symbolic link and a FIFO are replaced; what the link points at stay
   await law(t, directory, file(join(directory, 'fifo'), { content: 'x', ...me }))
 })
 
-test('law: only owner and mode are fixed where the content is right', async (t) => {
+test('law: fixes only owner and mode when the content is right', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x')
   writeFileSync(path, 'same')
@@ -232,12 +232,12 @@ test('law: only owner and mode are fixed where the content is right', async (t) 
   t.is(statSync(path).ino, ino)
 })
 
-test('law: what was never observed', async (t) => {
+test('law: applies without an earlier probe', async (t) => {
   const directory = sandbox(t)
   await lawOfUnknown(t, directory, file(join(directory, 'x'), { content: 'x', ...me }))
 })
 
-test('law: above 1 MiB it is uploaded, and not believed', async (t) => {
+test('law: uploads content over 1 MiB, and verifies the upload', async (t) => {
   const [directory, uploads] = [sandbox(t), sandbox(t)]
   const resource = file(join(directory, 'x'), { content: Buffer.alloc(1024 * 1024 + 1, 7), ...me })
   const { code, stderr, text } = await applyOnce(resource, { uploads })
@@ -251,7 +251,7 @@ test('law: above 1 MiB it is uploaded, and not believed', async (t) => {
   t.deepEqual(readdirSync(directory), ['x'])
 })
 
-test('any bytes under any name arrive', async (t) => {
+test('writes any bytes under any name', async (t) => {
   const directory = sandbox(t)
   const name = fc
     .string({ unit: 'binary', minLength: 1, maxLength: 40 })
@@ -268,7 +268,7 @@ test('any bytes under any name arrive', async (t) => {
   )
 })
 
-test('a leftover of a cut run is overwritten, whatever it is', async (t) => {
+test('overwrites any leftover of an interrupted run', async (t) => {
   const directory = sandbox(t)
   const temporary = join(directory, '.x.caravan')
   writeFileSync(join(directory, 'precious'), 'precious')
@@ -292,7 +292,7 @@ test('fails: a directory in its place', async (t) => {
   t.deepEqual(snapshot(directory, { times: true }), before)
 })
 
-test('fails: no directory for it', async (t) => {
+test('fails: the parent directory is missing', async (t) => {
   const directory = sandbox(t)
   const { code, stderr } = await applyOnce(file(join(directory, 'gone', 'x'), { content: 'x', ...me }))
   t.is(code, 1)
@@ -300,7 +300,7 @@ test('fails: no directory for it', async (t) => {
   t.deepEqual(readdirSync(directory), [])
 })
 
-test('fails: a read-only directory, without the rights of root', async (t) => {
+test('fails: a read-only directory, without root', async (t) => {
   const directory = sandbox(t, { nobody: true })
   const nobody = process.getuid?.() === 0 ? { owner: '65534', group: '65534' } : me
   writeFileSync(join(directory, 'x'), 'old')
@@ -312,7 +312,7 @@ test('fails: a read-only directory, without the rights of root', async (t) => {
   t.deepEqual(readdirSync(directory), ['x'])
 })
 
-test('fails: a full disk tears nothing', async (t) => {
+test('fails: a full disk leaves no partial file', async (t) => {
   const directory = sandbox(t)
   writeFileSync(join(directory, 'x'), 'old')
   const text = await unobserved(file(join(directory, 'x'), { content: Buffer.alloc(100_000, 'n'), ...me }))
@@ -323,7 +323,7 @@ test('fails: a full disk tears nothing', async (t) => {
   t.deepEqual(readdirSync(directory), ['x'])
 })
 
-test('validate: sees the candidate under its final name beside its siblings, and may accept', async (t) => {
+test('validate: gets the candidate under its final name beside its siblings, and may accept it', async (t) => {
   const [directory, run] = [sandbox(t), sandbox(t)]
   writeFileSync(join(directory, "sib'ling"), 'sibling')
   const validate = `[ "$(cat "$1")" = new ] && [ "\${1##*/}" = 'a b' ] && [ "$(cat "./sib'ling")" = sibling ] && [ "$(stat -c %a .)" = 700 ] && [ ! -e gone ]`
@@ -335,7 +335,7 @@ test('validate: sees the candidate under its final name beside its siblings, and
   t.deepEqual(readdirSync(run), [])
 })
 
-test('validate: the line that tells the cause is the reason, wherever it stands', async (t) => {
+test('validate: reports the line with the cause, wherever it is in the output', async (t) => {
   const directory = sandbox(t)
   const validate = `: "$1"; printf 'version 2.6\\n[ALERT] line 80: unknown keyword\\n[ALERT] fatal errors found\\nbye\\n'; exit 1`
   const { stderr } = await applyOnce(file(join(directory, 'x'), { content: 'new', validate, ...me }), {

@@ -65,7 +65,7 @@ for (const [title, merge, before, changes, after] of ROWS)
     t.deepEqual(readdirSync(directory), ['daemon.json'])
   })
 
-test('law: no file, nothing to say', async (t) => {
+test('law: creates no file when there is nothing to merge', async (t) => {
   const directory = sandbox(t)
   t.deepEqual(await law(t, directory, json(join(directory, 'daemon.json'), { merge: {}, ...me })), [])
   t.deepEqual(readdirSync(directory), [])
@@ -85,7 +85,7 @@ for (const name of HOSTILE)
     t.deepEqual(readdirSync(directory), [name])
   })
 
-test("law: others' numbers stay as they are written, and their __proto__ a key", async (t) => {
+test('law: keeps foreign numbers as written, and __proto__ as a plain key', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x')
   writeFileSync(path, '{"big":12345678901234567890,"list":[1.0,-0,1e400],"__proto__":{"a":1}}')
@@ -94,7 +94,7 @@ test("law: others' numbers stay as they are written, and their __proto__ a key",
   t.is(text, '{"big":12345678901234567890,"list":[1.0,-0,1e400],"__proto__":{"a":1},"new":1}')
 })
 
-test('law: only the owner and mode are fixed where the values are right', async (t) => {
+test('law: fixes only owner and mode when the values are right', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x')
   writeFileSync(path, '{"a":\t1}', { mode: 0o600 })
@@ -159,7 +159,7 @@ for (const [title, before, merges, changes, after] of LEAVING)
     t.deepEqual(JSON.parse(readFileSync(path, 'utf8')), after)
   })
 
-test('what somebody changed since we wrote it is theirs', async (t) => {
+test('does not remove a value that was changed after Caravan wrote it', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x')
   const wants = (merge: Merge) => json(path, { merge, stamp: join(directory, 'stamp'), ...me })
@@ -170,7 +170,7 @@ test('what somebody changed since we wrote it is theirs', async (t) => {
   t.deepEqual(await differences(wants({})), [])
 })
 
-test('a merge patch is what RFC 7396 says, and applied twice is applied once', (t) => {
+test('a merge patch follows RFC 7396 and is idempotent', (t) => {
   const value = fc.jsonValue({ maxDepth: 3 })
   fc.assert(
     fc.property(value, value, (target, patch) => {
@@ -241,7 +241,7 @@ for (const [title, before] of [
   ['no file', undefined],
 ] as const)
   for (const now of ['{"b":2}', 'link', 'directory', undefined])
-    test(`fails: ${title} was observed, and it is ${now ?? 'gone'} since`, async (t) => {
+    test(`fails: the probe found ${title}, and it is now ${now ?? 'gone'}`, async (t) => {
       const directory = sandbox(t)
       const path = join(directory, 'x')
       if (before !== undefined) writeFileSync(path, before)

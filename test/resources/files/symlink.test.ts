@@ -46,7 +46,7 @@ garbageTable('symlink', (output) => symlinkType.parse(output, [symlink('/x', '/a
   '-\nLwA=\n',
 ])
 
-test('it is owned by its path, which is also its input', (t) => {
+test('uses its path as identity and input', (t) => {
   t.is(symlinkType.identity?.('/x'), 'path:/x')
   t.deepEqual(symlinkType.inputs?.('/x', want('/a')), ['/x'])
 })
@@ -61,7 +61,7 @@ for (const name of HOSTILE)
     t.deepEqual((await law(t, directory, symlink(path, name, me))).map(show), [`target: ${name}\n → ${name}`])
   })
 
-test('one probe for neighbours of all kinds', async (t) => {
+test('probes neighbours of all kinds at once', async (t) => {
   const directory = sandbox(t)
   const path = (name: string) => join(directory, name)
   for (const name of HOSTILE) symlinkSync(name, path(name))
@@ -77,7 +77,7 @@ test('one probe for neighbours of all kinds', async (t) => {
   )
 })
 
-test('files, links and FIFOs are replaced; what they lead to stays', async (t) => {
+test('replaces files, links and FIFOs, and keeps link targets', async (t) => {
   const directory = sandbox(t)
   const path = (name: string) => join(directory, name)
   writeFileSync(path('file'), 'content')
@@ -92,7 +92,7 @@ test('files, links and FIFOs are replaced; what they lead to stays', async (t) =
   await lawOfUnknown(t, directory, symlink(path('unknown'), 'elsewhere', me))
 })
 
-test('a directory in its place, and a missing one above it, fail the apply', async (t) => {
+test('apply fails when a directory is in its place or the parent is missing', async (t) => {
   const directory = sandbox(t)
   mkdirSync(join(directory, 'x/full'), { recursive: true })
   const before = snapshot(directory, { times: true })
@@ -103,14 +103,14 @@ test('a directory in its place, and a missing one above it, fail the apply', asy
   t.deepEqual(snapshot(directory, { times: true }), before)
 })
 
-test('a link that belongs to somebody else is drift', async (t) => {
+test('reports a link with another owner as drift', async (t) => {
   const directory = sandbox(t)
   symlinkSync('/a', join(directory, 'x'))
   const changes = await differences(symlink(join(directory, 'x'), '/a', { ...me, owner: '12345' }))
   t.deepEqual(changes.map(show), [`owner: ${me.owner} → 12345`])
 })
 
-test('any target under any name arrives', async (t) => {
+test('creates a link with any target and any name', async (t) => {
   const directory = sandbox(t)
   const text = fc.string({ minLength: 1, maxLength: 60, unit: 'binary' }).filter((one) => !one.includes('\0'))
   const targets = fc.sample(text, 200)

@@ -6,7 +6,7 @@ import { withApi } from '../../../core/resources/http/client.ts'
 import { revealed, Secret } from '../../../core/secrets/secret.ts'
 import { fragment } from '../sh.ts'
 
-test('a script asks an API, with a token that stands in no argument', async (t) => {
+test('a script calls an API without the token in any argument', async (t) => {
   const server = createServer((request, response) => {
     let body = ''
     request.on('data', (piece: Buffer) => {
@@ -38,7 +38,7 @@ test('a script asks an API, with a token that stands in no argument', async (t) 
   )
 })
 
-test('a script asks an API as a user with a password', async (t) => {
+test('a script calls an API with a user and password', async (t) => {
   const server = createServer(({ headers }, response) => response.end(headers.authorization)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => server.close())
@@ -50,6 +50,6 @@ test('a script asks an API as a user with a password', async (t) => {
   t.throws(() => withApi('x', { url, user: 'a b' }, ':'), { message: /not the name of a user/ })
 })
 
-test('an API that is elsewhere is refused', (t) => {
+test('rejects an API that is not on loopback', (t) => {
   t.throws(() => withApi('x', { url: 'https://10.33.0.2:4646' }, ':'), { message: /not the loopback/ })
 })

@@ -56,14 +56,14 @@ diffTable(httpType, [
   ['a secret, equal', wantOf({ want: { ID: Secret.of('id', 'aaaa') } }), present({ ID: 'aaaa' }), []],
 ])
 
-test('a secret: that it differs is shown, and no value', (t) => {
+test('shows that a secret differs, but not its value', (t) => {
   const want = wantOf({ want: { ID: Secret.of('id', 'aaaa'), New: 'aaaa' } })
   const [id, added] = httpType.diff(want, present({ ID: 'bbbb' }), { triggersRestart: () => false }).map(show)
   t.regex(id ?? '', /^ID: secret, mark (\w{8}) → secret, mark (?!\1)\w{8}$/)
   t.regex(added ?? '', /^New: \(absent\) → secret, mark \w{8}$/)
 })
 
-test('what makes no sense is an error of the plan', (t) => {
+test('fails the plan on an invalid declaration', (t) => {
   const have: HttpHave = { kind: 'unfit', problem: 'it answers 400: no' }
   t.throws(() => httpType.diff(wantOf(), have, { triggersRestart: () => false }), {
     instanceOf: ProbeError,
@@ -99,7 +99,7 @@ wrongTable([
   [declared({ within: '1m' as '1s' }), /number of seconds/],
 ])
 
-test('all loopbacks', (t) => {
+test('accepts all loopback addresses', (t) => {
   for (const url of ['http://127.0.0.1:80', 'https://localhost:8501', 'http://[::1]:1', 'http://127.1.2.3'])
     t.notThrows(declared({ url }))
 })
@@ -127,13 +127,13 @@ const ANSWERS: readonly [status: number, text: string, have: HttpHave | Unknown]
 for (const [status, text, have] of ANSWERS)
   test(`parse: ${status} ${text}`, (t) => t.deepEqual(parse(answer(status, text)), have))
 
-test('of an answer that was cut off no token is shown', (t) => {
+test('shows no token from a truncated response', (t) => {
   const cut = answer(200, '[{"SecretID":"s3cret"}]').slice(0, -3)
   const error = t.throws(() => parse(cut), { instanceOf: ProbeError })
   t.true(error?.message.endsWith('"GET /v1/policy/x 200 …"'), error?.message)
 })
 
-test('parse: nothing answered, no curl, another status of absence', (t) => {
+test('parse: handles no response, a missing curl, and a custom status for absent', (t) => {
   t.deepEqual(parse(answer('000', 'refused')), new Unknown('its API does not answer'))
   t.deepEqual(parse(answer(127)), new Unknown('curl is not installed on the host'))
   t.deepEqual(parse(answer(403, 'ACL not found'), { absent: [403] }), { kind: 'absent' })
@@ -179,7 +179,7 @@ const at = (url: string, name: string, body: object, more: Partial<HttpOptions> 
     ...more,
   })
 
-test('law: created, changed and kept; hostile names and values', async (t) => {
+test('law: creates, changes and keeps an object with hostile names and values', async (t) => {
   const one = await api(t)
   for (const name of HOSTILE) {
     t.deepEqual((await law(t, worldOf(one), at(one.url, name, { [name]: name }))).map(show), [
@@ -194,7 +194,7 @@ test('law: created, changed and kept; hostile names and values', async (t) => {
   t.is(one.requests.find(({ method }) => method === 'PUT')?.headers['content-type'], 'application/json')
 })
 
-test('any JSON arrives as it is', async (t) => {
+test('sends any JSON unchanged', async (t) => {
   const one = await api(t)
   const json = fc.dictionary(fc.string({ unit: 'binary' }), fc.jsonValue({ stringUnit: 'binary' }))
   await fc.assert(
@@ -210,7 +210,7 @@ test('any JSON arrives as it is', async (t) => {
   )
 })
 
-test('a large body arrives whole', async (t) => {
+test('sends a large body in full', async (t) => {
   const one = await api(t)
   const body = { a: 'x"\\\n'.repeat(500_000) }
   const ran = await applyOnce(at(one.url, 'large', { b: 1 }, { apply: { method: 'PUT', path: '/v1/large', body } }))
@@ -248,7 +248,7 @@ test('the token is shown, and stands in no argument and no environment', async (
   t.notRegex(stdout, /hidden-value|a"b/)
 })
 
-test('what depends on what there is', async (t) => {
+test('builds the request from the observed state', async (t) => {
   const one = await api(t)
   one.store.set('/v1/x', '{"ID":"id 1","Rules":"old"}')
   const resource = http('x', {
@@ -266,7 +266,7 @@ test('what depends on what there is', async (t) => {
   t.like(one.requests[0], { method: 'POST', body: '{"stmt":"SELECT 1"}\n' })
 })
 
-test('what does not answer is unknown, and its other questions are not asked', async (t) => {
+test('reports unknown when an API does not respond, and skips its other requests', async (t) => {
   const one = await api(t)
   const dead = await api(t)
   dead.server.close()
@@ -314,7 +314,7 @@ test('what does not answer is unknown, and its other questions are not asked', a
   t.deepEqual(await observe([at(one.url, 'a', {})], { env: { PATH: '/nonexistent' } }), [noAnswer(127)])
 })
 
-test('a question that several ask is asked once, and a host may have a token of its own', async (t) => {
+test('sends a shared request once, and reads a token from a file on the host', async (t) => {
   const one = await api(t, 'own-token')
   one.store.set('/v1/all', '[{"ID":"a","Rules":"read"},{"ID":"b","Rules":"old"}]')
   const tokenFile = join(sandbox(t), "it's a token")
@@ -343,7 +343,7 @@ test('a question that several ask is asked once, and a host may have a token of 
   ])
 })
 
-test('what would be made a second time is made once; what is gone need not be deleted', async (t) => {
+test('does not create an object twice, and accepts deleting a missing object', async (t) => {
   const one = await api(t)
   const made = at(
     one.url,
@@ -356,7 +356,7 @@ test('what would be made a second time is made once; what is gone need not be de
   t.is((await applyOnce(at(one.url, 'y', {}, { apply: { method: 'DELETE', path: '/v1/y' } }))).code, 0)
 })
 
-test('what is refused once it is gone is not asked for then', async (t) => {
+test('skips a request when its object is already gone', async (t) => {
   const one = await api(t)
   const asking = (still: string) =>
     applyOnce(at(one.url, 'x', { a: 1 }, { apply: { method: 'POST', path: '/bad', body: {}, still } }))
@@ -366,7 +366,7 @@ test('what is refused once it is gone is not asked for then', async (t) => {
   t.is((await asking('"Name":"x"')).code, 1)
 })
 
-test('fails with what the API says', async (t) => {
+test("fails with the API's message", async (t) => {
   const one = await api(t)
   const to = (path: string) => applyOnce(at(one.url, 'x', { a: 1 }, { apply: { method: 'POST', path, body: {} } }))
   const refused = await to('/bad')
@@ -381,7 +381,7 @@ test('fails with what the API says', async (t) => {
   t.regex(stderr, /^PUT .* is not answered: Failed to connect to 127\.0\.0\.1 .*\n$/)
 })
 
-test('TLS: by the CA that is named, and by no other', async (t) => {
+test('TLS: trusts only the named CA', async (t) => {
   if (!existsSync('/usr/bin/openssl')) {
     t.log('skipped: no openssl here')
     return t.pass()

@@ -29,14 +29,14 @@ test('an answer that contains the separator cannot pose as the next one', async 
   t.deepEqual(answers, ['200 a\x1e403\x1eno', '200 b'])
 })
 
-test('a request that fails leaves the other its answer', async (t) => {
+test('returns the second response when the first request fails', async (t) => {
   const { answers } = await asking(t, BOTH, ({ url }, response) =>
     url === '/a' ? response.destroy() : response.end('b'),
   )
   t.regex(answers.join('\n'), /^0 .*\n200 b$/)
 })
 
-test('an answer from before another request is not used', async (t) => {
+test('discards a response fetched before another request', async (t) => {
   let state = 'old'
   const { answers } = await asking(t, 'prefetch /a /b; ask /a PUT; ask /a; report', ({ method }, response) => {
     if (method === 'PUT') state = 'new'

@@ -40,7 +40,7 @@ for (const [output, expected] of OUTPUTS)
   test(`parse: ${JSON.stringify(output)}`, (t) =>
     t.deepEqual(kernelModuleType.parse(output, [kernelModule('br_netfilter')])[0], expected))
 
-test('what a boot does not load is an error of the plan, with the line that says so', (t) => {
+test('fails the plan when a boot would not load the module, and shows the responsible line', (t) => {
   const [have] = kernelModuleType.parse(
     `loaded:br_netfilter\n${FILE}:br_netfilter\n/etc/modprobe.d/cis.conf:blacklist br-netfilter \n`,
     [kernelModule('br_netfilter')],
@@ -55,7 +55,7 @@ test('what a boot does not load is an error of the plan, with the line that says
   )
 })
 
-test('it owns the file that keeps it', (t) => t.is(kernelModuleType.identity?.('br_netfilter'), `path:${FILE}`))
+test('owns its boot file', (t) => t.is(kernelModuleType.identity?.('br_netfilter'), `path:${FILE}`))
 
 test('probe: the real kernel', async (t) => {
   // `kernel` and `printk` are directories of /sys/module on every Linux

@@ -49,7 +49,7 @@ garbageTable('nftTable', (output) => nftTableType.parse(output, [table('')]), [
   'missing\nmissing\n',
 ])
 
-test('what cannot be seen, and what nft refuses', (t) => {
+test('reports unknown when nft is missing, and an error when nft rejects the rules', (t) => {
   const [missing] = nftTableType.parse('missing\n', [table('')])
   t.true(missing instanceof Unknown)
   const refused = (reason: string) =>
@@ -60,7 +60,7 @@ test('what cannot be seen, and what nft refuses', (t) => {
   t.is(refused('Error: syntax error\nmore').message, 'nft rejects these rules: Error: syntax error')
 })
 
-test('law: on a private host, beside the tables of others', async (t) => {
+test('law: on a private host, beside foreign tables', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const nft = async (command: string) => {

@@ -57,7 +57,7 @@ for (const [output, expected] of OUTPUTS)
   test(`parse: ${JSON.stringify(output)}`, (t) =>
     t.deepEqual(sysctlType.parse(output, [sysctl('a.b', 1)])[0], expected))
 
-test('what a later file makes of it at boot is an error of the plan, unless that is enough', (t) => {
+test('fails the plan when a later file overrides the value at boot, unless that value suffices', (t) => {
   const later = 'later:/etc/x.conf a.b=0\nlater:/etc/sysctl.conf a.b=7\nlater:/etc/sysctl.conf a.c=1\n'
   const [found] = sysctlType.parse(`${FILE}:a.b = 1\n${later}`, [sysctl('a.b', 1)]) as SysctlHave[]
   t.deepEqual(found, { live: undefined, persisted: '1', overruled: { by: '/etc/sysctl.conf', value: '7' } })
@@ -69,7 +69,7 @@ test('what a later file makes of it at boot is an error of the plan, unless that
   t.deepEqual(diff(atLeast(5)), [])
 })
 
-test('merge: the greater floor; an exact value that reaches it', (t) => {
+test('merge: takes the greater minimum, or an exact value that meets it', (t) => {
   t.is(sysctlType.merge?.(atLeast(1), atLeast(2))?.value, '2')
   t.is(sysctlType.merge?.(atLeast(2), atLeast(1))?.value, '2')
   t.deepEqual(sysctlType.merge?.(atLeast(1), exactly(2)), exactly(2))
@@ -78,7 +78,7 @@ test('merge: the greater floor; an exact value that reaches it', (t) => {
   t.is(sysctlType.merge?.(exactly(1), exactly(2)), undefined)
 })
 
-test('it owns the file that keeps it', (t) => {
+test('owns the file that sets the value at boot', (t) => {
   t.is(sysctlType.identity?.('a.b'), `path:${FILE}`)
   t.deepEqual(sysctlType.inputs?.('a.b', exactly(1)), [FILE])
 })

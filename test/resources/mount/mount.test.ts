@@ -63,7 +63,7 @@ diffTable(mountType, [
   ],
 ])
 
-test('what cannot be fixed from here is an error of the plan', (t) => {
+test('fails the plan on a state that apply cannot fix', (t) => {
   const diff =
     (one: MountHave, options: Partial<MountOptions> = {}) =>
     () =>
@@ -106,7 +106,7 @@ garbageTable('mount', parse, [
   '\n=\n- 0 1 \n- 0 1 \n',
 ])
 
-test('parse: the topmost mount, the lines for this path, the number of the device', (t) => {
+test('parse: reads the topmost mount, the lines for this path and the device number', (t) => {
   const fstab = `# /x /mnt/x ext4\n${LINE}\n/dev/y /mnt/x2 ext4\n\n\t/z\t/mnt/x//\n`
   const output = `${base64(fstab)}\n${INFO}\n${INFO.replace('8:16', '8:32')}\n9 9 0:1 /mnt/x /other rw - tmpfs  /mnt/x rw\n=\n8:10 0 1 \n`
   t.like(parse(output.replace(/9 9.*\n/, '')), {
@@ -116,7 +116,7 @@ test('parse: the topmost mount, the lines for this path, the number of the devic
   })
 })
 
-test('any field of fstab comes back, and no field is two', (t) => {
+test('escapes any fstab field reversibly and without whitespace', (t) => {
   const text = fc.string({ minLength: 1, unit: 'binary' })
   fc.assert(
     fc.property(text, (field) => unescapeField(escapeField(field)) === field && !/[ \t\n]/.test(escapeField(field))),
@@ -125,14 +125,14 @@ test('any field of fstab comes back, and no field is two', (t) => {
   t.is(fstabLine(['#a b', '/x']), '\\043a\\040b /x')
 })
 
-test('a directory at its path is not a conflict: it is what is mounted that the directory describes', (t) => {
+test('does not conflict with a directory resource at its path', (t) => {
   t.is(mountType.identity, undefined)
 })
 
 const tmpfs = (path: string, ...options: string[]) => mount(path, { source: 'tmpfs', fsType: 'tmpfs', options })
 const REST = '# by hand\n/dev/disk/by-uuid/1 / ext4 defaults 0 1\n\tproc /proc proc\r\n\\x /odd'
 
-test('law: hostile names, and all other lines byte for byte', async (t) => {
+test('law: handles hostile names, and keeps all other lines byte for byte', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const run = async (script: string) => (await sh(script, world.options)).stdout
@@ -160,7 +160,7 @@ test('law: hostile names, and all other lines byte for byte', async (t) => {
   t.is(((await observe([odd], world.options)) as MountHave[])[0]?.lines.length, 1)
 })
 
-test('law: bind mounts, what is mounted without a line, and a line without a mount', async (t) => {
+test('law: handles bind mounts, a mount without a line, and a line without a mount', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   await sh(

@@ -57,7 +57,7 @@ const before: readonly (readonly [string, NetplanHave])[] = [
   ['beside ours, once', { ...right, boot: ['10.33.0.2', ...OURS] }],
 ]
 for (const [title, have] of before)
-  test(`the file whose servers come first is named: ${title}`, (t) => {
+  test(`names the file whose nameservers come first: ${title}`, (t) => {
     const others = [
       ['10.33.0.2', '/etc/netplan/50-cloud-init.yaml'],
       ['185.12.64.9', '/etc/netplan/x.yaml'],
@@ -161,7 +161,7 @@ test('law: on a private host', async (t) => {
   t.is((await fragment('ls /etc/netplan', options)).stdout, '50-cloud-init.yaml\n')
 })
 
-test('what is tried is gone with a restore, and nothing is tried that netplan refuses or that does more', async (t) => {
+test('a restore undoes the change, and apply stops on invalid files or unapplied edits', async (t) => {
   const world = await withNetplan(t)
   if (world === undefined) return
   const { options } = world

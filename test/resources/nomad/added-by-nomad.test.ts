@@ -32,12 +32,12 @@ const plus = ({ TaskGroups, ...job }: JobDiff, part: PartDiff): JobDiff => ({
 })
 
 for (const [release, { declared, again }] of Object.entries(RECORDED)) {
-  test(`nothing is left of what Nomad ${release} adds to a job of 1.6`, (t) => {
+  test(`ignores everything that Nomad ${release} adds to a 1.6 job`, (t) => {
     t.true(jobChanges(declared).length > 5)
     t.deepEqual(jobChanges(declaredDiff(declared, again, HCL)), [])
   })
 
-  test(`what else differs is left, under Nomad ${release}`, (t) => {
+  test(`still reports other differences under Nomad ${release}`, (t) => {
     for (const [part, change] of [
       [constraint('Added', attribute('kernel.name'), 'linux'), 'crate.Constraint.RTarget: (none) → linux'],
       [constraint('Deleted', attribute('nomad.version'), '>= 1.9.0'), 'crate.Constraint.RTarget: >= 1.9.0 → (none)'],
@@ -53,7 +53,7 @@ for (const [release, { declared, again }] of Object.entries(RECORDED)) {
   })
 }
 
-test('a constraint that the job declares itself is not Nomad’s', (t) => {
+test('does not ignore a constraint that the job declares itself', (t) => {
   const diff: JobDiff = { Type: 'Edited', TaskGroups: [{ Type: 'Edited', Name: 'crate' }] }
   const own = constraint('Added', attribute('consul.version'), '>= 1.8.0')
   const found = (hcl: string | undefined) => jobChanges(declaredDiff(plus(diff, own), { Type: 'None' }, hcl)).length

@@ -13,7 +13,7 @@ const found: [title: string, names: readonly string[], before: string, pid: stri
   ['none where none is named', [`crate-${ONE}`], 'allocations=', ''],
 ]
 for (const [title, names, before, pid] of found)
-  test(`the container of a task: ${title}`, async (t) => {
+  test(`finds a task's container: ${title}`, async (t) => {
     const bin = sandbox(t)
     const list = names.map((name) => `'/${name}'`).join(' ')
     const docker = `case $1 in ps) printf '%s\\n' ${list} | grep -E "\${4#name=}" ;; inspect) echo "pid of $4" ;; esac`
@@ -25,7 +25,7 @@ for (const [title, names, before, pid] of found)
     t.is(stdout, `${pid}\n`)
   })
 
-test('without Docker there is none', async (t) => {
+test('finds no container when Docker is missing', async (t) => {
   const { stdout } = await fragment(`${insideTask('crate')}\ninside true || echo "no: $?"`, {
     env: { PATH: '/nonexistent' },
   })

@@ -67,7 +67,7 @@ diffTable(nomadDeploymentType, [
   ],
 ])
 
-test("Nomad's diff, field by field", (t) => {
+test("shows Nomad's diff field by field", (t) => {
   const field = (Type: string, Name: string, Old: string, New: string) => ({ Type, Name, Old, New })
   const diff = {
     Type: 'Edited',
@@ -120,7 +120,7 @@ garbageTable('nomadJob', (output) => nomadJobType.parse(output, [pair()[0]]), [
   PLAN.repeat(2),
 ])
 
-test('garbage about a deployment', (t) => {
+test('rejects unexpected output from the deployment probe', (t) => {
   for (const output of ['', 'odd', PLAN, 'GET /v1/job/toy 200 {}\0'])
     t.throws(() => nomadDeploymentType.parse(output, [pair()[1]]), {
       instanceOf: ProbeError,
@@ -128,7 +128,7 @@ test('garbage about a deployment', (t) => {
     })
 })
 
-test('law: submitted, changed and kept; hostile text arrives as it is', async (t) => {
+test('law: submits, changes and keeps a job, and passes hostile text unchanged', async (t) => {
   const nomad = await fakeNomad(t)
   for (const [index, hcl] of [
     'job',
@@ -142,7 +142,7 @@ test('law: submitted, changed and kept; hostile text arrives as it is', async (t
   await lawOfUnknown(t, worldOf(nomad), pair({ url: nomad.url, hcl: 'unknown' })[0])
 })
 
-test('what a newer Nomad writes into a job by itself is not a change; what somebody else does is', async (t) => {
+test('ignores fields that a newer Nomad adds to a job, but reports foreign edits', async (t) => {
   const nomad = await fakeNomad(t)
   // without its text too: a Caravan of before did not submit it
   for (const source of ['it\'s "this" \\ job', undefined]) {
@@ -159,7 +159,7 @@ test('what a newer Nomad writes into a job by itself is not a change; what someb
   }
 })
 
-test('what is not worth a restart waits until more changes', async (t) => {
+test('defers a change that is not worth a restart until something else changes', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'old')
   const found = async (hcl: string, notWorthRestart: readonly string[]) =>
@@ -170,7 +170,7 @@ test('what is not worth a restart waits until more changes', async (t) => {
   t.is(await found('new, in place', ['g.Raw']), 1)
 })
 
-test('the token is shown', async (t) => {
+test('sends the token', async (t) => {
   const token = Secret.of('token', 'a-b-c')
   const nomad = await fakeNomad(t, { token: 'a-b-c' })
   await law(t, worldOf(nomad), pair({ url: nomad.url, token })[0])
@@ -178,7 +178,7 @@ test('the token is shown', async (t) => {
   t.deepEqual(await observe([pair({ url: nomad.url })[1]]), [noAnswer(403, 'Permission denied')])
 })
 
-test('what does not answer is unknown; what Nomad refuses is an error of the plan', async (t) => {
+test('reports unknown when Nomad does not respond, and fails the plan when it rejects the job', async (t) => {
   t.deepEqual(await observe([pair({ url: 'http://127.0.0.1:1' })[0]]), [noAnswer(0)])
   t.deepEqual(await observe([pair({ url: 'http://127.0.0.1:1' })[1]]), [noAnswer(0)])
   t.deepEqual(await observe([pair()[0]], { env: { PATH: '/nonexistent' } }), [noAnswer(127)])
@@ -194,7 +194,7 @@ test('what does not answer is unknown; what Nomad refuses is an error of the pla
   )
 })
 
-test('a job that others submitted is not replaced while it runs', async (t) => {
+test('does not replace a running foreign job', async (t) => {
   const nomad = await fakeNomad(t)
   const isOurs: NomadJobOptions['isOurs'] = ({ TaskGroups }) => TaskGroups?.[0]?.Services?.[0]?.Meta !== undefined
   const [job] = pair({ url: nomad.url, isOurs })
@@ -208,7 +208,7 @@ test('a job that others submitted is not replaced while it runs', async (t) => {
   t.deepEqual(await found('ours'), ['g.Raw: ours → job'])
 })
 
-test('a step that the publisher does not allow is refused, unless the job was stopped', async (t) => {
+test('rejects an upgrade that the publisher does not support, unless the job was stopped', async (t) => {
   const nomad = await fakeNomad(t)
   const { upgrades } = readCatalogue('versions.yaml').images.crate
   const found = async (raw: string, version: string) => {
@@ -232,7 +232,7 @@ test('a step that the publisher does not allow is refused, unless the job was st
     t.deepEqual(await found(raw, '6.2.11'), [`g.Raw: ${raw} → job`])
 })
 
-test('what cannot be placed is not submitted', async (t) => {
+test('does not submit a job that cannot be placed', async (t) => {
   const nomad = await fakeNomad(t)
   const ran = await applyOnce(pair({ url: nomad.url, hcl: 'huge' })[0], { env })
   t.is(ran.code, 1)
@@ -243,7 +243,7 @@ test('what cannot be placed is not submitted', async (t) => {
   t.is(nomad.jobs.size, 0)
 })
 
-test('what runs is replaced only when it may be; what is new or changes in place does not ask', async (t) => {
+test('checks mayReplace before it replaces allocations, but not for new jobs or in-place changes', async (t) => {
   const nomad = await fakeNomad(t)
   const submit = (hcl: string, mayReplace: string | Secret) =>
     applyOnce(pair({ url: nomad.url, hcl, mayReplace })[0], { env })
@@ -263,7 +263,7 @@ test('what runs is replaced only when it may be; what is new or changes in place
   t.is(nomad.jobs.get('toy')?.raw, 'third')
 })
 
-test('a job that never worked is stopped and begun anew, without a question', async (t) => {
+test('stops and resubmits a job that never worked, without checking mayReplace', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'crashes at its start')
   const [job] = pair({ url: nomad.url, hcl: 'corrected', mayReplace: 'echo "its checks fail"; exit 1' })
@@ -276,7 +276,7 @@ test('a job that never worked is stopped and begun anew, without a question', as
   t.false(nomad.asked.includes('DELETE /v1/job/toy'), 'what worked once is never stopped as a whole')
 })
 
-test('what somebody else changed since the plan is not overwritten', async (t) => {
+test('does not overwrite a job that changed since the plan', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'old')
   const [job] = pair({ url: nomad.url })
@@ -301,7 +301,7 @@ const wait = async (t: ExecutionContext, hcl: string, within: `${number}s` = '60
   return { code, ...told, nomad, job, deployment }
 }
 
-test('a deployment is waited for', async (t) => {
+test('waits for a deployment', async (t) => {
   t.is((await wait(t, 'job')).code, 0)
   const slow = await wait(t, 'hangs', '1s')
   t.is(slow.code, 1)
@@ -309,7 +309,7 @@ test('a deployment is waited for', async (t) => {
   t.is((await wait(t, '', '1s')).stderr, 'the job toy is gone\n')
 })
 
-test('a job that Nomad itself gives up is not waited for, and the setting that allows it is named', async (t) => {
+test('stops waiting when Nomad gives up on a job, and names the setting that allows it', async (t) => {
   const began = Date.now()
   const { code, stderr } = await wait(t, 'hangs for ever', '600s')
   t.is(code, 1)
@@ -320,7 +320,7 @@ test('a job that Nomad itself gives up is not waited for, and the setting that a
   )
 })
 
-test('a job of which Nomad deploys nothing is right, unless nothing could be placed', async (t) => {
+test('accepts a job without a deployment, unless its placement failed', async (t) => {
   t.is((await wait(t, 'undeployed', '1s')).code, 0)
   t.is((await wait(t, 'older', '1s')).code, 0)
   const blocked = await wait(t, 'undeployed, blocked', '1s')
@@ -331,7 +331,7 @@ test('a job of which Nomad deploys nothing is right, unless nothing could be pla
   )
 })
 
-test('of a program in Java the cause is told, and not its stack', async (t) => {
+test('reports the cause of a Java failure, not the stack trace', async (t) => {
   const { stdout, stderr } = await wait(t, 'java, fails')
   const cause = 'java.lang.IllegalArgumentException: unknown setting [foo.bar] please check '
   t.regex(
@@ -345,7 +345,7 @@ test('of a program in Java the cause is told, and not its stack', async (t) => {
   t.true(lines[2]?.startsWith(`  stdout: ${cause}`))
 })
 
-test('a deployment that fails tells of events and output; the same job is not submitted again', async (t) => {
+test('reports events and output of a failed deployment, and does not resubmit the same job', async (t) => {
   const { code, stdout, stderr, nomad, job, deployment } = await wait(t, 'fails')
   const reason =
     'the deployment of toy failed: Failed due to progress deadline; toy.g[1] on node-2: Failed to pull "x": not \\ found at all'

@@ -49,7 +49,7 @@ for (const [status, have] of [
   test(`parse: a guard that exits ${status}`, (t) =>
     t.deepEqual(commandType.parse(`0 ${status}\n`, [command('x', options)])[0], have))
 
-test('probe: all guards at once, whatever they print; a missing program cannot be told', async (t) => {
+test('probe: runs all guards at once, ignores their output, and is unknown for a missing program', async (t) => {
   const guards = ['echo "0 0"; exit 1', 'echo x >&2', 'caravan-no-such --version', 'cat', "exit 3; '"]
   const all = guards.map((unless, index) => command(HOSTILE[index] ?? '', { run: 'id', unless }))
   t.deepEqual(await observe(all), [false, true, MISSING, true, false])
@@ -64,7 +64,7 @@ for (const name of HOSTILE)
     t.is(readFileSync(count, 'utf8'), 'x\n')
   })
 
-test('nothing is run when the guard holds by then; a plan that knew nothing is as good', async (t) => {
+test('skips the command when the guard passes at apply, and applies after an unknown probe', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x')
   await lawOfUnknown(t, directory, command('x', { run: `touch ${path}`, unless: `[ -e ${path} ]` }))
@@ -72,7 +72,7 @@ test('nothing is run when the guard holds by then; a plan that knew nothing is a
   t.is(ran.code, 0)
 })
 
-test('fails: its own status and words, its deadline, and a guard that does not hold after it', async (t) => {
+test("fails: with the command's status and output, on timeout, and when the guard still fails", async (t) => {
   const directory = sandbox(t)
   const unless = `[ -e ${directory}/x ]`
   const failed = await applyOnce(command('x', { run: 'echo no space left >&2; exit 7', unless }))
@@ -85,7 +85,7 @@ test('fails: its own status and words, its deadline, and a guard that does not h
   t.false(existsSync(join(directory, 'x')))
 })
 
-test('what it runs gets nothing to read', async (t) => {
+test('runs the command with empty stdin', async (t) => {
   const { code } = await fragment(
     await commandType.apply({ ...input, want: { ...want, run: 'cat', unless: 'exit 1' } }),
   )

@@ -22,13 +22,13 @@ garbageTable('precondition', (output) => preconditionType.parse(output, [precond
 ])
 
 const SILENT = 'its check did not end, or failed and printed nothing'
-test('probe: all at once; what stands in the way is what the check printed', async (t) => {
+test('probe: runs all checks at once, and returns their output as the obstacle', async (t) => {
   const checks = ['cd /', 'echo one; echo two >&2; false', 'exit 1', 'echo fine', 'echo "0"; cat; exit 3', 'sleep 600']
   const found = await observe(checks.map((check, index) => precondition(`${index}`, { ...options, check })))
   t.deepEqual(found, [undefined, 'one\ntwo', SILENT, undefined, '0', SILENT])
 })
 
-test('what stands in the way is an error of the plan, with what to do', (t) => {
+test('fails the plan on an obstacle, with a hint', (t) => {
   const { want } = precondition('x', options)
   const diff = (have: string | undefined) => preconditionType.diff(want, have, { triggersRestart: () => false })
   t.deepEqual(diff(undefined), [])
@@ -36,7 +36,7 @@ test('what stands in the way is an error of the plan, with what to do', (t) => {
   t.deepEqual(error.details, { hint: 'remove it', detail: 'second\nthird' })
 })
 
-test('what an earlier change may take away is waited for; else it is an error', async (t) => {
+test('waits for an obstacle that an earlier change may remove, and fails on any other', async (t) => {
   const { want } = precondition('x', { ...options, mendable: /^consul / })
   const diff = (found: string, nothingBefore?: boolean) =>
     preconditionType.diff(want, found, {

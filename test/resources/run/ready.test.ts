@@ -35,7 +35,7 @@ garbageTable('ready', (output) => readyType.parse(output, two), [
   'x up\n1 up\n',
 ])
 
-test('it is a wait', (t) => t.true(readyType.waits))
+test('is marked as a resource that waits', (t) => t.true(readyType.waits))
 
 for (const name of HOSTILE)
   test(`law: ${JSON.stringify(name)}`, async (t) => {
@@ -47,7 +47,7 @@ for (const name of HOSTILE)
     t.false(existsSync(join(directory, 'pwned')))
   })
 
-test('probe: all at once, each answer to its check, whatever they print', async (t) => {
+test('probe: runs all checks at once, and matches each result to its check, whatever they print', async (t) => {
   const meeting = join(sandbox(t), 'meeting')
   const checks = [
     // one that waits for the last of them
@@ -64,11 +64,11 @@ test('probe: all at once, each answer to its check, whatever they print', async 
   t.deepEqual(found, [true, false, false, true, true, false, true, true])
 })
 
-test('probe: a check that hangs is down', async (t) => {
+test('probe: counts a hanging check as down', async (t) => {
   t.deepEqual(await observe([ready('x', { check: "trap '' TERM; sleep 600", within: '60s' })]), [false])
 })
 
-test('apply: waits until it is so', async (t) => {
+test('apply: waits until the check passes', async (t) => {
   const directory = sandbox(t)
   const check = `[ -e ${directory}/up ]`
   const resource = ready('x', { check, within: '20s' })
@@ -78,7 +78,7 @@ test('apply: waits until it is so', async (t) => {
   t.deepEqual(await observe([resource]), [true])
 })
 
-test('fails: the last output of the check is the reason', async (t) => {
+test("fails: reports the check's last output", async (t) => {
   const { code, stdout } = await applyOnce(
     ready('x', { check: 'echo first; echo "no leader" >&2; false', within: '2s' }),
   )
@@ -94,7 +94,7 @@ test('fails: a check that prints nothing, or hangs', async (t) => {
   t.is((await fragment(text)).code, 1)
 })
 
-test('fails: a unit is shown, and one that is unknown hides nothing', async (t) => {
+test('fails: still reports the timeout when the unit to show is unknown', async (t) => {
   const { code, stdout } = await applyOnce(
     ready('x', { check: 'false', within: '1s', unit: 'caravan-no-such.service' }),
   )
@@ -102,7 +102,7 @@ test('fails: a unit is shown, and one that is unknown hides nothing', async (t) 
   t.regex(stdout, /not ready within 1 s: .*\n$/)
 })
 
-test('a secret check stands in no argument, and waits as any other', async (t) => {
+test('keeps a secret check out of arguments, and waits for it like any other', async (t) => {
   const seen = (text: string) => Secret.of('a question', `tr '\\0' ' ' </proc/$$/cmdline; ${text}`)
   const up = ready('x', { check: seen("tr '\\0' '\n' </proc/$$/cmdline | grep -qx -e -s"), within: '1s' })
   t.deepEqual(await observe([up, ready('y', { check: seen('false'), within: '1s' })]), [true, false])

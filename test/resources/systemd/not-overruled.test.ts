@@ -19,7 +19,7 @@ const cases: readonly [title: string, script: string, found: string | undefined]
   ],
 ]
 
-test('what systemd reads after our drop-in may not say otherwise', async (t) => {
+test("detects a later systemd file that overrides Caravan's drop-in", async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   await fragment(`mkdir -p ${D}`, world.options)

@@ -117,7 +117,7 @@ const rows: [title: string, over: string, options: ServiceOptions, known: string
   ],
 ]
 for (const [title, over, options, known, expected] of rows)
-  test(`over a unit: ${title}`, (t) => t.is(plan(over, options, known), expected))
+  test(`plans for a unit with overrides: ${title}`, (t) => t.is(plan(over, options, known), expected))
 
 garbageTable('service', parseOverrides, ['sets', 'sets\t/x', 'else\t/x', 'mask'])
 
@@ -133,7 +133,7 @@ ln -s /dev/null toy.socket
 echo >other.service
 echo >toy.service; echo >/lib/systemd/system/toy.service`
 
-test('what stands over units is read from the disk, by the names of its settings alone', async (t) => {
+test('reads unit overrides from disk, and returns only the names of their settings', async (t) => {
   const host = await privateHost(t)
   if (host === undefined) return
   t.is((await fragment(FILES, host.options)).stderr, '')

@@ -69,7 +69,7 @@ const unit = service('toy', { enabled: true, running: true, restartOn: [config],
 const restart = (why: string) => [`restart: ${why} → restarted`]
 const reload = (why: string) => [`reload: ${why} → reloaded`]
 
-test('where nothing is said of running, only what runs is restarted', (t) => {
+test('restarts only a running unit when running is not declared', (t) => {
   const silent = service('toy', { restartOn: [config] })
   t.deepEqual(diff(silent, {}, [config]), restart('file /etc/toy.conf changes'))
   t.deepEqual(diff(silent, { active: 'inactive' }, [config]), [])
@@ -160,7 +160,7 @@ for (const [title, host, changed, ...changes] of cases) {
   test(`service: ${title}`, (t) => t.deepEqual(diff(unit, host, changed), changes))
 }
 
-test('service: only what may run can be ended', (t) => {
+test('service: a change is disruptive only when the unit may be running', (t) => {
   const ends = (property: string, from: string) => !serviceType.nonDisruptive?.([{ property, from, to: '' }])
   t.deepEqual(
     [ends('enabled', 'no'), ends('running', 'no unit'), ends('running', 'failed'), ends('restart', 'x')],
@@ -178,7 +178,7 @@ for (const [title, host, ...changes] of unwanted) {
   test(`service: unwanted, and ${title}`, (t) => t.deepEqual(diff(off, host), changes))
 }
 
-test('service: an absent input is an input too', (t) => {
+test('service: treats an absent file as a valid input', (t) => {
   const output = `LoadState=loaded\nActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\nInvocationID=inv1\nInactiveExitTimestamp=${started}\n=overrides\n=markers\ninv1 ${digest('absent')} ${digest()}\n=inputs\n=files\n`
   const one = service('toy', { running: true, restartOn: [config] })
   const have = serviceType.parse(output, [one])[0]
@@ -187,7 +187,7 @@ test('service: an absent input is an input too', (t) => {
     t.deepEqual(serviceType.diff(one.want, have, { triggersRestart: () => false }), [])
 })
 
-test('service: an answer that is cut off is an error', (t) => {
+test('service: rejects truncated probe output', (t) => {
   for (const text of [
     '',
     output({}).slice(0, 200),
@@ -200,7 +200,7 @@ test('service: an answer that is cut off is an error', (t) => {
   }
 })
 
-test('service: names that are none, and inputs without content, are refused', (t) => {
+test('service: rejects invalid names, and inputs without content', (t) => {
   for (const name of ['', 'a b', 'a;b', '$(x)', 'a/b', 'a\nb'])
     t.throws(() => service(name, {}), { instanceOf: DeclarationError })
   t.throws(() => service('toy', { restartOn: [ready('it answers', { check: 'true', within: '1s' })] }), {
@@ -262,7 +262,7 @@ for (const [title, changes, resource, ...lines] of verbs) {
   })
 }
 
-test('service: one that still answers others is given time to stop', async (t) => {
+test('service: waits for a unit that is still stopping', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
   t.teardown(() => rmSync(room, { recursive: true }))
   const program = (name: string, text: string) =>
