@@ -1,4 +1,4 @@
-// What the clusters forget of a host that leaves: the ways of replace.mjs, remove.mjs and rename.mjs.
+// Plays that remove a host from the clusters, for replace.mjs, remove.mjs and rename.mjs.
 import { type Host, type Play, play } from '../core/index.ts'
 import { failedInConsul, namelessConsul, removedFromConsul, withoutConsul } from './consul/departure.ts'
 import { allCopies, sparedByCrate } from './crate/departure.ts'
@@ -15,7 +15,7 @@ import {
 
 const others = (host: Host): Partial<Play> => ({ on: 'servers', except: host.name })
 
-/** What the servers forget of a host whose agents have stopped, once they have noticed it. */
+/** Waits until the servers notice that a host's agents have stopped, then removes the host. */
 const forgotten = (host: Host, { keepsNode = false, comesBack = false } = {}): readonly Play[] => [
   play(failedInNomad(host), others(host)),
   play(failedInConsul(host), others(host)),
@@ -23,16 +23,16 @@ const forgotten = (host: Host, { keepsNode = false, comesBack = false } = {}): r
   play(removedFromConsul(host, { comesBack }), others(host)),
 ]
 
-/** A machine is gone, and a new one comes to its place. */
+/** A new machine replaces one that is gone. */
 export const replaced = (host: Host): readonly Play[] => forgotten(host, { comesBack: true })
 
-/** What is waited for once it has come. */
+/** Runs after the new machine has joined. */
 export const whole = [play(allCopies, { on: 'servers', needs: ['nomad'] })]
 
-/** What ends before a whole cluster is taken off its hosts. */
+/** Runs before a whole cluster is removed from its hosts. */
 export const tasksEnded = [play(withoutTasks)]
 
-/** A host leaves for good. */
+/** A host leaves permanently. */
 export const removed = (host: Host): readonly Play[] => [
   play(sparedByCrate(host)),
   play(drainedNode(host), others(host)),

@@ -16,7 +16,7 @@ export const OWN = '/etc/caravan-backup'
 
 type Input = Pick<RoleInput<BackupVars>, 'host' | 'cluster' | 'vars' | 'secrets'>
 
-/** What the program needs to be let in, each in a file that only root reads: none is ever an argument. */
+/** Credentials of the backup program. They are in files that only root can read, never in arguments. */
 export const access = (input: Input): readonly Resource[] => {
   const { host, vars, secrets } = input
   const { authentication, adminUser } = varsOf(host, CrateVars)
@@ -34,7 +34,7 @@ export const access = (input: Input): readonly Resource[] => {
       cacert: '/etc/nomad.d/tls/ca.pem',
       'max-time': '600',
     }),
-    // a snapshot of big tables is answered when it is whole
+    // no max-time: CrateDB responds only when the snapshot is complete
     curl('crate', {
       header: 'Content-Type: application/json',
       ...(authentication === 'password' && { user: [`${adminUser}:`, password] }),
@@ -46,7 +46,7 @@ export const access = (input: Input): readonly Resource[] => {
 
 type Value = string | readonly [string, Secret]
 
-/** A configuration of curl. Source: curl(1), "--config" */
+/** A curl configuration file. Source: curl(1), "--config" */
 const curl = (name: string, options: Readonly<Record<string, Value>>): Resource => {
   const all: Readonly<Record<string, Value>> = { noproxy: '*', 'connect-timeout': '5', ...options }
   const lines = Object.entries(all).map(([option, value]) => {
@@ -66,7 +66,7 @@ const store = ({ region, accessKey }: NonNullable<BackupVars['s3']>, secrets: Se
     retry: '3',
   })
 
-/** How CrateDB gets to know the place. Source: CrateDB reference, "CREATE REPOSITORY" */
+/** The statement that registers the backup location in CrateDB. Source: CrateDB reference, "CREATE REPOSITORY" */
 const repository = (input: Input): string | Secret => {
   const { cluster, vars, secrets } = input
   const create = (type: string, options: Readonly<Record<string, string>>): string => {
@@ -84,7 +84,7 @@ const repository = (input: Input): string | Secret => {
     bucket,
     base_path: `${folder}crate-${cluster.name}`,
     use_path_style_access: 'true',
-    // CrateDB before 6.3.0 does not support it, and gets the statement without
+    // CrateDB before 6.3.0 does not support this option and gets the statement without it
     region: vars.s3.region,
   })
   return Secret.of('how CrateDB gets to know the place of backups', statement, [key])

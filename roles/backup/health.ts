@@ -3,7 +3,9 @@ import type { BackupVars } from './vars.ts'
 
 type Input = Readonly<{ name: string; ask: string; hours: number; none: string; remedy: string }>
 
-/** `lab-20261217-061700 7260` → `121 min old: lab-20261217-061700`. A place without backups says `none` and its own age. */
+/**
+ * `lab-20261217-061700 7260` → `121 min old: lab-20261217-061700`. An empty location reports `none` and its own age.
+ */
 const ageCheck = ({ name, ask, hours, none, remedy }: Input): HealthCheck => ({
   name,
   ask,
@@ -17,7 +19,7 @@ const ageCheck = ({ name, ask, hours, none, remedy }: Input): HealthCheck => ({
   expect: `at most ${hours} h old`,
   problem: (answer) => `${name}: ${answer.split('\n')[0]}`,
   remedy: ['backup', remedy],
-  // below zero it is of a clock that was ahead, and hides that there are no newer ones
+  // a negative age comes from a clock that was ahead, and would hide that newer backups are missing
   judge: (answer, status) => {
     const minutes = Number.parseInt(answer, 10)
     return status === 0 && minutes >= -10 && minutes <= hours * 60
@@ -35,8 +37,8 @@ export const newest = (program: string, { every }: BackupVars): HealthCheck =>
   })
 
 /**
- * A restore starts with the inventory and `secrets.age`, and the computer that has them may be lost together with the machines.
- * `backup.mjs now` puts them beside the backups.
+ * A restore needs the inventory and `secrets.age`, and the controller may be lost together with the hosts.
+ * `backup.mjs now` stores both beside the backups.
  */
 export const files = (program: string): HealthCheck =>
   ageCheck({
@@ -53,7 +55,7 @@ export const DRILL_HOURS: Readonly<Record<BackupVars['drill'], number>> = {
   monthly: 31 * 24,
 }
 
-/** The last backup whose tables were restored for proof is at most two intervals old. */
+/** The last backup that passed a test restore is at most two intervals old. */
 export const proved = (program: string, { drill }: BackupVars): HealthCheck =>
   ageCheck({
     name: 'last backup proved by a restore',

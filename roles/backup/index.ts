@@ -24,8 +24,8 @@ const PROGRAM = `${DIRECTORY}/backup`
 const TIMERS = ['caravan-backup', 'caravan-backup-drill'] as const
 
 /**
- * Backups of Consul, Nomad and CrateDB, taken by the server that leads Consul, and the program that puts them back. Off
- * until there is a place for them. Snapshots are for management tokens alone, in both products.
+ * Backups and restores of Consul, Nomad and CrateDB. Consul's leader takes the backups. The role is off until a
+ * location is set. Consul and Nomad both require a management token for snapshots.
  * Source: hashicorp/consul, agent/consul/snapshot_endpoint.go; hashicorp/nomad, nomad/operator_endpoint.go
  */
 export default defineRole('backup', BackupVars, (input) => (place(input.vars) === undefined ? off() : on(input)), {
@@ -42,7 +42,7 @@ export default defineRole('backup', BackupVars, (input) => (place(input.vars) ==
     place(vars) === undefined ? [] : [newest(PROGRAM, vars), proved(PROGRAM, vars), files(PROGRAM)],
 })
 
-// the tokens do not stay where nobody needs them
+// unused tokens must not stay on the host
 const off = (): readonly Resource[] => [
   ...TIMERS.map((name) => service(`${name}.timer`, { enabled: false, running: false })),
   absent(OWN, { recursive: true }),
@@ -58,7 +58,7 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
     throw new CaravanError(`CrateDB cannot write to ${vars.directory}: its nodes have no volume there`, {
       hint: 'docs/day-2/backups.md, "A directory", has the lines for it',
     })
-  // for this place, with this key
+  // the marker is specific to the location and its key
   const tried = `/var/lib/caravan/${repositoryOf(input)}-tried`
   const script = file(PROGRAM, { content: program(input), mode: '0755', validate: 'sh -n "$1"' })
   const timers = TIMERS.flatMap((name) => {
@@ -76,7 +76,7 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
     ...access(input),
     script,
     ...timers,
-    // it writes, so it is not asked for in each run
+    // this test writes, so it does not run every time
     command('backups can be written', {
       unless: `[ -e ${tried} ]`,
       run: `${PROGRAM} try && touch ${tried}`,
@@ -85,7 +85,7 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
   ]
 }
 
-/** The hours of a day at which backups are taken, as systemd wants them: `00,06,12,18`. */
+/** The backup hours in systemd's format: `00,06,12,18`. */
 const hoursOf = (every: BackupVars['every']): string => {
   const step = Number.parseInt(every, 10)
   return Array.from({ length: 24 / step }, (_, index) => String(index * step).padStart(2, '0')).join(',')

@@ -6,17 +6,17 @@ import { type BackupVars, partsOf, place } from './vars.ts'
 
 type Input = Pick<RoleInput<BackupVars>, 'host' | 'cluster' | 'vars' | 'secrets'>
 
-/** CrateDB's name for the place. A repository cannot be changed: another place, or another key, is another name. */
+/** CrateDB's name for the backup location. A repository is immutable, so a new location or key gets a new name. */
 export const repositoryOf = ({ vars, secrets }: Pick<Input, 'vars' | 'secrets'>): string => {
   const key = vars.s3 === undefined ? '' : secrets.value('backup-secret-key').reveal()
   const known = createHash('sha256').update(JSON.stringify([vars.s3, vars.directory, key]))
   return `caravan_${known.digest('hex').slice(0, 8)}`
 }
 
-/** What follows the settings, in this order. */
+/** The templates that follow the settings, in this order. */
 const PARTS = ['ask', 'crate', 'keep', 'prove', 'take', 'restore', 'verbs'] as const
 
-/** The program that does all on a host: it takes backups and puts them back, and holds no secret. */
+/** The host's backup and restore script. It contains no secrets. */
 export const program = (input: Input): string => {
   const { host, cluster, vars } = input
   const { protocol, host: store, bucket, folder } = partsOf(vars.s3?.url ?? 'http://none')

@@ -52,10 +52,10 @@ export const BackupVars = z
 
 export type BackupVars = z.infer<typeof BackupVars>
 
-/** Where backups are, as people know it; undefined: there are none. */
+/** The backup location as the user wrote it. Undefined if backups are off. */
 export const place = ({ s3, directory }: BackupVars): string | undefined => s3?.url ?? directory
 
-/** The parts of the address of a store: `https://host/bucket/folder`. */
+/** Splits an S3 URL: `https://host/bucket/folder`. */
 export const partsOf = (url: string) => {
   const { protocol, host, pathname } = new URL(url)
   const [bucket = '', ...folders] = pathname.slice(1).split('/')

@@ -1,9 +1,9 @@
 import type { Finding, Product, RoleInput } from '../../core/index.ts'
 
-/** Servers of publishers that have no IPv6 address. Source: github.com/orgs/community/discussions/10539 */
+/** Download servers without an IPv6 address. Source: github.com/orgs/community/discussions/10539 */
 const IPV4_ALONE = ['github.com']
 
-/** What keeps a host with IPv6 alone from downloading a product. */
+/** Reports a product that an IPv6-only host cannot download. */
 export const downloadFindings = (
   { host, releases }: Pick<RoleInput<unknown>, 'host' | 'releases'>,
   product: Product,

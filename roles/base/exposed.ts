@@ -4,13 +4,13 @@ import { publicListeners } from './listeners.ts'
 
 type Input = Pick<HealthInput<{ keep: readonly string[] }>, 'host' | 'cluster' | 'vars' | 'portsOf'>
 
-/** Programs of the cluster: where they listen may be what a run changes. */
+/** The cluster's programs. A run may change their listen addresses. */
 const OURS = /^(consul|nomad|coredns|haproxy|dataplaneapi|systemd-resolve) /
 
-/** systemd-resolved has them open until the role resolved closes them, which a run need not select. */
+/** systemd-resolved listens on these until the resolved role closes them. A run may skip that role. */
 const NAMES_IN_THE_LAN = ['tcp/5355', 'udp/5355', 'udp/5353']
 
-/** Besides SSH and DHCP: what roles have for others than the private network, and what the inventory lets stay. */
+/** Lists unexpected public listeners. SSH, DHCP, the public ports of roles and the ports in `keep` are allowed. */
 const strangers = ({ host, vars, portsOf }: Input, more: readonly string[] = []): string => {
   const asked = portsOf(host).filter((port) => port.for === 'management' || port.for === 'everybody')
   const open = asked.flatMap(({ port, udp }) =>
@@ -25,7 +25,7 @@ const portsOfRange = (port: Port['port']): readonly number[] => {
   return Array.from({ length: Math.max(0, last - first + 1) }, (_, index) => first + index)
 }
 
-/** Nothing listens publicly that nobody asked for. It comes last, once all of ours listen where they should. */
+/** Rejects unexpected public listeners. Runs last, when our programs have their final listen addresses. */
 export default defineRole(
   'base',
   BaseVars,

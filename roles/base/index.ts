@@ -31,7 +31,7 @@ export const BaseVars = z.strictObject({
   maxSkew: z.number().positive().default(1).meta({ description: 'Seconds by which a clock may be wrong' }),
 })
 
-/** What every host of the cluster needs before anything else. Source: Nomad's "post-installation steps". */
+/** Prerequisites for every host of the cluster. Source: Nomad's "post-installation steps". */
 export default defineRole(
   'base',
   BaseVars,
@@ -41,7 +41,7 @@ export default defineRole(
       hasSpace(host),
       letsNodesIn(host, cluster),
       ...packages(vars.packages),
-      // the keys of bridge-nf-call exist only once br_netfilter is loaded
+      // the bridge-nf-call keys exist only after br_netfilter is loaded
       ...modules,
       ...kernelSettings(vars.maxMapCount),
       ...namesOfNodes(host, hosts),
@@ -52,7 +52,7 @@ export default defineRole(
     preflight: machineChecks,
     reads: [BackupVars, ConsulVars, DockerVars, NomadVars],
     health: (input) => [
-      // these three are the cause of much that other checks find
+      // these three find the cause of many other failures
       spaceLeft(input.host),
       interfaceIsKnown(input.host),
       interfaceIsUp(input.host),

@@ -1,9 +1,9 @@
 import type { HealthCheck, Host } from '../../core/index.ts'
 
-/** The unit that names the private interface; other roles were set up with the same name. */
+/** This unit records the private interface's name. Other roles were set up with the same name. */
 const CLAMP = '/etc/systemd/system/caravan-mss-clamp.service'
 
-/** Requires the interface's name from set-up: a rescale at Hetzner can change it. Source: ip-address(8) */
+/** Checks that the interface kept its name since setup. A rescale at Hetzner can change it. Source: ip-address(8) */
 export const interfaceIsKnown = ({ privateIp }: Pick<Host, 'privateIp'>): HealthCheck => ({
   name: 'private interface',
   ask: `

@@ -1,6 +1,6 @@
 import { type HealthCheck, type Resource, sysctl } from '../../core/index.ts'
 
-/** What container networks and CrateDB need of the kernel. Source: Nomad's "post-installation steps". */
+/** Kernel settings for container networks. Source: Nomad's "post-installation steps". */
 const SETTINGS = {
   'net.bridge.bridge-nf-call-arptables': 1,
   'net.bridge.bridge-nf-call-ip6tables': 1,
@@ -14,7 +14,7 @@ export const kernelSettings = (maxMapCount: number): readonly Resource[] => [
   sysctl(MAP_COUNT, maxMapCount, { atLeast: true }),
 ]
 
-/** Whether the kernel still has them: a boot or `sysctl --system` may have restored other values. */
+/** A boot or `sysctl --system` may have restored other values. */
 export const hasSettings = (maxMapCount: number): HealthCheck => ({
   name: 'kernel settings',
   ask: `sysctl ${Object.keys(SETTINGS).join(' ')} ${MAP_COUNT}`,

@@ -1,13 +1,16 @@
-// DHCP; and of UDP a port that the kernel chose, by which somebody only asks
+// DHCP, and ephemeral UDP ports, which only clients use
 const HARMLESS = '$1 == "udp" && (port == 68 || port == 546 || port + 0 >= 32768)'
 // Source: RFC 1122, 1918, 3927, 4193, 4291, 6598
 const PRIVATE =
   '/^(127|10|192\\.168|169\\.254|172\\.(1[6-9]|2[0-9]|3[01])|100\\.(6[4-9]|[7-9][0-9]|1[01][0-9]|12[0-7]))\\.|^\\[(::1\\]|f[cd]|fe[89ab])/'
 
-/** Where the role haproxy remembers what it wrote. Before, the configuration is somebody else's. */
+/** State of the haproxy role. Until it exists, HAProxy's configuration is foreign. */
 const HAPROXY = '/var/lib/caravan/haproxy'
 
-/** Prints programs that listen publicly, and fails for any. `open`: allowed ports. Source: ss(8), ip-address(8) */
+/**
+ * Prints the programs that listen publicly, and fails if there are any. `open`: allowed ports.
+ * Source: ss(8), ip-address(8)
+ */
 export const publicListeners = (open: readonly string[]): string => `
 [ -e ${HAPROXY} ] && foreign= || foreign=haproxy
 public() {

@@ -1,8 +1,8 @@
 import { block, command, type HealthCheck, type Host, type HostWithFacts, type Resource } from '../../core/index.ts'
 
 /**
- * All nodes by name. Where cloud-init writes /etc/hosts anew at each boot, its template has them too. Source: cloud-init,
- * cc_update_etc_hosts; the template of Debian is that of Ubuntu.
+ * Adds all nodes to /etc/hosts, and to cloud-init's template if cloud-init rewrites the file at each boot. Ubuntu uses
+ * Debian's template. Source: cloud-init, cc_update_etc_hosts
  */
 export const namesOfNodes = (host: HostWithFacts, hosts: readonly Host[]): readonly Resource[] => {
   const content = hosts.map(({ privateIp, name }) => `${privateIp} ${name}\n`).join('')
@@ -11,11 +11,12 @@ export const namesOfNodes = (host: HostWithFacts, hosts: readonly Host[]): reado
 }
 
 /**
- * Debian's installer and cloud-init give the host's own name to 127.0.1.1, and a program that listens or registers by that
- * name is then found by nobody. Other names on that line stay. Source: Debian's manual, "The hostname resolution"
+ * Debian's installer and cloud-init map the hostname to 127.0.1.1. A program that listens or registers under that name
+ * is then unreachable. Other names on that line stay.
+ * Source: Debian's manual, "The hostname resolution"
  */
 const knowsItself = ({ name, privateIp }: Host, files: readonly string[]): Resource => {
-  // in a template of cloud-init the name is a variable
+  // in cloud-init's template the name is a variable
   const line = `^127\\.0\\.1\\.1[[:blank:]](.*[[:blank:]])?(${name}|\\{\\{ *hostname *\\}\\})([[:blank:]]|$)`
   return command(`${name} is ${privateIp} for itself, and not 127.0.1.1`, {
     unless: `! grep -qsE '${line}' ${files.join(' ')}`,
@@ -23,7 +24,7 @@ const knowsItself = ({ name, privateIp }: Host, files: readonly string[]): Resou
   })
 }
 
-/** Whether the host finds all nodes by name, itself too. */
+/** Checks that the host resolves all node names, including its own. */
 export const knowsNodes = (hosts: readonly Host[]): HealthCheck => ({
   name: 'names of the nodes',
   ask: `wrong=

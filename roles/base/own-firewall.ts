@@ -9,9 +9,10 @@ import {
 import { containersOf, NomadVars } from '../nomad/vars.ts'
 
 /**
- * A foreign firewall on the host, such as ufw, without rules for the cluster: other nodes would reach no
- * agent here, and containers no name server. What it lets in is not worked out: a rule that names the range, or else the
- * interface or the port, is trusted to be right, and `status.mjs` asks from the other side. Source: nft(8), iptables(8)
+ * Detects a foreign firewall, such as ufw, without rules for the cluster. It would block other nodes from the agents,
+ * and containers from DNS. The rules are not evaluated: any rule that names the range, the interface or the port counts
+ * as correct. `status.mjs` tests from the other side.
+ * Source: nft(8), iptables(8)
  */
 export const letsNodesIn = (host: HostWithFacts, { network }: Cluster): Resource => {
   const containers = containersOf(varsOf(host, NomadVars))
@@ -44,7 +45,9 @@ by=$(sed -n 's/^ENABLED=yes$/ufw/p' /etc/ufw/ufw.conf 2>/dev/null)
   })
 }
 
-/** Patterns of the addresses that a rule may name for a network: those in it, and the first ones of networks that hold it. */
+/**
+ * Patterns for the addresses that a rule may use for a network: any address in it, or the base of an enclosing network.
+ */
 const rangesAround = (network: string): readonly string[] => {
   const [address = '', bits] = network.split('/')
   const inside = address.split('.').slice(0, Math.floor(Number(bits) / 8))

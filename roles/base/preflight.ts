@@ -1,6 +1,6 @@
 import type { Finding, HostWithFacts, Vitals } from '../../core/index.ts'
 
-/** What must be true of a machine and no resource can fix. */
+/** Requirements that no resource can fix. */
 export const machineChecks = (input: {
   host: HostWithFacts
   vitals: Vitals

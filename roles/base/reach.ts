@@ -1,8 +1,8 @@
 import type { HealthCheck, HealthInput } from '../../core/index.ts'
 
 /**
- * Whether the host reaches all others on the ports that roles have there for hosts of the cluster. Who refuses has nothing
- * listening there, and who is silent has a firewall on the way. UDP cannot be asked so: gossip covers it.
+ * Checks that the host reaches the cluster ports of all other hosts. A refused connection means that nothing listens. A
+ * timeout means that a firewall drops packets. UDP cannot be tested this way, but gossip covers it.
  * Source: bash(1), "/dev/tcp/host/port"
  */
 export const reachesNodes = ({
@@ -34,7 +34,7 @@ wait'`,
   }
 }
 
-/** `node-2: nothing listens on 8301; a firewall drops 8300, 4647`: who has not said anything in time is silent. */
+/** `node-2: nothing listens on 8301; a firewall drops 8300, 4647`. A port without a result counts as dropped. */
 const unreached = (asked: readonly string[], text: string): string => {
   const answers = new Map(text.split('\n').map((line) => line.split(' ') as [string, string]))
   const wrong = Map.groupBy(

@@ -4,7 +4,7 @@ import { ConsulVars } from '../consul/vars.ts'
 import { DockerVars } from '../docker/vars.ts'
 import { NomadVars } from '../nomad/vars.ts'
 
-/** Directories of the inventory, which may be on other disks than the system. */
+/** Directories from the inventory, which may not be on the system disk. */
 const ownDirectories = (host: Host): readonly string[] => {
   const { hostVolumes, settings } = varsOf(host, NomadVars)
   const paths = [
@@ -18,9 +18,10 @@ const ownDirectories = (host: Host): readonly string[] => {
 }
 
 /**
- * Prints each file system that roles write to and that is short of space or inodes, and fails if there is one. Left out are
- * file systems of containers, of users and of single jobs, and read-only ones. `limit` is an awk condition on `used` and
- * `inodes` in percent, `left` in MB and `at`, the mount point. Source: df(1)
+ * Prints the file systems that roles write to and that are low on space or inodes. Fails if there are any. Skips
+ * read-only file systems and those of containers, users and single jobs.
+ * `limit` is an awk condition on `used` and `inodes` (percent), `left` (MB) and `at` (mount point).
+ * Source: df(1)
  */
 const shortOf = (host: Host, limit: string): string => `
 list() { timeout 4 df -k --output=avail,pcent,ipcent,target "$@" 2>/dev/null | sed 1d; }
@@ -36,20 +37,23 @@ short=$({
   ${limit} { printf "%s has %d MB left (%d %% used), and %d %% of its inodes are used\\n", at, left, used, inodes }')
 [ -z "$short" ] || { printf '%s\\n' "$short"; exit 1; }`
 
-/** What can be fetched or built again, and old logs. Source: apt-get(8), journalctl(1), docker-image-prune(1) */
+/**
+ * Deletes old logs, and data that can be downloaded or built again.
+ * Source: apt-get(8), journalctl(1), docker-image-prune(1)
+ */
 export const CLEAN_UP = 'apt-get clean; journalctl --vacuum-size=200M; docker image prune -af'
 const FREE_SPACE: HealthCheck['remedy'] = ['exec', '--limit', 'HOSTS', CLEAN_UP]
 
 const REMEDY = 'free space (docs/roles/base.md, "A full disk"), or enlarge the disk'
 
-/** A run could not write its files there. Programs are installed on the disks of /usr and /var: that takes some 500 MB. */
+/** A run cannot write to a full disk. Installing the programs takes about 500 MB in /usr and /var. */
 export const hasSpace = (host: Host): Resource =>
   precondition('no disk is full', {
     check: shortOf(host, 'inodes >= 99 || (used >= 95 && left < (at ~ /^\\/(usr|var(\\/lib)?)?$/ ? 500 : 50))'),
     hint: REMEDY,
   })
 
-/** Long before programs fail, since logs and images grow overnight. */
+/** Fails long before programs do, because logs and images grow overnight. */
 export const spaceLeft = (host: Host): HealthCheck => ({
   name: 'space on disks',
   ask: `${shortOf(host, 'used >= 85 || inodes >= 85')}

@@ -1,7 +1,7 @@
 import type { HealthCheck } from '../../core/index.ts'
 
-// apt lists versions from the newest down; *** is the installed one. A fix is what the security archive has, and on Debian also
-// what a point release brings: developers-reference, "Special case: uploads to the stable distributions"
+// apt lists the newest version first and marks the installed one with ***. Fixes come from the security archive, and on
+// Debian also from point releases. Source: developers-reference, "Special case: uploads to the stable distributions"
 const FIXES = `
 held=$(apt-mark showhold) || exit
 [ -n "$held" ] || { echo none; exit; }
@@ -17,8 +17,8 @@ function end() { if (name != "" && !listed) { print name, "not known: run apt-ge
 END { end(); if (!found) print "none" }'`
 
 /**
- * What waits for a person: the site upgrades nothing that it holds, and reboots nothing. Neither question takes a lock of apt's
- * or asks the network. /run/reboot-required is written by unattended-upgrades and update-notifier-common.
+ * Tasks for the operator: the site never upgrades held packages and never reboots. Neither check takes an apt lock or
+ * uses the network. unattended-upgrades and update-notifier-common write /run/reboot-required.
  */
 export const baseHealth: readonly HealthCheck[] = [
   {

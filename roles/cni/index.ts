@@ -7,20 +7,23 @@ export const CniVars = z.strictObject({
     .meta({ description: 'Version of the CNI plugins. Default: that of the set of versions' }),
 })
 
-/** What a bridge-mode allocation needs. Source: Nomad's job endpoint hooks, implicit constraints on plugins.cni.version. */
+/**
+ * The plugins that a bridge-mode allocation needs.
+ * Source: Nomad's job endpoint hooks, implicit constraints on plugins.cni.version.
+ */
 const PLUGINS = ['loopback', 'bridge', 'host-local', 'firewall', 'portmap']
 
-/** The plugins by which Nomad gives allocations their network. Source: https://www.cni.dev/plugins/current/ */
+/** The CNI plugins, which Nomad uses for the networks of allocations. Source: https://www.cni.dev/plugins/current/ */
 export default defineRole(
   'cni',
   CniVars,
   ({ releases }) => [
     directory('/opt/cni'),
     directory('/opt/cni/bin'),
-    // own networks, each a .conflist; Nomad looks there at its start
+    // for custom networks, one .conflist each. Nomad reads them at startup
     directory('/opt/cni/config'),
     artifact('cni-plugins', { ...releases('cni-plugins'), to: '/opt/cni/bin/' }),
-    // without a version Nomad takes a plugin for missing, and places no allocation in bridge mode
+    // Nomad treats a plugin without a version as missing, and then places no bridge-mode allocations
     ready('the CNI plugins tell their versions', {
       check: `for plugin in ${PLUGINS.join(' ')}; do
   case $(/opt/cni/bin/$plugin </dev/null 2>&1) in

@@ -8,7 +8,7 @@ import { ConsulVars, consulSecrets } from './vars.ts'
 const READS_NAMES = 'caravan-dns'
 
 /**
- * What agents may do: policies and tokens, of the whole cluster. Until they are there, nobody may do anything.
+ * The cluster-wide policies and tokens of the agents. Until they exist, Consul denies all requests.
  * Source: consul's documentation, "Create ACL tokens for agents", "for DNS"
  */
 export default defineRole(

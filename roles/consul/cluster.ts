@@ -1,19 +1,19 @@
 import { type ClusterRole, consulApi, type Member, type Secrets, withApi } from '../../core/index.ts'
 import { JOIN } from './files.ts'
 
-/** The agent of a server, as the one who may do everything: other hosts know no such token. */
+/** A server's local API with the management token. Other hosts do not have this token. */
 export const managed = (secrets: Secrets) => consulApi(secrets.value('consul-management-token'))
 
-/** Between servers. */
+/** The RPC port of servers. */
 export const PORT = 8300
 
 type RaftServer = Readonly<{ Address?: unknown; Leader?: unknown; Voter?: unknown }>
 type Reported = Readonly<{ Name?: unknown; Addr?: unknown; Status?: unknown }>
 
 /**
- * The servers of Consul. Each reports on itself, not of what the leader says: before there is a leader nobody knows the
- * token, so that a server takes part only once it follows one.
- * Source: consul's API, "Operator: Raft", "List Members"; before 1.15 it cannot hand over, and an election follows the restart
+ * The Consul servers. Each server reports its own view, not the leader's. The token is unknown until a leader exists,
+ * so a server counts only after it follows a leader. Consul before 1.15 cannot transfer leadership, so an election
+ * follows the restart. Source: consul's API, "Operator: Raft", "List Members"
  */
 export const consulCluster: ClusterRole = {
   name: 'consul',
@@ -47,7 +47,7 @@ seconds=5; api '/v1/operator/raft/configuration?stale' || exit 0; echo; api /v1/
     withApi(
       'hand over the lead of consul',
       managed(secrets),
-      // 1.14 and older cannot, and do not know the question of a newer one either
+      // 1.14 and older cannot transfer leadership, and also reject the RPC from a newer server
       `seconds=30; ask /v1/operator/raft/transfer-leader POST
 case $code:$answer in 200:* | 404:* | *'unknown service'*) ;; *) refused >&2; exit 1 ;; esac`,
     ),

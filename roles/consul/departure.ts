@@ -19,15 +19,18 @@ type Raft = Readonly<{ Servers: readonly Readonly<{ Address: string }>[] }>
 type Token = Readonly<{ AccessorID: string; Description: string }>
 type Members = readonly Readonly<{ Name: string; Addr: string }>[]
 
-/** That the servers have noticed that a host is gone. A play of its own: only then can it be seen what they know of it. */
+/**
+ * Waits until the servers notice that a host is gone. A separate play, because their state can only be probed
+ * afterwards.
+ */
 export const failedInConsul = (host: Host): Role =>
   defineRole('consul', ConsulVars, ({ secrets }) => onOne(noticedGone('consul', managed(secrets), host)), {
     secrets: consulSecrets,
   })
 
 /**
- * That Consul knows nothing of a host any more: no vote, no member, and no token by which its agent may speak. For a
- * server that stays, once that agent has stopped. `comesBack`: under this name, so that it will need its token.
+ * Removes a host's vote, membership and agent token from Consul. Runs on a remaining server, after the host's agent has
+ * stopped. `comesBack`: the host returns under the same name and keeps its token.
  * Source: consul's API, "Operator: Raft", "Force Leave and Shutdown", "ACL Tokens"
  */
 export const removedFromConsul = ({ name, privateIp }: Host, { comesBack = false } = {}): Role =>
@@ -75,7 +78,7 @@ export const removedFromConsul = ({ name, privateIp }: Host, { comesBack = false
 
 const bodyOf = (have: HttpHave | undefined): unknown => (have?.kind === 'present' ? have.body : undefined)
 
-/** A host without Consul: its agent, its data, and all secrets that it had. */
+/** Stops Consul on a host, and deletes its data and secrets. */
 export const withoutConsul: Role = defineRole('consul', ConsulVars, () => [
   service('consul', { enabled: false, running: false }),
   absent(DATA, { recursive: true }),
@@ -83,12 +86,12 @@ export const withoutConsul: Role = defineRole('consul', ConsulVars, () => [
   absent(markPath('consul')),
 ])
 
-/** What a server has written down: all keys and all tokens of the cluster. */
+/** A server's state, with all keys and tokens of the cluster. */
 const RAFT = `${DATA}/raft`
 
 /**
- * A host that was a server, and is not one any more, keeps nothing of what servers know. Its data is deleted only while the
- * others have a leader without it. Source: Consul's API, "Get Raft Leader"
+ * Deletes the server data of a former server, but only while the remaining servers have a leader.
+ * Source: Consul's API, "Get Raft Leader"
  */
 export const noServerOfConsul: Role = defineRole('consul', ConsulVars, () => [
   command('consul keeps nothing of a server', {
@@ -101,7 +104,7 @@ runuser -u consul -- rm -rf --one-file-system ${RAFT}`,
   absent(markPath('consul')),
 ])
 
-/** An agent that keeps nothing of what it was called; the next run starts it as a new one. */
+/** Deletes the agent's identity. The next run starts it as a new agent. */
 export const namelessConsul: Role = defineRole('consul', ConsulVars, () => [
   command('consul has forgotten its own name', {
     unless: `[ ! -e ${CONFIG}/consul.hcl ]`,

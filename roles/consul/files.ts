@@ -25,19 +25,18 @@ export const JOIN = `${CONFIG}/consul-join.hcl`
 export const DATA = '/opt/consul'
 export const CERTIFICATE = `${CONFIG}/tls/agent.pem`
 export const TOKENS = `${CONFIG}/consul-tokens.hcl`
-// what the agent reads is not its own to change
+// the agent must not be able to change its own configuration
 export const OURS = { group: 'consul', mode: '0640' }
 const PRIVATE = { group: 'consul', mode: '0750' }
 
 export type AgentFiles = Readonly<{
   resources: readonly Resource[]
-  /** Read at start alone. */
+  /** Files that the agent reads only at startup. */
   restartOn: readonly Resource[]
-  /** Read again on a reload. */
   reloadOn: readonly Resource[]
 }>
 
-/** The other servers that an agent looks for when it starts. Without itself, so that being ready means having found one. */
+/** The servers that an agent joins at startup. Excludes the host itself, so that "ready" means that it found a peer. */
 export const peersOf = (host: Host, hosts: readonly Host[]): readonly string[] =>
   serversOf(hosts)
     .filter(({ name }) => name !== host.name)
@@ -65,16 +64,16 @@ export const agentFiles = (input: Input, { program }: Installation): AgentFiles 
       joining,
       further,
     ],
-    // what is in consul-join.hcl matters only to an agent that starts for the first time, or again anyway
+    // consul-join.hcl matters only at startup, so a change needs no restart
     restartOn: [main, further],
     reloadOn: [ca, identity],
   }
 }
 
-/** The paths of the foreign files that stay: the agent reads them too, so ours are tried beside them. */
+/** The foreign files that stay. The agent reads them too, so ours are validated together with them. */
 export const keptBy = ({ keep }: ConsulVars): readonly string[] => keep.map((name) => `${CONFIG}/${name}`)
 
-/** Each is tried together with those before it, in the order in which the agent reads them. */
+/** Each file is validated together with the earlier ones, in the order in which the agent reads them. */
 const configFiles = (input: Input, program: string) => {
   const { host, hosts, vars, secrets } = input
   const checked = (name: string, content: string | Secret, siblings: readonly string[] = []) =>
@@ -91,12 +90,12 @@ const configFiles = (input: Input, program: string) => {
       key: secrets.value('consul-gossip-key'),
       peers: peersOf(host, hosts),
       expect: isServer(host) ? serversOf(hosts).length : null,
-      // what others call bootstrapping: the first leader makes it a token
+      // bootstraps the ACLs: the first leader creates a token with this value
       management: isServer(host) ? secrets.value('consul-management-token') : null,
     }),
     [main.id],
   )
-  // read after the others, so that it wins
+  // read last, so it overrides the other files
   const settings = `${JSON.stringify(vars.settings, null, 2)}\n`
   const further = checked('settings.json', settings, [main.id, joining.id, TOKENS])
   return [main, joining, further] as const
@@ -104,7 +103,7 @@ const configFiles = (input: Input, program: string) => {
 
 const certificateFor = ({ host, cluster, secrets }: Input) => {
   const { datacenter, expose } = cluster
-  // Source: `consul tls cert create`; servers of other names are refused by verify_server_hostname
+  // verify_server_hostname rejects servers with other names. Source: `consul tls cert create`
   const own = isServer(host)
     ? [`server.${datacenter}.consul`, `${host.name}.server.${datacenter}.consul`]
     : [`client.${datacenter}.consul`]
@@ -126,10 +125,10 @@ const settingsOf = ({ host, cluster, vars }: Input) => ({
   metrics: isMonitored(host),
 })
 
-/** In management the loopback has the same port without TLS. */
+/** With `expose: management`, loopback serves the same port without TLS. */
 const httpsAddresses = ({ privateIp, facts }: HostWithFacts, { expose }: Cluster): string => {
   if (expose === 'private') return `127.0.0.1 ${privateIp}`
   const { publicInterface } = facts
-  // it is a pattern. Source: hashicorp/go-sockaddr, template
+  // the argument is a regular expression. Source: hashicorp/go-sockaddr, template
   return publicInterface === undefined ? privateIp : `${privateIp} {{ GetInterfaceIP "^${publicInterface}$" }}`
 }

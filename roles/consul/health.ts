@@ -85,24 +85,26 @@ const keepsOthersOut = (host: Host, cluster: HealthInput<ConsulVars>['cluster'])
 const sameWords = (answer: string, words: readonly string[]): boolean =>
   answer.split(/\s+/).filter(Boolean).sort().join(' ') === [...words].sort().join(' ')
 
-/** `tcp 10.33.0.2:8300`; TLS for management listens on the public address, whichever that is, and on no wildcard. */
+/**
+ * Takes a line such as `tcp 10.33.0.2:8300`. The management TLS port may be on any public address, but not a wildcard.
+ */
 const mayListen = (line: string, { privateIp }: Host, pages: number): boolean => {
   const [, protocol, address, port] = /^(\w+) (\S+):(\d+)$/.exec(line) ?? []
   if (address === '127.0.0.1' || address === privateIp) return true
   return protocol === 'tcp' && pages === 8500 && port === '8500' && !/^(\*|0\.0\.0\.0|\[::\])$/.test(address ?? '*')
 }
 
-/** A server closes what does not begin with TLS; one that did not would wait for more until the time is up. */
+/** A server must close a connection that does not start with TLS. Otherwise it waits for data until the timeout. */
 const refusesPlainRpc = ({ privateIp }: Host): HealthCheck => ({
   name: 'refuses RPC in the clear',
-  // 1: a connection of Raft. Source: hashicorp/consul, agent/pool/conn.go
+  // 1 starts a Raft connection. Source: hashicorp/consul, agent/pool/conn.go
   ask: `{ printf '\\001'; sleep 4; } | timeout 3 curl -q -s --noproxy "*" telnet://${privateIp}:8300; echo $?`,
   expect: '0: closed at once',
   problem: 'Consul does not refuse RPC without TLS',
   judge: (answer) => answer === '0',
 })
 
-/** From gossip, with a token that may read names. A member that has left stays listed for some days. */
+/** Uses gossip data and the DNS token. A member that has left stays listed for some days. */
 const seesMembers = (hosts: readonly Host[], secrets: Secrets): HealthCheck => ({
   name: 'sees all members alive',
   ask: withApi(
@@ -120,7 +122,7 @@ const seesMembers = (hosts: readonly Host[], secrets: Secrets): HealthCheck => (
 const missing = (hosts: readonly Host[], answer: string): string =>
   hosts.flatMap(({ name }) => (answer.split(', ').includes(`${name} 1`) ? [] : [name])).join(', ')
 
-/** By autopilot, which also looks at how far each server is behind. It answers 429 where it is not content. */
+/** Uses autopilot, which also checks how far each server lags. It returns 429 if the cluster is unhealthy. */
 const hasVoters = (servers: readonly Host[], secrets: Secrets): HealthCheck => {
   const good = servers.map(({ name }) => `${name} votes and is healthy`)
   return {

@@ -17,7 +17,7 @@ import { install } from './install.ts'
 import { agentIdentity, agentOwnership } from './ownership.ts'
 import { ConsulVars, consulPorts, consulSecrets, httpsPort } from './vars.ts'
 
-/** An agent of Consul: a server on the hosts of the group `servers`, a client elsewhere. With TLS, and ACLs that deny. */
+/** The Consul agent, with TLS and default-deny ACLs. Hosts in the group `servers` are servers, the rest are clients. */
 export default defineRole(
   'consul',
   ConsulVars,
@@ -28,7 +28,8 @@ export default defineRole(
     const unit = file('/etc/systemd/system/consul.service', {
       content: template('consul/consul.service.ejs', {
         program: installed.program,
-        // an agent is ready once it has found another one, and one alone never does. Source: hashicorp/consul issue 16844
+        // an agent reports ready after it finds a peer, so a single agent never does.
+        // Source: hashicorp/consul issue 16844
         type: peersOf(host, hosts).length === 0 ? 'exec' : 'notify',
       }),
     })
@@ -43,7 +44,7 @@ export default defineRole(
         enabled: true,
         running: true,
         keep: input.vars.keep,
-        // whether it found the others is for the gate to say
+        // the gate checks whether the agent found its peers
         noBlock: true,
         restartOn: [...installed.restartOn, unit, ...files.restartOn],
         reloadOn: files.reloadOn,

@@ -13,12 +13,11 @@ import type { ConsulVars } from './vars.ts'
 type Input = Pick<RoleInput<ConsulVars>, 'host' | 'vars' | 'releases'>
 
 export type Installation = Readonly<{
-  /** The program's path. */
   program: string
   resources: readonly Resource[]
-  /** What a new version changes. */
+  /** The resources that a new version changes. */
   restartOn: readonly Resource[]
-  /** Which of the agent's tokens answers DNS. Since 1.17 there is one for that alone. Source: Consul's changelog */
+  /** The agent token that answers DNS queries. Consul 1.17 added a dedicated one. Source: Consul's changelog */
   dnsToken: 'dns' | 'default'
 }>
 
@@ -26,7 +25,7 @@ export const install = (input: Input): Installation => {
   const installed = input.vars.from === 'apt' ? fromApt(input) : fromRelease(input)
   return {
     program: installed.program,
-    // the package makes the same user when there is none
+    // the package creates the same user if it is missing
     resources: [
       ...packages(['curl', 'openssl', 'bind9-dnsutils']),
       user('consul', { system: true }),
@@ -65,7 +64,7 @@ const fromApt = ({ host, vars: { version, aptKey, aptFingerprints } }: Input): P
     components: ['main'],
     key: { source: aptKey, fingerprint: aptFingerprints },
   })
-  // the packages of this repository count their builds from 1
+  // package revisions in this repository start at 1
   const installed = packages([{ name: 'consul', version: `${version}-1`, hold: true }])
   return { program: '/usr/bin/consul', version, resources: [repository, ...installed], restartOn: installed }
 }

@@ -3,10 +3,13 @@ import { PORT } from './cluster.ts'
 import { CONFIG, DATA, JOIN } from './files.ts'
 import type { ConsulVars } from './vars.ts'
 
-/** Removes the agent, once it has ended. For people. */
+/** A command for the user that stops the agent and then deletes its files. */
 const WIPE = `systemctl disable --now consul; systemctl -q is-active consul || rm -rf ${DATA} ${CONFIG}`
 
-/** Whose agent is on the host. Source: hashicorp/consul, agent/keyring.go, agent/consul/server.go, client_serf.go */
+/**
+ * Detects a foreign agent on the host.
+ * Source: hashicorp/consul, agent/keyring.go, agent/consul/server.go, client_serf.go
+ */
 export const agentOwnership = ({ hosts, vars, secrets }: RoleInput<ConsulVars>): Resource =>
   agent('consul', {
     sign: JOIN,
@@ -20,7 +23,9 @@ export const agentOwnership = ({ hosts, vars, secrets }: RoleInput<ConsulVars>):
     wipe: WIPE,
   })
 
-/** What it is called: it is the living member at its address. Source: consul's API, "List Members"; 1 is alive */
+/**
+ * Checks the agent's name, taken from the alive member (status 1) at its address. Source: consul's API, "List Members"
+ */
 export const agentIdentity = ({ host, cluster: { datacenter }, secrets }: RoleInput<ConsulVars>): Resource =>
   named('consul', {
     name: host.name,

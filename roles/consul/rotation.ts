@@ -1,14 +1,15 @@
 import { consulPut, http, type Resource, type Secret, type Secrets } from '../../core/index.ts'
 import { managed } from './cluster.ts'
 
-/** One pool of gossip, as Consul reports it. How many of its nodes have a key, and how many send by it. */
+/** A gossip pool as Consul reports it. The counts are the nodes that have each key, and that encrypt with it. */
 type Pool = Readonly<{ Keys: Counts; PrimaryKeys: Counts; NumNodes: number }>
 type Counts = Readonly<Record<string, number | undefined>>
 
 /**
- * While the gossip key is being changed: all agents have both keys, send by the one in use, and at last forget the other.
- * An agent takes a key only from the others once it has run. `nodes`: how many agents there must be; one that is down
- * would miss it. Source: consul's API, "Operator: Keyring"
+ * Rotates the gossip key: all agents install both keys, encrypt with the current one, and finally remove the other.
+ * After its first start, an agent accepts new keys only from its peers. `nodes`: the required number of agents, because
+ * an agent that is down would miss the key.
+ * Source: consul's API, "Operator: Keyring"
  */
 export const gossipKeys = (secrets: Secrets, nodes: number): readonly Resource[] => {
   const other = secrets.other('consul-gossip-key')
@@ -41,9 +42,9 @@ type Token = Readonly<{ AccessorID: string; SecretID: string; Policies?: readonl
 const EVERYTHING = '00000000-0000-0000-0000-000000000001'
 
 /**
- * While the management token is being changed: the other value may do everything, too, and at last nothing. It is not
- * removed: servers keep in memory what their configuration said at their start, and a new leader makes a token anew that
- * it does not find. Source: hashicorp/consul, agent/consul/leader.go, initializeManagementToken
+ * Rotates the management token: the other value first gets all rights, and finally none. It is not deleted, because
+ * servers keep their startup configuration in memory and a new leader recreates a missing token.
+ * Source: hashicorp/consul, agent/consul/leader.go, initializeManagementToken
  */
 export const managementTokens = (secrets: Secrets): readonly Resource[] => {
   const other = secrets.other('consul-management-token')

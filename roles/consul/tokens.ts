@@ -21,10 +21,10 @@ import { CONFIG, keptBy, OURS, TOKENS } from './files.ts'
 import { install } from './install.ts'
 import { ConsulVars, consulSecrets } from './vars.ts'
 
-/** The token by which the agent of a host may speak for itself, and for no other. */
+/** An agent's token, which is valid only for its own node. */
 const tokenFrom = (key: Secret, host: string): Secret => derivedUuid(key, `consul token of ${host}`)
 
-/** That token, and its other value while the key of all of them is being changed. */
+/** An agent's token, and its other value while `consul-agent-key` is rotated. */
 export const agentTokens = (
   host: string,
   secrets: Secrets,
@@ -36,7 +36,7 @@ export const agentTokens = (
   }
 }
 
-/** The tokens of an agent, once they exist: one that takes up others has had them before. */
+/** Gives an agent its tokens. They must exist in Consul first, so that an agent never switches to unknown tokens. */
 export default defineRole(
   'consul',
   ConsulVars,
@@ -73,14 +73,14 @@ export default defineRole(
   { secrets: consulSecrets, products: ({ from, version }) => (from === 'release' ? { consul: version } : {}) },
 )
 
-// 20 bits of a hash reveal nothing of what was hashed, and are enough to detect a change.
+// 20 bits of a hash reveal nothing about the input, and are enough to detect a change.
 const generationOf = (inputs: readonly string[]): number =>
   600 + (createHash('sha256').update(inputs.join('\n')).digest().readUInt32BE() >>> 12)
 
 /**
- * A reload that fails leaves no trace but a line in the journal. With an answer that a name does not exist comes the SOA
- * record, also where there is no leader; to whom asks for the record itself a server without one is silent.
- * The signal is sent past systemd, which reloads no agent that still waits for its peers.
+ * A failed reload shows only in the journal, so this reads the generation from the SOA record. An NXDOMAIN response
+ * includes that record even without a leader, while a direct SOA query gets no response. The signal bypasses systemd's
+ * reload, which does not work while an agent waits for its peers.
  */
 const tokensAreRead = (generation: number): Resource => {
   const isRead = `dig +noall +authority +time=2 +tries=1 @127.0.0.1 -p 8600 caravan.consul A | grep -q ' ${generation} '`
@@ -100,7 +100,7 @@ exit 1`,
 
 const SHARED = 'ca7a7a00-0000-4000-8000-000000000001'
 
-/** Ends the agents' former shared token once each agent has registered with its own. */
+/** Deletes the agents' former shared token once each agent has registered with its own. */
 const withoutSharedToken = (secrets: Secrets): readonly Resource[] => {
   const api = managed(secrets)
   return [

@@ -11,7 +11,7 @@ import {
   z,
 } from '../../core/index.ts'
 
-// Jammy, noble and newer suites are signed by the first alone, since 2026-09-10; older ones by the other.
+// Since 2026-09-10, only the first key signs jammy, noble and newer suites. The second key signs older ones.
 // Source: https://www.hashicorp.com/official-packaging-guide
 const APT_FINGERPRINTS = ['D55C0D1AC78A8D8126CB631CFC9CA96ACA026560', '798AEC654E5C15428C8E42EEAA16FCBCA621E701']
 
@@ -38,7 +38,7 @@ const schema = z.strictObject({
   keep: keptFiles,
 })
 
-/** The title lets other roles read them. */
+/** The title lets other roles read these vars. */
 export const ConsulVars = schema.meta({ title: 'consul' })
 export type ConsulVars = z.infer<typeof ConsulVars>
 
@@ -46,12 +46,12 @@ export const consulSecrets = {
   'consul-gossip-key': 'key',
   'consul-ca': 'ca',
   'consul-management-token': 'uuid',
-  // what the agents' own tokens are made of
+  // the agents' tokens are derived from this key
   'consul-agent-key': 'key',
   'consul-dns-token': 'uuid',
 } as const satisfies Record<string, SecretKind>
 
-/** The agent's port for TLS. With public web UIs it is the usual port; the loopback keeps it without TLS. */
+/** The agent's TLS port. Public web UIs use the usual port 8500, which loopback still serves without TLS. */
 export const httpsPort = ({ expose }: Cluster): number => (expose === 'management' ? 8500 : 8501)
 
 /** Source: consul's documentation, "Required ports" */

@@ -3,7 +3,6 @@ import { type HealthCheck, type HealthInput, type Host, onlyIfActive } from '../
 import { metricsAddress } from '../monitoring/vars.ts'
 import { addressesOf } from './ask.ts'
 
-/** What CoreDNS of this host must answer, to this host and to its containers. */
 export const corednsHealth = ({ host, hosts, vars }: HealthInput<{ publicName: string }>): readonly HealthCheck[] => {
   const servers = hosts.filter(({ groups }) => groups.includes('servers')).map(({ privateIp }) => privateIp)
   return [

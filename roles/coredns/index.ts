@@ -19,8 +19,8 @@ import { corednsHealth } from './health.ts'
 import { OF_HETZNER, upstreamFindings, upstreamsFor, upstreamsSchema } from './upstreams.ts'
 
 /**
- * CoreDNS checks a Corefile only by serving it, so it is started with a copy that listens on free ports of loopback.
- * Source: CoreDNS, coremain/run.go: it prints its version once all servers run, and exits at once for a bad file.
+ * CoreDNS validates a Corefile only by serving it, so this starts a copy on free loopback ports. CoreDNS prints its
+ * version when all servers run, and exits at once on a bad file. Source: CoreDNS, coremain/run.go
  */
 const VALIDATE = `sed -E 's/:53 \\{$/:0 {/; s/bind .*/bind 127.0.0.1/; s/(health|ready|prometheus) .*/\\1 127.0.0.1:0/; /^ +loop$/d' "$1" >copy
 timeout 20 /usr/local/bin/coredns -conf copy >log 2>&1 &
@@ -35,7 +35,7 @@ export const CorednsVars = z.strictObject({
   upstreams: upstreamsSchema.default(OF_HETZNER).meta({
     description: "Resolvers for all other names, in this order. The default is Hetzner's",
   }),
-  // an address in its place would always be "resolved"
+  // an IP address would always count as resolved
   publicName: z
     .string()
     .regex(/^([a-z\d]([a-z\d-]*[a-z\d])?\.)+[a-z]([a-z\d-]*[a-z\d])?$/i, 'must be a name such as example.com')
@@ -45,7 +45,10 @@ export const CorednsVars = z.strictObject({
   keep: keptFiles,
 })
 
-/** The node's own name server: names of Consul by its own agent, all others by upstreams. Source: coredns.io/manual. */
+/**
+ * The node's DNS server. It forwards Consul names to the local agent, and all other names to the upstreams.
+ * Source: coredns.io/manual.
+ */
 export default defineRole(
   'coredns',
   CorednsVars,

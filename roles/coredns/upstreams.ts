@@ -1,7 +1,7 @@
 import { BlockList } from 'node:net'
 import { type Facts, type Finding, type Host, type RoleInput, z } from '../../core/index.ts'
 
-/** 127.0.0.0/8, 0.0.0.0/8, ::1 and ::, however they are written. */
+/** Matches 127.0.0.0/8, 0.0.0.0/8, ::1 and :: in any notation. */
 const itself = new BlockList()
 itself.addSubnet('127.0.0.0', 8)
 itself.addSubnet('0.0.0.0', 8)
@@ -9,7 +9,7 @@ itself.addSubnet('::', 127, 'ipv6')
 
 const isItself = (address: string): boolean => itself.check(address, address.includes(':') ? 'ipv6' : 'ipv4')
 
-/** Resolvers that CoreDNS asks for all other names. As many as its `forward` takes. Source: CoreDNS, plugin forward. */
+/** Resolvers for names outside Consul. The maximum is the limit of `forward`. Source: CoreDNS, plugin forward. */
 export const upstreamsSchema = z
   .array(
     z
@@ -26,7 +26,7 @@ export const upstreamsSchema = z
 export const OF_HETZNER = ['185.12.64.1', '185.12.64.2']
 const OF_HETZNER_BY_IPV6 = ['2a01:4ff:ff00::add:1', '2a01:4ff:ff00::add:2']
 
-/** What a new inventory says where a machine has only IPv6. */
+/** Proposes IPv6 upstreams for a new inventory if a machine has only IPv6. */
 export const upstreamsFor = (machines: readonly Facts[]): Readonly<{ upstreams?: readonly string[] }> =>
   machines.some(({ ipv6Only }) => ipv6Only) ? { upstreams: [...OF_HETZNER_BY_IPV6, ...OF_HETZNER] } : {}
 
@@ -45,7 +45,7 @@ const noneByIpv6: Finding = {
   hint: `vars: { coredns: { upstreams: ['${OF_HETZNER_BY_IPV6.join("', '")}'] } }, which are Hetzner's`,
 }
 
-/** Whether it is an IPv4 address beyond the private network. */
+/** True for an IPv4 address outside the private network. */
 const isOutside = (address: string, network: string): boolean => {
   const [base = '', bits] = network.split('/')
   const inside = new BlockList()
@@ -53,7 +53,7 @@ const isOutside = (address: string, network: string): boolean => {
   return !address.includes(':') && !inside.check(address)
 }
 
-/** An upstream that is a node of the cluster asks back, or its own upstreams: the schema does not know the nodes. */
+/** A cluster node as an upstream can cause a loop. The schema cannot check this, because it has no list of nodes. */
 const loops = (upstreams: readonly string[], hosts: readonly Host[]): readonly Finding[] =>
   hosts
     .filter(({ privateIp }) => upstreams.includes(privateIp))

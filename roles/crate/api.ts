@@ -1,6 +1,6 @@
 import type { Secrets } from '../../core/index.ts'
 
-/** Nomad's API on a host, with a token that may submit jobs. The role nomad puts the CA there. */
+/** Nomad's local API, with a token that may submit jobs. The nomad role installs the CA. */
 export const apiOf = (secrets: Secrets) => ({
   url: 'https://127.0.0.1:4646',
   ca: '/etc/nomad.d/tls/ca.pem',

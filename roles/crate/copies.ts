@@ -1,11 +1,11 @@
 import { type Secret, type Secrets, withApi } from '../../core/index.ts'
 
-/** A service that nobody uses. Its check says, on each node, whether one may be taken. */
+/** A service without clients. Its check reports on each node whether a node may be stopped. */
 export const COPIES = 'crate-copies'
 
 /**
- * What speaks against taking a node, as one text; null: nothing. A shard counts that should have several copies and has
- * fewer than two that are whole. So tables without replicas, or with more than there are nodes, hold up nothing.
+ * A query for the reasons not to stop a node, as one text, or null. A shard blocks if it should have several copies and
+ * fewer than two are complete. Tables without replicas, or with more replicas than nodes, do not block.
  * Source: CrateDB reference, "System information": sys.allocations, sys.nodes
  */
 const reasons = (nodes: number): string =>
@@ -23,7 +23,7 @@ const reasons = (nodes: number): string =>
     ') AS reasons',
   ].join(' ')
 
-/** A script for the container, where CrateDB trusts its superuser. It fails with what speaks against taking a node. */
+/** A script for the container, where CrateDB trusts its superuser. Fails with the reasons not to stop a node. */
 export const copiesCheck = (
   nodes: number,
 ): string => `answer=$(curl -sS -m 8 -H 'Content-Type: application/json' -d @- http://127.0.0.1:4200/_sql 2>&1 <<'END'
@@ -38,13 +38,15 @@ echo "$answer"
 exit 2`
 
 /**
- * A script for a host: whether a change may begin, from the results of these checks in Consul. A change of all nodes takes node 0
- * first; where that one is out, the change is what fixes it.
+ * A host script that reads these checks from Consul and succeeds if a rollout may start. A rollout replaces node 0
+ * first, so it may also start if node 0 is the missing node.
  * Source: https://developer.hashicorp.com/consul/api-docs/health, "List Checks for Service"
  */
 export const mayReplace = (secrets: Secrets): string | Secret => mayTake(secrets, 0, '$all')
 
-/** A script for a host: whether it may go away for a while, with the node of its slot. One that is out may always. */
+/**
+ * A host script that succeeds if the CrateDB node of this slot may stop for a while. A node that is already down may.
+ */
 export const mayLeave = (secrets: Secrets, slot: number): string | Secret => mayTake(secrets, slot, 'yes')
 
 const mayTake = (secrets: Secrets, slot: number, all: string): string | Secret =>

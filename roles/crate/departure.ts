@@ -2,7 +2,7 @@ import { CaravanError, defineRole, type Host, onOne, type Role, ready } from '..
 import { mayReplace } from './copies.ts'
 import { CrateVars } from './vars.ts'
 
-/** That CrateDB has all nodes and all copies of its data again, as after one came back empty. */
+/** Waits until CrateDB has all nodes and all copies again, for example after a node returned empty. */
 export const allCopies: Role = defineRole(
   'crate',
   CrateVars,
@@ -10,7 +10,7 @@ export const allCopies: Role = defineRole(
   { secrets: { 'consul-dns-token': 'uuid' } },
 )
 
-/** That no node of CrateDB has its data on a host that leaves. @throws CaravanError */
+/** Rejects the removal of a host that holds a CrateDB node's data. @throws CaravanError */
 export const sparedByCrate = ({ name, slot }: Host): Role =>
   defineRole('crate', CrateVars, ({ vars: { nodes } }) => {
     if (slot === undefined || slot >= nodes) return []

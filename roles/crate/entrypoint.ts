@@ -1,8 +1,9 @@
 import { insideTask, template } from '../../core/index.ts'
 
 /**
- * Gives a statement for each copy of a shard on this node that is not the only one; it takes that copy away. The values of
- * a partition are an object, and become `"name"=value, …`; one with a quote in it is left, and goes with its node.
+ * Returns a statement for each shard copy on this node that is not the only copy. The statement cancels that copy. A
+ * partition's values are an object and become `"name"=value, …`. A partition with a quote in a value is not handed
+ * over, and its copy goes down with the node.
  * Source: CrateDB reference, "ALTER TABLE", REROUTE CANCEL SHARD; "System information", sys.allocations
  */
 const CANCELLING = String.raw`
@@ -16,12 +17,12 @@ FROM sys.allocations WHERE current_state = 'STARTED'
 GROUP BY table_schema, table_name, partition_ident, shard_id HAVING count(*) > 1) AS shards ON id = ANY(nodes)
 LEFT JOIN information_schema.table_partitions AS v ON v.table_schema = s AND v.table_name = t AND v.partition_ident = p`
 
-/** The first process of the container, as a script. */
+/** The script that runs as the container's first process. */
 export const entrypoint = (): string =>
   template('crate/entrypoint.sh.ejs', {
     cancelling: JSON.stringify(CANCELLING.trim().replaceAll('\n', ' ')).slice(1, -1),
   })
 
-/** A script for a host: others take over the shards of the node here, which goes on. */
+/** A host script that hands the local node's shards over to other nodes. The node keeps running. */
 export const handOver = (task: string): string => `${insideTask(task)}
 [ -z "$task" ] || docker exec "$task" sh /local/entrypoint.sh hand-over`

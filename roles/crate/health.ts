@@ -11,7 +11,7 @@ export const crateHealth = (task: string, nodes: number, secrets: Secrets): read
     judge: (answer) => answer === '1',
   },
   {
-    // no two of them on one host, by the job
+    // the job allows only one node per host
     name: 'all nodes run',
     ask: withApi('how many nodes run', apiOf(secrets), 'api /v1/job/crate/summary'),
     read: (text) => String(JSON.parse(text).Summary.crate.Running),
@@ -24,7 +24,7 @@ export const crateHealth = (task: string, nodes: number, secrets: Secrets): read
   },
   {
     name: 'answers by the address that others use',
-    // the task's environment has its port on the host
+    // the task's environment contains its host port
     ask: `${insideTask(task)}
 inside true || exit
 address=$(tr '\\0' '\\n' <"/proc/$task_pid/environ" | sed -n 's/^NOMAD_ADDR_http=//p')
@@ -36,7 +36,7 @@ curl -sS -m 8 -o /dev/null -w '%{http_code}' "http://$address/"`,
   ...saysOfItself(task, nodes),
 ]
 
-/** What the node here answers by SQL. */
+/** SQL checks on the local node. */
 const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   {
     name: 'sees all nodes',
@@ -71,7 +71,7 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   },
 ]
 
-/** A question whose answer is one value. */
+/** A query that returns one value. */
 const sql = (task: string, stmt: string, ...args: readonly string[]): Pick<HealthCheck, 'ask' | 'read'> => ({
   ask: `${insideTask(task)}
 inside curl -sS -m 8 -H 'Content-Type: application/json' -d '${JSON.stringify({ stmt, args })}' http://127.0.0.1:4200/_sql`,

@@ -11,26 +11,26 @@ import { type CrateSettings, CrateVars } from './vars.ts'
 
 const TASK = 'crate'
 
-/** CrateDB as a job of Nomad: one node per host with a slot, and a user with all privileges. */
+/** CrateDB as a Nomad job: one node per host with a slot, and a user with all privileges. */
 export default defineRole(
   'crate',
   CrateVars,
   ({ host, hosts, cluster, vars, secrets, releases, image }) => {
     checkSlots(hosts, vars)
     const program = image(vars.image)
-    // a version in the vars of the role nomad wins over the others
+    // a version in the nomad role's vars takes precedence
     const own = host.vars.nomad?.version
     const nomad = typeof own === 'string' ? own : releases('nomad').version
     const job = nomadJob('crate', {
       ...apiOf(secrets),
       hcl: crateJob(vars, { datacenter: cluster.datacenter, nomad, program }),
       tasks: [TASK],
-      // nodes are taken one after the other; an apply may take an hour
+      // nodes are replaced one at a time, and an apply is limited to an hour
       within: `${Math.min(vars.nodes * vars.healthyDeadline + 300, 3540)}s`,
       again: 'raise crate.attempt, as in --vars crate.attempt=1',
       isOurs: isOurJob,
       release: { ...program, of: versionOf },
-      // up to 1.7 Nomad had only the older one of the two
+      // Nomad up to 1.7 has only MaxClientDisconnect
       notWorthRestart: ['crate.MaxClientDisconnect', 'crate.Disconnect'],
       ...(sparesCopies(vars) && { mayReplace: mayReplace(secrets) }),
     })
@@ -51,7 +51,7 @@ export default defineRole(
     sizing: crateSizing,
     reads: [NomadVars],
     secrets: { 'nomad-management-token': 'uuid', 'crate-admin-password': 'password', 'consul-dns-token': 'uuid' },
-    // not installed here, but the job is written for its version
+    // this role does not install Nomad, but the job depends on its version
     products: () => ({ nomad: undefined }),
     images: ({ image }) => [image],
     builtOn: ['nomad'],
@@ -75,7 +75,7 @@ export default defineRole(
   },
 )
 
-/** Node N keeps its data in the volume of slot N, so each slot below the number of nodes must be a host's. */
+/** Node N keeps its data in the volume of slot N, so each slot below the node count needs a host. */
 const checkSlots = (hosts: readonly Host[], { nodes }: CrateSettings): void => {
   const slots = new Set(hosts.map(({ slot }) => slot))
   const missing = Array.from({ length: nodes }, (_, slot) => slot).filter((slot) => !slots.has(slot))

@@ -3,10 +3,10 @@ import { COPIES, copiesCheck } from './copies.ts'
 import { entrypoint } from './entrypoint.ts'
 import type { CrateSettings } from './vars.ts'
 
-/** What the job is made from besides its vars. */
+/** The job's inputs besides its vars. */
 export type Around = Readonly<{ datacenter: string; nomad: string; program: Image }>
 
-/** Seconds that CrateDB may take to stop; the role nomad lets jobs have 10 minutes. */
+/** Seconds that CrateDB may take to stop. The nomad role allows jobs 10 minutes. */
 const KILL_TIMEOUT = 300
 
 export const crateJob = (vars: CrateSettings, { datacenter, nomad, program }: Around): string => {
@@ -30,7 +30,7 @@ export const crateJob = (vars: CrateSettings, { datacenter, nomad, program }: Ar
     shutdownDelay: `${vars.shutdownDelay}s`,
     minHealthyTime: `${vars.minHealthyTime}s`,
     healthyDeadline: `${vars.healthyDeadline}s`,
-    // longer than both, or Nomad refuses it; nodes that do not get well are placed anew until then
+    // Nomad requires this to exceed both values. Unhealthy nodes are rescheduled until then
     progressDeadline: `${Math.max(vars.healthyDeadline, KILL_TIMEOUT) + 60}s`,
     killTimeout: `${KILL_TIMEOUT}s`,
     attempt: String(vars.attempt),
@@ -38,18 +38,20 @@ export const crateJob = (vars: CrateSettings, { datacenter, nomad, program }: Ar
   })
 }
 
-/** Each version of our job had this in a service; elsewhere in a job it would restart what runs. */
+/**
+ * Every version of our job has `attempt` in a service's meta. Anywhere else, a change to it would restart the tasks.
+ */
 export const isOurJob = ({ TaskGroups }: SubmittedJob): boolean =>
   (TaskGroups ?? []).some(({ Services }) => (Services ?? []).some(({ Meta }) => 'attempt' in (Meta ?? {})))
 
-/** The version of CrateDB that a job of ours runs; undefined: its image has no version. */
+/** The CrateDB version of our job. Undefined if its image has no version. */
 export const versionOf = ({ TaskGroups }: SubmittedJob): string | undefined =>
   (TaskGroups ?? []).flatMap(({ Services }) => (Services ?? []).flatMap(({ Meta }) => Meta?.version ?? [])).at(0)
 
-/** Whether nodes are taken only while all data has another copy: one node alone has none. */
+/** True if a node may stop only while all data has another copy. A single node never has one. */
 export const sparesCopies = ({ nodes, outage }: CrateSettings): boolean => nodes > 1 && outage === 'refuse'
 
-// The block came with 1.8, which has the older key too; 1.10 has only the block.
+// Nomad 1.8 added the `disconnect` block and still supports the older key. 1.10 supports only the block.
 const hasDisconnect = (version: string): boolean => {
   const [major = 0, minor = 0] = version.split('.').map(Number)
   return major > 1 || minor >= 8
@@ -60,10 +62,10 @@ type Setting = readonly [name: string, value: string | number | boolean]
 /** Source: https://cratedb.com/docs/crate/reference/en/latest/config/cluster.html and …/config/node.html */
 const settingsOf = (vars: CrateSettings, datacenter: string): readonly Setting[] => {
   const { nodes, authentication } = vars
-  // Those of the first boot, for ever: a node that starts empty must not take itself for a cluster.
+  // Always the masters of the first boot, so that a node that starts empty does not form its own cluster.
   const masters = Array.from({ length: Math.min(nodes, 3) }, (_, slot) => `crate-${slot}`)
   const ours: readonly Setting[] = [
-    // as the vendor's image has them; one made from an archive would keep its data in the container, and lose it
+    // the paths of the vendor's image. An image built from an archive would keep its data in the container and lose it
     ['path.data', '/data/data'],
     ['blobs.path', '/data/blobs'],
     ['cluster.name', vars.clusterName],
@@ -81,7 +83,8 @@ const settingsOf = (vars: CrateSettings, datacenter: string): readonly Setting[]
   return [...known]
 }
 
-// The superuser only from within its own container. Source: CrateDB reference, "Host-Based Authentication (HBA)"
+// The superuser may connect only from inside the container.
+// Source: CrateDB reference, "Host-Based Authentication (HBA)"
 const PASSWORDS: readonly Setting[] = [
   ['auth.host_based.enabled', true],
   ['auth.host_based.config.0.user', 'crate'],

@@ -2,17 +2,20 @@ import { type Facts, type Finding, type RoleInput, type Sizing, varsOf } from '.
 import { NomadVars } from '../nomad/vars.ts'
 import { type CrateSettings, CrateVars, mib } from './vars.ts'
 
-/** MiB below which no node is proposed. */
+/** The minimum memory to propose for a node, in MiB. */
 const SMALLEST = 512
 
-/** Vars with which a node fits into so many MiB, the heap into half of that; undefined: no node does. */
+/** Vars that fit a node into `left` MiB, with at most half of it as heap. Undefined if no node fits. */
 const fitting = (left: number, { heap }: CrateSettings): Partial<CrateSettings> | undefined => {
   const memory = Math.floor(left / 256) * 256
   if (memory < SMALLEST) return undefined
   return { memory, ...(mib(heap) > memory / 2 && { heap: `${memory / 2}m` }) }
 }
 
-/** Nomad places a node only where this holds. Source: hashicorp/nomad, client/fingerprint/memory.go: all of MemTotal */
+/**
+ * Nomad places a node only on a host with enough memory.
+ * Source: hashicorp/nomad, client/fingerprint/memory.go: all of MemTotal
+ */
 export const memoryFindings = ({ host, vars }: RoleInput<CrateSettings>): readonly Finding[] => {
   if (host.slot === undefined || host.slot >= vars.nodes) return []
   const { memory } = host.facts
@@ -32,17 +35,20 @@ export const memoryFindings = ({ host, vars }: RoleInput<CrateSettings>): readon
   ]
 }
 
-/** MiB of heap above which Java's pointers get longer. Source: CrateDB's guide, "Memory configuration": 30.5 GB */
+/**
+ * Above this heap size in MiB, Java cannot compress pointers.
+ * Source: CrateDB's guide, "Memory configuration": 30.5 GB
+ */
 const LARGEST_HEAP = 30 * 1024
 
-/** As many nodes as there are machines, and MiB that the smallest of them has for one. */
+/** The node count, limited to the number of machines, and the MiB available on the smallest of those machines. */
 const roomFor = (machines: readonly Facts[]): Readonly<{ nodes: number; left: number }> => {
   const nodes = Math.min(CrateVars.parse({}).nodes, machines.length)
   const { reserved } = NomadVars.parse({})
   return { nodes, left: Math.min(...machines.slice(0, nodes).map(({ memory }) => memory)) - reserved.memory }
 }
 
-/** Half of the free memory for a node, and a quarter of that as heap; not less than the defaults where they fit. */
+/** Gives a node half of the free memory, and a quarter of that as heap. Keeps at least the defaults if they fit. */
 export const sizesFor = (machines: readonly Facts[], size?: number): Partial<CrateSettings> => {
   const usual = CrateVars.parse({})
   const { nodes, left } = roomFor(machines)

@@ -1,6 +1,6 @@
 import { dnsLabel, z } from '../../core/index.ts'
 
-/** Seconds for which clients of DNS may still use an instance that left Consul. */
+/** Seconds for which DNS clients may still use an instance that left Consul. */
 export const USED_AFTER_LEAVING = 8
 
 const size = z.string().regex(/^[1-9]\d{0,5}[mg]$/, 'must be a size such as 512m or 2g')

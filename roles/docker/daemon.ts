@@ -5,8 +5,9 @@ import type { DockerVars } from './vars.ts'
 const DAEMON = '/etc/docker/daemon.json'
 
 /**
- * `flags` prints the words after `dockerd` on the command line that the unit has in the end, one a line. A variable stands
- * for what the unit's environment files say, such as DOCKER_OPTS of Debian. Source: systemd.service(5), "Command lines".
+ * `flags` prints the unit's effective `dockerd` arguments, one per line. It expands variables from the unit's
+ * environment, such as Debian's DOCKER_OPTS.
+ * Source: systemd.service(5), "Command lines".
  */
 const FLAGS = `set -f
 shown=$(systemctl show -p EnvironmentFiles,Environment,ExecStart docker.service) || :
@@ -23,8 +24,9 @@ flags() {
 }`
 
 /**
- * What dockerd itself makes of the file, with the flags of its unit. Before 23.0 it had no --validate; but one that is not
- * root reads all of its configuration, and then ends before it creates anything. Source: moby, cmd/dockerd/daemon.go
+ * Validates the file with dockerd and the unit's flags. dockerd before 23.0 has no --validate. Without root, however,
+ * it reads its whole configuration and exits before it creates anything.
+ * Source: moby, cmd/dockerd/daemon.go
  */
 const VALIDATE = `${FLAGS}
 if dockerd --help | grep -q -e --validate; then dockerd --validate --config-file "$1" $(flags)
@@ -36,7 +38,7 @@ else
   esac
 fi`
 
-/** daemon.json, in which foreign keys stay, and what must hold for dockerd to start with it. */
+/** daemon.json, with foreign keys preserved, and the checks that dockerd can start with it. */
 export const daemonFile = (host: HostWithFacts, vars: DockerVars) => {
   const settings = settingsOf(host, vars)
   const config = json(DAEMON, {
@@ -52,7 +54,7 @@ export const daemonFile = (host: HostWithFacts, vars: DockerVars) => {
 const settingsOf = (host: HostWithFacts, { logMaxSize, logMaxFiles, settings }: DockerVars) => {
   const metrics = metricsAddress(host, 'docker')
   const { 'log-driver': driver = 'json-file' } = settings
-  // other drivers do not know these options, and dockerd does not start with one that its driver does not know
+  // other drivers do not support these options, and an unsupported option prevents dockerd from starting
   const rotates = driver === 'json-file' || driver === 'local'
   return {
     'live-restore': true,
@@ -65,7 +67,7 @@ const settingsOf = (host: HostWithFacts, { logMaxSize, logMaxFiles, settings }: 
   } as Parameters<typeof json>[1]['merge']
 }
 
-/** dockerd does not start with a setting that it is given by a flag and in its file. In the file some are in the plural. */
+/** dockerd does not start if a setting is both a flag and a key in its file. Some keys are the plural of the flag. */
 const notTwice = (keys: readonly string[]): Resource =>
   precondition('dockerd is told nothing twice', {
     check: `${FLAGS}

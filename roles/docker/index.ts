@@ -19,7 +19,7 @@ export default defineRole(
       ...installed,
       directory('/etc/docker', {}),
       daemon.config,
-      // it starts the containers of Docker
+      // containerd starts Docker's containers
       service('containerd', { enabled: true, keep }),
       service('docker', {
         enabled: true,
@@ -27,7 +27,7 @@ export default defineRole(
         keep,
         needs: ['docker.socket'],
         restartOn: [...installed, daemon.config],
-        // its flags may have changed since the file was tried
+        // the flags may have changed since the file was validated
         validate: daemon.validate,
         reloadBeforeRestart: {
           check: "docker info -f '{{.LiveRestoreEnabled}}' | grep -qx true",
@@ -35,13 +35,13 @@ export default defineRole(
           needless: '[ -z "$(docker ps -q)" ]',
         },
       }),
-      // without the first half the question would start a stopped docker by its socket
+      // without is-active, `docker info` would start a stopped Docker through its socket
       ready('docker answers', {
         check: 'systemctl -q is-active docker.service && docker info',
         within: '30s',
         unit: 'docker.service',
       }),
-      // it stops and starts with Docker; the next host is not taken before
+      // Nomad stops and starts with Docker, and the next host must wait for it
       ready('nomad is back, where it runs', {
         check: `curl -q -sk -o /dev/null --noproxy '*' --max-time 3 'https://127.0.0.1:4646/v1/status/leader?stale' && exit
 state() { systemctl show -p "$1" --value nomad.service; }

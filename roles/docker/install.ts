@@ -11,10 +11,10 @@ import type { DockerVars } from './vars.ts'
 // Source: https://docs.docker.com/engine/install/debian/
 const REPOSITORY = 'https://download.docker.com/linux'
 
-/** Docker's packages, held, and what must stand before them. */
+/** Docker's packages, held, and their prerequisites. */
 export const install = (host: HostWithFacts, vars: DockerVars) => ({
   before: [noOther(vars.package), ...(vars.package === 'docker-ce' ? [repository(host, vars)] : [])],
-  // Of the recommended packages dockerd needs these two. The rest, with git and Perl, takes longer than Docker itself.
+  // dockerd needs only these recommended packages. The rest, with git and Perl, takes longer to install than Docker.
   helpers: packages(['apparmor', 'xz-utils'].map((name) => ({ name, minimal: true }))),
   installed: packages(
     packagesOf(vars.package, host).map((name) => ({ name, hold: true, minimal: vars.package === 'docker.io' })),
@@ -23,7 +23,7 @@ export const install = (host: HostWithFacts, vars: DockerVars) => ({
 
 const packagesOf = (name: DockerVars['package'], { facts: { os } }: HostWithFacts): readonly string[] => {
   if (name === 'docker-ce') return ['containerd.io', 'docker-ce', 'docker-ce-cli']
-  // since Debian 13 the command line is a package of its own
+  // since Debian 13 the CLI is a separate package
   return os.id === 'debian' && Number(os.version) >= 13 ? ['docker.io', 'docker-cli'] : ['docker.io']
 }
 
@@ -40,7 +40,7 @@ const repository = ({ facts: { os } }: HostWithFacts, { aptKey, aptFingerprints 
   })
 }
 
-// The two replace each other, with their containerd: apt would take away the one that runs, and its containers' shims.
+// These packages conflict. apt would remove the running Docker and containerd, including the containers' shims.
 const RIVALS = { 'docker.io': ['docker-ce', 'containerd.io'], 'docker-ce': ['docker.io', 'containerd'] }
 
 const noOther = (name: DockerVars['package']): Resource => {

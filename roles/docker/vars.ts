@@ -1,6 +1,6 @@
 import { keptFiles, z } from '../../core/index.ts'
 
-// What YAML 1.1 took for a boolean is text in 1.2, and dockerd does not start with it.
+// These YAML 1.1 booleans are strings in YAML 1.2, and dockerd does not start with them.
 const setting = z
   .unknown()
   .refine((value) => !/^(yes|no|on|off)$/i.test(String(value)), 'must be true or false, and this is text')
@@ -34,6 +34,6 @@ const schema = z.strictObject({
   keep: keptFiles,
 })
 
-/** The title lets other roles read them. */
+/** The title lets other roles read these vars. */
 export const DockerVars = schema.meta({ title: 'docker' })
 export type DockerVars = z.infer<typeof DockerVars>

@@ -5,12 +5,13 @@ import type { FirewallVars } from './vars.ts'
 
 /** An address that no host has. Source: RFC 5737 */
 const STRANGER = '198.51.100.1'
-/** RPC of Consul, for hosts of the cluster alone. */
+/** Consul's RPC port, which only cluster hosts may reach. */
 const CLOSED = 8300
 
 /**
- * Connects as a stranger in the private network. That happens in two networks that exist only for this check: one has the
- * host's rules and an interface with the name and address of the private one. Source: unshare(1), veth(4), bash(1)
+ * Connects as a foreign machine in the private network, using two temporary network namespaces. One namespace has the
+ * host's rules and an interface with the private interface's name and address.
+ * Source: unshare(1), veth(4), bash(1)
  */
 const tried = (address: string): string => `
 rules=$(/usr/sbin/nft -s list table ${TABLE} 2>/dev/null) || {
@@ -32,7 +33,7 @@ reach 22 3 || { echo "the test connection to port 22 got no answer"; exit; }
 if reach ${CLOSED} 0.5; then echo "no: strangers reach port ${CLOSED} by $name"; else echo yes; fi'
 unshare --net sh -c 'unshare --net sh -c "$host" sh $$; exit $?'`
 
-/** Whether strangers in the private network are refused. Where the inventory lets them in, there is nothing to ask. */
+/** Checks that foreign machines in the private network are blocked. Skipped if the inventory allows them. */
 export const refusesStrangers = ({
   host,
   vars: { ports, trusted },
@@ -53,7 +54,7 @@ export const refusesStrangers = ({
   ]
 }
 
-/** Whether what is open for management addresses is closed for others, also where a run left out the firewall. */
+/** Checks that management ports are closed to all other addresses, even if a run skipped the firewall role. */
 export const guardsPorts = ({
   host,
   cluster,

@@ -4,7 +4,9 @@ import { FirewallVars } from './vars.ts'
 
 const EVERYBODY = ['0.0.0.0/0', '::/0']
 
-/** The firewall of Hetzner Cloud, which filters public addresses: SSH and pages for management, what is public for all. */
+/**
+ * The Hetzner Cloud firewall, which filters public addresses. SSH and web UIs are open only to management addresses.
+ */
 export default defineRole('firewall', FirewallVars, (input) => {
   const { hosts, cluster } = input
   return [hetznerFirewall(cluster.name, { rules: rulesFor(input), hosts, cluster: cluster.name })]
@@ -21,7 +23,7 @@ const rulesFor = ({ hosts, cluster: { management = [] }, portsOf }: Input): read
       const rule = { port: `${port}`, from: who === 'management' ? management : EVERYBODY, what }
       return [{ protocol: 'tcp', ...rule } as const, ...(udp ? [{ protocol: 'udp', ...rule } as const] : [])]
     })
-  // all hosts have one and the same
+  // all hosts share one firewall
   const each = new Map(opened.map((rule) => [JSON.stringify(rule), rule]))
   // path MTU discovery needs it
   return [...each.values(), { protocol: 'icmp', from: EVERYBODY, what: 'ping and path MTU' }]

@@ -17,7 +17,7 @@ import { FirewallVars } from './vars.ts'
 const RULES = '/etc/nftables.d/caravan.nft'
 const UNIT = '/etc/systemd/system/caravan-firewall.service'
 
-/** What was there comes back where a new connection does not get through. */
+/** Restores the previous table if a new connection fails. */
 const deadMan = {
   name: 'firewall',
   save: `/usr/sbin/nft list table ${TABLE} >table 2>/dev/null || :`,
@@ -25,7 +25,7 @@ const deadMan = {
 }
 
 /**
- * The host's own firewall: Hetzner's filters public addresses alone. A table of ours, and no other one is touched.
+ * The host's firewall, because Hetzner's filters only public addresses. It changes only its own table.
  * Source: nft(8); docs.hetzner.com/cloud/firewalls/faq
  */
 export default defineRole(
@@ -39,7 +39,7 @@ export default defineRole(
     return [
       ...packages(['nftables']),
       ...underDeadMan(deadMan, nftTable(TABLE, { content })),
-      // for the next boot, once it is known that they let us in
+      // saved for the next boot only after a new connection has succeeded
       directory('/etc/nftables.d'),
       rules,
       unit,
@@ -52,7 +52,7 @@ export default defineRole(
   },
 )
 
-// its unit takes the table away when it stops
+// stopping the unit removes the table
 const nothing = (): readonly Resource[] => [
   service('caravan-firewall', { enabled: false, running: false }),
   absent(UNIT),

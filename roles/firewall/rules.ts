@@ -5,13 +5,13 @@ export const TABLE = 'inet caravan'
 
 type Input = RoleInput<FirewallVars>
 
-/** The whole table, as `nft -f` takes it. SSH gets in from everywhere, whatever the vars say. */
+/** The whole table, for `nft -f`. SSH is always open to all addresses, regardless of the vars. */
 export const rulesFor = ({ host, hosts, cluster, vars, portsOf }: Input): string => {
   const { privateInterface, publicInterface, sshPort } = host.facts
   const ports = portsOf(host)
   const open = ports.filter((port) => port.for === 'network' || port.for === 'everybody')
   const { management = [] } = cluster
-  // without addresses another firewall guards them
+  // without management addresses, another firewall guards these ports
   const managed = ports.filter((port) => port.for === 'management' && management.length > 0)
   return template('firewall/rules.conf.ejs', {
     private: privateInterface ?? 'none',
@@ -29,14 +29,14 @@ export const rulesFor = ({ host, hosts, cluster, vars, portsOf }: Input): string
 
 const listed = (ports: readonly (string | number)[]): string => [...new Set(ports)].join(', ')
 
-/** nft has a word for each family. */
+/** nft has a separate keyword for each address family. */
 const byFamily = (networks: readonly string[]) =>
   (['ip', 'ip6'] as const).flatMap((family) => {
     const own = networks.filter((network) => network.includes(':') === (family === 'ip6'))
     return own.length === 0 ? [] : [{ family, networks: own.join(', ') }]
   })
 
-/** Pages and APIs on public addresses that nothing would guard. */
+/** Reports web UIs and APIs that would be public without a firewall. */
 export const unguarded = ({ cluster, vars }: Input): readonly Finding[] =>
   vars.enabled || cluster.expose === 'private' || cluster.firewall === 'external'
     ? []

@@ -15,6 +15,6 @@ const schema = z.strictObject({
   }),
 })
 
-/** The title lets other roles read them. */
+/** The title lets other roles read these vars. */
 export const FirewallVars = schema.meta({ title: 'firewall' })
 export type FirewallVars = z.infer<typeof FirewallVars>

@@ -37,14 +37,14 @@ export const configText = (input: Input): ConfigText => {
     pgService: vars.pgService ?? crate.pgService,
     metrics: metricsAddress(host, 'haproxy'),
     alive: aliveAs(crate).join(),
-    // of those seconds Consul, a question a second and its repetition take three
+    // Consul, the query interval of one second and one retry use three of those seconds
     obsolete: `${USED_AFTER_LEAVING - 3}s`,
     hash: asked ? passwordHash(secrets.value(PASSWORD), secrets.value(SALT)) : undefined,
   }
   const rendered = (revision: string): string | Secret =>
     withExtra(joined(template('haproxy/haproxy.cfg.ejs', { ...data, revision }), publishSections(input)), vars.extra)
   const text = rendered('none')
-  // without its address a host's is the same as that of all others, whose plans are shown together then
+  // without the address, all hosts get the same revision and their plans are shown together
   const revision = createHash('sha256')
     .update((text instanceof Secret ? text.reveal() : text).replaceAll(host.privateIp, '(private)'))
     .digest('hex')
@@ -54,12 +54,12 @@ export const configText = (input: Input): ConfigText => {
 
 const withExtra = (text: string | Secret, extra: string): string | Secret => {
   if (extra === '') return text
-  // as the section was called when these lines were written
+  // `extra` may still use the section's former name
   const more = extra.replaceAll(/^(\s*frontend )stats(?=\s|$)/gm, '$1caravan_stats')
   return joined(text, more)
 }
 
-/** Both texts, one after the other; a secret where one of them is. */
+/** Concatenates two texts. The result is a secret if either text is. */
 const joined = (one: string | Secret, other: string | Secret): string | Secret => {
   if (other === '') return one
   const all = [one, other]
@@ -75,7 +75,7 @@ const joined = (one: string | Secret, other: string | Secret): string | Secret =
       )
 }
 
-/** haproxy.cfg, which others may change too. Source: haproxy(1), -c */
+/** haproxy.cfg, which may also have foreign changes. Source: haproxy(1), -c */
 export const config = ({ vars }: Input, { content }: ConfigText): Resource =>
   haproxyConfig(CONFIG, {
     content,
@@ -94,13 +94,13 @@ export const config = ({ vars }: Input, { content }: ConfigText): Resource =>
     validate: VALIDATE,
   })
 
-// HAProxy spends most of a check on loading all CAs for its HTTP client. A file that does not configure that client is
-// first checked without them. Before 2.6 the setting is unknown, and the plain check decides.
+// HAProxy spends most of a check loading CAs for its HTTP client. A file that does not configure that client is first
+// checked without them. HAProxy before 2.6 rejects the setting, and the plain check decides.
 const VALIDATE = `! grep -q httpclient "$1" &&
   printf 'global\\n httpclient.ssl.verify none\\n' | /usr/sbin/haproxy -c -f "$1" -f /dev/stdin >/dev/null 2>&1 ||
   /usr/sbin/haproxy -c -f "$1"`
 
-/** Succeeds where HAProxy runs this configuration and listens where it says. Source: ss(8) */
+/** Succeeds if HAProxy runs this configuration and listens on its addresses. Source: ss(8) */
 export const runsConfig = (input: Input, { revision }: ConfigText): string => {
   const { http, pg } = listeningOf(input)
   const sockets = [...http, ...pg, ...publishBinds(input.vars)].map((bind) => {

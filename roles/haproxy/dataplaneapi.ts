@@ -16,10 +16,10 @@ import type { HaproxyVars } from './vars.ts'
 
 const STATE = '/var/lib/dataplaneapi'
 
-/** `v2` or `v3`: the begin of each of its paths. Source: embedded_spec.go of each major version. */
+/** The prefix of the API's paths: `v2` or `v3`. Source: embedded_spec.go of each major version. */
 export const apiOf = (version: string): string => (atLeast(version, '3.0.0') ? 'v3' : 'v2')
 
-/** The Data Plane API, as a unit of its own. Source: the packages of github.com/haproxytech/dataplaneapi. */
+/** The Data Plane API, as a separate unit. Source: the packages of github.com/haproxytech/dataplaneapi. */
 export const dataplaneapi = (input: RoleInput<HaproxyVars>, configured: Resource): readonly Resource[] => {
   const { host, releases, vars, secrets } = input
   const release = releases('dataplaneapi', { haproxy: haproxyOn(host.facts, vars) })
@@ -47,7 +47,7 @@ export const dataplaneapi = (input: RoleInput<HaproxyVars>, configured: Resource
     directory('/etc/dataplaneapi'),
     settings,
     unit,
-    // where it cannot watch haproxy.cfg it would go on from what it read at its start, and undo what was written since
+    // if the API cannot watch haproxy.cfg, it keeps the version from its startup and would undo later changes
     service('dataplaneapi', {
       enabled: true,
       running: true,
@@ -62,5 +62,5 @@ export const dataplaneapi = (input: RoleInput<HaproxyVars>, configured: Resource
   ]
 }
 
-/** Without it: nothing of it runs. What is on the host stays. */
+/** Stops the API and leaves its files on the host. */
 export const noDataplaneapi = (): readonly Resource[] => [service('dataplaneapi', { enabled: false, running: false })]

@@ -13,7 +13,7 @@ export const publicBinds = (extra: string): readonly Port[] =>
   )
 
 const portAt = (endpoint: string): readonly Port[] => {
-  // others are sockets of the host, or files
+  // other endpoints are local sockets or files
   const found = /^(?:(?:ipv4|ipv6|tcp4|tcp6|tcp|(quic[46]|udp[46]?))@)?(.*):(\d+)(?:-(\d+))?$/.exec(endpoint)
   if (found === null) return []
   const [, udp, host = '', first, last] = found

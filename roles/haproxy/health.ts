@@ -15,7 +15,7 @@ import type { HaproxyVars } from './vars.ts'
 
 type Input = HealthInput<HaproxyVars>
 
-/** A script that may ask the Data Plane API: `api PATH`. */
+/** Wraps a script so that `api PATH` calls the Data Plane API. */
 export const askApi = (
   { vars, secrets }: Readonly<{ vars: HaproxyVars; secrets: Secrets }>,
   script: string,
@@ -60,7 +60,8 @@ const http = ({ host: own }: Input, bind: string): HealthCheck => {
   }
 }
 
-// Length 8, then the number that asks for TLS. Source: PostgreSQL, "Message Formats", SSLRequest: S, N, or E for an error
+// Length 8, then the code that requests TLS. The response is S, N, or E for an error. Source: PostgreSQL, "Message
+// Formats", SSLRequest
 const SSL_REQUEST = '\\0\\0\\0\\10\\4\\322\\26\\57'
 
 const postgresql = (bind: string): HealthCheck => {
@@ -92,7 +93,7 @@ const servers = ({ host }: Input, backend: string): HealthCheck => {
 
 const dataPlane = (input: Input): HealthCheck => ({
   name: 'Data Plane API',
-  // its version is not known here; the one of both that it has not answers 404
+  // the API version is unknown here, and the wrong path returns 404
   ask: askApi(input, 'api /v3/info 2>/dev/null || api /v2/info'),
   expect: 'its own version, as JSON',
   problem: 'the Data Plane API does not answer',

@@ -24,8 +24,9 @@ import { portsAreFree } from './publish/ports.ts'
 import { HaproxyVars } from './vars.ts'
 
 /**
- * HAProxy in front of CrateDB, whose instances it finds through Consul, and the Data Plane API. The configuration is
- * shared with the users of that API. Source: HAProxy configuration manual.
+ * HAProxy in front of CrateDB, and the Data Plane API. HAProxy finds CrateDB's instances through Consul. Users of the
+ * API may also change the configuration.
+ * Source: HAProxy configuration manual.
  */
 export default defineRole(
   'haproxy',
@@ -51,7 +52,8 @@ export default defineRole(
         enabled: true,
         running: true,
         keep: vars.keep,
-        // by a reload it goes over to another program, too, and loses no request. Source: haproxy's management.txt, 3; postinst of Debian
+        // a reload also switches to a new binary, without losing requests.
+        // Source: haproxy's management.txt, 3; postinst of Debian
         reloadOn: [...installed, configured, ...brought],
       }),
       ready('haproxy runs its configuration', {
@@ -81,14 +83,14 @@ export default defineRole(
       [DNS_TOKEN]: 'given',
       [LOGIN]: 'password',
       [LOGIN_SALT]: 'salt',
-      // of servers alone: it lets hosts share certificates
+      // only on servers, to create the token with which hosts share certificates
       'consul-management-token': 'uuid',
     },
     products: ({ dataplaneapi, dataplaneapiVersion }) => (dataplaneapi ? { dataplaneapi: dataplaneapiVersion } : {}),
   },
 )
 
-// Source: haproxy.service of Debian: -f $CONFIG, and this file of the environment wins over the unit's own value
+// The unit runs with -f $CONFIG, and /etc/default/haproxy overrides the unit's value. Source: Debian's haproxy.service
 const readsOurFile = precondition('haproxy reads haproxy.cfg', {
   check: `found=$(grep -hsE '^[[:space:]]*CONFIG=' /etc/default/haproxy | grep -vE '=["'\\'']?/etc/haproxy/haproxy.cfg["'\\'']?[[:space:]]*$')
 [ -z "$found" ] || { echo "/etc/default/haproxy says $found, so haproxy reads another file"; exit 1; }`,

@@ -13,7 +13,7 @@ type Input = Readonly<{ host: Host; cluster: Cluster; vars: HaproxyVars }>
 
 export type Listening = Readonly<{ http: readonly string[]; pg: readonly string[]; stats: string; api: string }>
 
-/** Pages and APIs follow `cluster.expose`; what applications use has its own lists. */
+/** Web UIs and APIs follow `cluster.expose`. `httpBind` and `pgBind` set the ports for applications. */
 export const listeningOf = ({ host, cluster, vars }: Input): Listening => {
   const isManaged = cluster.expose === 'management'
   const own = isManaged ? '*' : '127.0.0.1'
@@ -27,7 +27,7 @@ export const listeningOf = ({ host, cluster, vars }: Input): Listening => {
 
 type Endpoint = Readonly<{ address: string; port: string }>
 
-/** Address and port of a `bind`; all addresses are `*`. */
+/** Splits a `bind` into address and port. Any wildcard address becomes `*`. */
 export const endpointOf = (bind: string): Endpoint => {
   const [, address = '', port = ''] = /^(\S+):(\d+)/.exec(bind) ?? []
   return { address: /^(\*|0\.0\.0\.0|\[::\])$/.test(address) ? '*' : address, port }
@@ -116,8 +116,9 @@ const clashes = (input: Input): readonly Finding[] => {
 }
 
 /**
- * How CrateDB answers `GET /` while it lives: a client without a password sees nothing else. Whether it is ready is
- * known to Consul, which names no others. Source: docs/roles/crate.md
+ * The statuses that a running CrateDB returns for `GET /`. A client without a password sees nothing else. Consul checks
+ * readiness and lists only ready nodes.
+ * Source: docs/roles/crate.md
  */
 export const aliveAs = ({ authentication }: CrateSettings): readonly string[] =>
   authentication === 'none' ? ['200'] : ['200', '401']

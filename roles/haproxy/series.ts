@@ -1,10 +1,13 @@
 import type { Facts } from '../../core/index.ts'
 import type { HaproxyVars } from './vars.ts'
 
-/** From which release on a distribution has HAProxy 3. Source: packages.debian.org and packages.ubuntu.com, haproxy */
+/**
+ * The first release of each distribution with HAProxy 3.
+ * Source: packages.debian.org and packages.ubuntu.com, haproxy
+ */
 const HAPROXY_3 = { debian: 13, ubuntu: 25 }
 
-/** The host's version of HAProxy: from the vars, the repository's name, or the distribution. */
+/** The host's HAProxy version, from the vars, the repository's name or the distribution. */
 export const haproxyOn = ({ os }: Pick<Facts, 'os'>, { version, aptSource }: HaproxyVars): string => {
   if (version !== undefined) return version.replace(/^\d+:/, '')
   const named = /haproxy-(\d+\.\d+)|-(\d+\.\d+)$/.exec(`${aptSource?.uri} ${aptSource?.suite}`)

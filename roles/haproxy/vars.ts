@@ -15,9 +15,9 @@ const aptSource = z.strictObject({
   uri: z.url({ protocol: /^https?$/ }),
   suite: z.string().min(1),
   components: z.array(z.string()).default(['main']),
-  /** A file of this project. */
+  /** A file in this project. */
   key: z.string().min(1),
-  /** One, or several of which each is trusted. */
+  /** One or more trusted fingerprints. */
   fingerprint: z.union([z.string().min(40), z.array(z.string().min(40)).min(1)]),
 })
 

@@ -5,7 +5,7 @@ import { LogsVars } from './vars.ts'
 const DROP_INS = '/etc/systemd/journald.conf.d'
 const CONF = `${DROP_INS}/90-caravan-logs.conf`
 
-/** How much the journal keeps, and where its lines are sent. Source: journald.conf(5) */
+/** The journal's size limits, and log forwarding. Source: journald.conf(5) */
 export default defineOptionalRole(
   'logs',
   LogsVars,

@@ -4,14 +4,14 @@ export const CONFIG = '/etc/caravan-monitoring'
 export const READABLE = { group: 'prometheus', mode: '0640' }
 
 type Daemon = Readonly<{
-  /** Of the package, its program and its unit. */
+  /** The name of the package, the program and the unit. */
   name: string
   /** Default: /usr/bin/NAME. */
   program?: string
   flags: readonly string[]
   /** The unit does not start without this file. */
   config: string
-  /** The directory that it writes. */
+  /** The directory that the daemon writes to. */
   data?: string
   /** MiB. */
   memory?: number
@@ -22,7 +22,7 @@ export const unitOf = (options: Daemon): Resource =>
     content: template('monitoring/caravan-daemon.service.ejs', options),
   })
 
-/** A program of the distribution with our unit. The unit comes first, because that of the package listens publicly. */
+/** A distribution package with our unit. The unit is installed first, because the package's unit listens publicly. */
 export const daemon = (
   options: Daemon,
 ): Readonly<{ check: Resource; unit: Resource; installed: readonly Resource[] }> => {

@@ -19,7 +19,7 @@ const NAME = 'prometheus-node-exporter'
 const COLLECTOR = '/usr/local/lib/caravan/collect-metrics'
 const TEXTS = '/run/caravan-metrics'
 
-// Containers come and go, and each would leave series of its mounts and interfaces. Source: node_exporter's README
+// Each short-lived container would leave series for its mounts and interfaces. Source: node_exporter's README
 const COLLECTORS = [
   'cpu',
   'diskstats',
@@ -45,7 +45,7 @@ const FLAGS = [
   '--collector.netdev.device-exclude=^(lo$|veth)',
 ]
 
-/** The node exporter, and a script for what no program exports: leaders, certificates, backups and CrateDB. */
+/** The node exporter, and a script for metrics that no program exports: leaders, certificates, backups and CrateDB. */
 export const exporter = ({ host, vars }: RoleInput<MonitoringVars>): readonly Resource[] => {
   const address = `${host.privateIp}:${PORTS.node}`
   const { check, unit, installed } = daemon({

@@ -11,7 +11,7 @@ import { MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
 const runsPrometheus = (host: Host, hosts: readonly Host[]): boolean =>
   prometheusHosts(hosts).some(({ name }) => name === host.name)
 
-/** Metrics and alerts. The roles of Consul, CoreDNS, Docker and HAProxy turn on their own metrics. */
+/** Metrics and alerts. The consul, coredns, docker and haproxy roles enable their own metrics. */
 export default defineOptionalRole(
   'monitoring',
   MonitoringVars,

@@ -71,7 +71,7 @@ export const noPrometheus = (): Resource =>
     files: [PROMETHEUS_YML, ALERTMANAGER_YML, RULES, FINDER, TOKEN_FILE],
   })
 
-/** Asks the Prometheus on `server` about `host`. Fails with the programs whose metrics are missing. */
+/** Queries the Prometheus on `server` about `host`. Fails with the programs whose metrics are missing. */
 export const scrapes = (server: Host, host: Host, programs: readonly string[] = PROGRAMS): string => `
 up=$(${curl(`http://${server.privateIp}:${PORTS.prometheus}/api/v1/query?query=${encodeURIComponent(`up{instance="${host.name}"}==1`)}`)}) || exit
 missing=

@@ -11,9 +11,9 @@ type Alert = Readonly<{ alert: string; expr: string; summary: string; fix: strin
 const HOST = '{{ $labels.instance }}'
 const FREE = 'node_filesystem_avail_bytes / node_filesystem_size_bytes'
 
-/** The rule file. Source: Prometheus' documentation, "Alerting rules" */
+/** Source: Prometheus' documentation, "Alerting rules" */
 export const rulesOf = (input: Input) => {
-  // Consul forgets a node that is gone, and the inventory does not
+  // Consul drops a node that is gone, so the expected hosts come from the inventory
   const expected = input.hosts
     .filter(isMonitored)
     .map(({ name }) => ({ record: 'caravan_host', expr: 'vector(1)', labels: { instance: name } }))

@@ -6,7 +6,7 @@ import { METRICS_SERVICE, type MonitoringVars } from './vars.ts'
 export const FINDER = '/usr/local/lib/caravan/find-targets'
 export const TOKEN_FILE = `${CONFIG}/consul-token`
 
-/** A service that keeps `hosts.json` and `services.json` in this directory. */
+/** A service that keeps `hosts.json` and `services.json` in `directory` up to date. */
 export const targetFinder = ({ secrets, vars }: RoleInput<MonitoringVars>, directory: string): readonly Resource[] => {
   const data = { directory, service: METRICS_SERVICE, tokenFile: TOKEN_FILE, seconds: vars.scrapeSeconds }
   const script = file(FINDER, { content: template('monitoring/find-targets.sh.ejs', data) })

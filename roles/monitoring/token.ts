@@ -31,7 +31,7 @@ export const scrapeToken = ({ host, secrets }: Input): readonly Resource[] => {
   )
 }
 
-/** For a host without monitoring. The token stays while another host has it. */
+/** For a host without monitoring. The token stays while any other host is monitored. */
 export const noScrapeToken = (input: Input): readonly Resource[] => {
   const { host, hosts, secrets } = input
   if (!isServer(host) || hosts.some(isMonitored)) return scrapeToken(input)

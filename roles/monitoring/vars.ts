@@ -49,7 +49,7 @@ export const METRICS_SERVICE = 'caravan-metrics'
 
 export const isMonitored = (host: Host): boolean => isEnabled(MonitoringVars, host.vars.monitoring)
 
-/** Where a program serves its metrics. Undefined: the host is not monitored. */
+/** Undefined if the host is not monitored. */
 export const metricsAddress = (host: Host, program: keyof typeof PORTS): string | undefined =>
   isMonitored(host) ? `${host.privateIp}:${PORTS[program]}` : undefined
 

@@ -8,7 +8,7 @@ const NetplanVars = z.strictObject({
 })
 
 /**
- * Name servers of the public interface by netplan, for what reads them there and not from systemd-resolved.
+ * Sets the public interface's name servers in netplan, for programs that read them there and not from systemd-resolved.
  * Source: netplan-yaml(5), "nameservers"
  */
 export default defineRole(

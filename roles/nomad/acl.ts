@@ -8,9 +8,9 @@ import { NomadVars } from './vars.ts'
 import { workloads } from './workloads.ts'
 
 /**
- * The second half of the role nomad, for when the servers are a cluster: its access control, and that of its clients and
- * workloads in Consul. The management token is made by us, so that nothing has to be
- * read back. Source: Nomad's "ACL" API.
+ * The second half of the nomad role, which runs after the servers form a cluster. It sets up Nomad's ACLs, and Consul's
+ * ACLs for clients and workloads. Caravan generates the management token, so it does not have to read it back.
+ * Source: Nomad's "ACL" API.
  */
 export const accessControl = defineRole(
   'nomad',
@@ -31,14 +31,14 @@ export const accessControl = defineRole(
   { secrets: nomadSecrets, products: ({ version }) => ({ nomad: version }) },
 )
 
-/** Both in one play, for lists of plays that lack `nodesOfServers`. */
+/** `accessControl` and `nodesOfServers` in one play, for lists of plays that lack `nodesOfServers`. */
 export default {
   ...accessControl,
   resources: (input) => [...accessControl.resources(input), ...nodesOfServers.resources(input)],
 } as typeof accessControl
 
-// A token that Nomad does not know is refused with 403, before and after others bootstrapped it; only before it is the
-// bootstrap taken.
+// Nomad returns 403 for an unknown token, both before and after a foreign bootstrap. Our bootstrap succeeds only
+// before.
 const bootstrap = (secrets: Secrets) =>
   http('management token of nomad', {
     ...asManager(secrets),
@@ -66,7 +66,7 @@ operator {
 }
 `
 
-/** A policy for the tokens of people who look, and change nothing. */
+/** A read-only policy for people's tokens. */
 const readers = (secrets: Secrets) => {
   const policy = { Name: 'reader', Description: 'Reads everything, and changes nothing', Rules: RULES }
   return http('acl policy reader of nomad', {

@@ -1,18 +1,18 @@
 import { file, type Resource } from '../../core/index.ts'
 
-/** A program that the unit starts before a client. */
+/** The unit runs this script before it starts a client. */
 export const AFTER_BOOT = '/usr/local/lib/caravan/nomad-after-boot'
 
 /**
- * What Nomad does wrong after a boot, and this keeps from it, once for each boot:
- *
- * - It reattaches to its plugins by the numbers that their processes had, and kills any process with such a number: an own
- *   container, or itself. So new numbers are moved far away from those that a boot gives out, and the next boot has none
- *   of them. Source: hashicorp/go-plugin, reattach, before 1.7.0, which came with Nomad 1.10
- * - Docker starts the containers that hold the network of an allocation, but only Nomad can give them one, and it does not
- *   look: the allocation then runs and cannot be reached. Without these containers, and the addresses that are still booked
- *   for them, it makes both anew. From 1.9.5 on it looks. Source: hashicorp/nomad, drivers/docker/network.go, CreateNetwork;
- *   client/allocrunner/network_hook.go, Prerun; containernetworking/plugins, plugins/ipam/host-local/backend/disk
+ * Works around two Nomad bugs, once per boot:
+ * - Nomad reattaches to its plugins by their old PIDs and kills any process with such a PID, even its own container or
+ *   itself. The script moves new PIDs far above the range that a boot uses, so the next boot does not reuse them.
+ *   Source: hashicorp/go-plugin, reattach, before 1.7.0, which came with Nomad 1.10
+ * - Docker restarts the containers that hold an allocation's network, but only Nomad can configure that network. Nomad
+ *   before 1.9.5 does not check it, so the allocation runs but is unreachable. The script removes these containers and
+ *   their address reservations, and Nomad recreates both. Source: hashicorp/nomad, drivers/docker/network.go,
+ *   CreateNetwork; client/allocrunner/network_hook.go, Prerun; containernetworking/plugins,
+ *   plugins/ipam/host-local/backend/disk
  */
 export const afterBoot = (): Resource => file(AFTER_BOOT, { content: SCRIPT, mode: '0755' })
 

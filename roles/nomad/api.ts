@@ -1,10 +1,9 @@
 import type { Secrets } from '../../core/index.ts'
 import { CA_FILE } from './files.ts'
 
-/** Nomad's API on a host. Source: Nomad's "HTTP API" reference. */
+/** Nomad's local API. Source: Nomad's "HTTP API" reference. */
 export const API = { url: 'https://127.0.0.1:4646', ca: CA_FILE } as const
 
-/** The same, with the management token. */
 export const asManager = (secrets: Secrets) => ({
   ...API,
   tokenHeader: 'X-Nomad-Token',
@@ -12,7 +11,7 @@ export const asManager = (secrets: Secrets) => ({
 })
 
 /**
- * The same, as the node of the host itself: by its own secret, which is the host's already, it may read itself.
+ * Authenticates as the host's own node. The node's secret is already on the host and allows it to read itself.
  * Source: hashicorp/nomad, client/client.go (nodeID) and nomad/node_endpoint.go (GetNode)
  */
 export const asOwnNode = {
@@ -21,9 +20,9 @@ export const asOwnNode = {
   tokenFile: '/opt/nomad/data/client/secret-id',
 } as const
 
-/** Asks for the host's own node, as the servers know it. */
+/** Requests the servers' view of the host's own node. */
 export const ASK_NODE = 'read -r id </opt/nomad/data/client/client-id; api "/v1/node/$id"'
 
-/** A command that asks for what needs no token, and prints the answer. */
+/** A command that requests a path without a token and prints the response. */
 export const asking = (path: string): string =>
   `curl -q -sS --fail --noproxy '*' --max-time 9 --cacert ${API.ca} '${API.url}${path}'`

@@ -3,14 +3,14 @@ import { asManager } from './api.ts'
 import { templatesWithoutIdentity } from './consul-readers.ts'
 import { JOIN } from './files.ts'
 
-/** Between servers. */
+/** The RPC port of servers. */
 export const PORT = 4647
 const addressOf = ({ privateIp }: Host): string => `${privateIp}:${PORT}`
 
 /**
- * The servers of Nomad. Whom a server takes for the leader needs no token; who is a voter does, so that until ACLs are
- * bootstrapped the peers of the leader stand for its voters. At a first boot they are the same; a server that joins
- * later is a peer some seconds before it has a vote, and by then there are ACLs.
+ * The Nomad servers. Reading the leader needs no token, but reading the voters does. Until ACLs are bootstrapped, the
+ * leader's peers count as voters. At the first boot both sets are equal. A server that joins later is a peer some
+ * seconds before it can vote, but by then ACLs exist.
  * Source: Nomad's HTTP API, "Status" and "Operator".
  */
 export const nomadCluster: ClusterRole = {
@@ -18,7 +18,7 @@ export const nomadCluster: ClusterRole = {
   unit: 'nomad.service',
   sign: JOIN,
   within: 180,
-  // `stale`: by its own knowledge and at once, where it would ask the leader, and wait for one
+  // `stale`: the server responds at once from its own state, and does not wait for a leader
   observe: (_, secrets) =>
     withApi(
       'how healthy a server of nomad is',
@@ -54,12 +54,12 @@ api /v1/agent/members`,
     message: 'templates of these jobs cannot read Consul',
     hint: 'add `consul {}` to their groups, and submit them again after the upgrade: docs/roles/nomad.md',
   },
-  // by its address only in Raft's older protocol
+  // only Raft's older protocol removes a peer by address
   removeVoter: (address) =>
     `nomad operator raft remove-peer -peer-id=$(nomad operator raft list-peers | awk '$3 == "${address}:${PORT}" { print $2 }')`,
   forgetMember: (name) => `nomad server force-leave -prune ${name}`,
-  // Which server is asked does not matter, so long as it is alive. Nomad before 1.7 cannot hand over; there an
-  // election follows the restart.
+  // Any running server accepts the request. Nomad before 1.7 cannot transfer leadership, so an election follows the
+  // restart.
   handOver: (host, secrets) =>
     withApi(
       'hand over the lead of nomad',
@@ -85,7 +85,7 @@ const parsed = (line: string): unknown => {
 
 type RaftServer = Readonly<{ Address?: unknown; Voter?: unknown }>
 
-/** The private addresses of the voters: of the servers in Raft's configuration, or of all peers. */
+/** The voters' private addresses, from Raft's configuration or from the list of peers. */
 const votersAmong = (reported: unknown): readonly string[] | undefined => {
   const { Servers: servers } = (reported ?? {}) as { Servers?: unknown }
   if (!Array.isArray(reported) && !Array.isArray(servers)) return undefined

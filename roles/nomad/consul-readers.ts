@@ -1,13 +1,13 @@
 import { atLeast, type Secret, type Secrets, withApi } from '../../core/index.ts'
 import { asManager } from './api.ts'
 
-/** What a template reads Consul by. Source: hashicorp/consul-template, docs/templating-language.md */
+/** The template functions that read Consul. Source: hashicorp/consul-template, docs/templating-language.md */
 const FUNCTIONS =
   'caLeaf|caRoots|connect|datacenters|exportedServices|key|keyExists|keyExistsGet|keyOrDefault|ls|nodes?|partitions|peerings|safeLs|safeTree|services?|tree'
 
 /**
- * The jobs with a template that reads Consul and no identity for it, one a line. Up to 1.9 it reads by the token of its node;
- * from 1.10 on it gets nothing, and its task never starts again.
+ * Lists the jobs whose templates read Consul without an identity, one per line. Up to Nomad 1.9, such a template uses
+ * its node's token. From 1.10 on it gets no data, and its task never starts again.
  * Source: Nomad's upgrade guide, 1.10.0; hashicorp/nomad, client/allocrunner/taskrunner/template_hook.go
  */
 export const templatesWithoutIdentity = (secrets: Secrets, from: string, to: string): Secret | undefined =>

@@ -24,19 +24,20 @@ const grants = {
   },
 } as const
 
-/** From here on workloads have an identity, which Consul takes for a token; before, servers make their tokens. */
+/** From 1.10 on, workloads exchange their identity for a Consul token. Before, the servers create these tokens. */
 export const hasIdentities = (version: string): boolean => atLeast(version, '1.10.0')
 
 /**
- * What agents of Nomad may do in Consul. A token for a service may write it on any node, so those that clients have
- * no business with are left out. Source: Nomad's documentation of 1.6 and 1.10, "Consul ACL"; its changelog, GH-25217
+ * The Consul rules for Nomad's agents. A token for a service may write that service on any node, so clients cannot
+ * write the services `consul` and `nomad`.
+ * Source: Nomad's documentation of 1.6 and 1.10, "Consul ACL"; its changelog, GH-25217
  */
 export const rulesFor = (agents: Agents, version: string, keys: readonly string[] = []): string =>
   [
     'agent_prefix "" { policy = "read" }',
     'node_prefix "" { policy = "read" }',
     'service_prefix "" { policy = "write" }',
-    // without identities the template of a job reads by the token of its node, which may be a server
+    // without identities, a job's template uses the token of its node, which may be a server
     ...(hasIdentities(version) ? [] : keyRules(keys)),
     ...(agents === 'clients'
       ? ['service "consul" { policy = "read" }', 'service "nomad" { policy = "read" }']
@@ -44,11 +45,10 @@ export const rulesFor = (agents: Agents, version: string, keys: readonly string[
     '',
   ].join('\n')
 
-/** Rules that allow reading the keys with these prefixes. */
 export const keyRules = (keys: readonly string[]): readonly string[] =>
   keys.map((key) => `key_prefix "${key}" { policy = "read" }`)
 
-/** The policy and the token of Nomad's servers, or of its clients. `keys`: see `keyRules`. */
+/** The Consul policy and token of Nomad's servers or clients. `keys`: the key prefixes that jobs may read. */
 export const granted = (
   agents: Agents,
   secrets: Secrets,
@@ -69,7 +69,7 @@ export const granted = (
   ]
 }
 
-/** Before any server of Nomad starts: its token. */
+/** Creates the servers' Consul token before any Nomad server starts. */
 export default defineRole(
   'nomad',
   NomadVars,

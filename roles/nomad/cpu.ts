@@ -1,18 +1,18 @@
 import { atLeast, type HostWithFacts, packages, type Resource } from '../../core/index.ts'
 
-/** MHz of each CPU where the kernel does not say. QEMU writes it into a machine's SMBIOS, also at Hetzner (CAX). */
+/** MHz per CPU if the kernel reports no speed. QEMU writes this value into SMBIOS, also at Hetzner (CAX). */
 const USUAL = 2000
 
 /**
- * Whether a client asks a machine's SMBIOS for the speed of its CPUs, by dmidecode. Before 1.7 it asks the kernel alone, and
- * takes all CPUs together for 1000 MHz where that one does not know.
+ * From 1.7 on, a client reads the CPU speed from SMBIOS with dmidecode. Older clients use only the kernel, and assume
+ * 1000 MHz in total if it reports no speed.
  * Source: hashicorp/nomad, client/fingerprint/cpu.go at v1.6.2, client/lib/numalib/detect_linux.go since v1.7.0
  */
 const asksSmbios = (version: string): boolean => atLeast(version, '1.7.0')
 
-/** What a client needs to know its CPUs. */
+/** The packages that a client needs to detect its CPUs. */
 export const cpuTools = (version: string): readonly Resource[] => packages(asksSmbios(version) ? ['dmidecode'] : [])
 
-/** MHz of all CPUs together, where a client cannot know them; undefined: it does. */
+/** The total MHz of all CPUs. Undefined if the client can detect it. */
 export const totalCompute = ({ facts }: HostWithFacts, version: string): number | undefined =>
   facts.cpuSpeed || asksSmbios(version) ? undefined : facts.cpus * USUAL

@@ -28,17 +28,17 @@ type Node = Readonly<{
   Address: string
   Status: string
   SchedulingEligibility: string
-  /** The higher, the later it registered. */
+  /** Higher for a node that registered later. */
   CreateIndex: number
 }>
 
 const nodeIn = (have: HttpHave | undefined, name: string): string =>
   (have?.kind === 'present' ? (have.body as unknown as readonly Node[]) : []).find((one) => one.Name === name)?.ID ?? ''
 
-/** Seconds that jobs have to move elsewhere; then they are stopped. */
+/** Seconds that jobs have to migrate before they are stopped. */
 const MOVING = 300
 
-/** That no job runs on a host any more, before its agent stops. Source: Nomad's HTTP API, "Drain Node" */
+/** Drains a host before its agent stops. Source: Nomad's HTTP API, "Drain Node" */
 export const drainedNode = ({ name }: Host): Role =>
   defineRole(
     'nomad',
@@ -74,15 +74,19 @@ export const drainedNode = ({ name }: Host): Role =>
     { secrets: nomadSecrets },
   )
 
-/** That the servers have noticed that a host is gone. A play of its own: only then can it be seen what they know of it. */
+/**
+ * Waits until the servers notice that a host is gone. A separate play, because their state can only be probed
+ * afterwards.
+ */
 export const failedInNomad = (host: Host): Role =>
   defineRole('nomad', NomadVars, ({ secrets }) => onOne(noticedGone('nomad', asManager(secrets), host)), {
     secrets: nomadSecrets,
   })
 
 /**
- * That Nomad knows nothing of a host any more: no vote, no living or failed member, no node. For a server that stays, once
- * the agent of that host has stopped. `keepsNode`: with what runs there. Source: Nomad's HTTP API, "Operator: Raft", "Force Leave Agent", "Purge Node"
+ * Removes a host's vote, its alive or failed member, and its node from Nomad. Runs on a remaining server, after the
+ * host's agent has stopped. `keepsNode`: keeps the node and its allocations.
+ * Source: Nomad's HTTP API, "Operator: Raft", "Force Leave Agent", "Purge Node"
  */
 export const removedFromNomad = ({ name, privateIp }: Host, { keepsNode = false } = {}): Role =>
   defineRole(
@@ -91,7 +95,7 @@ export const removedFromNomad = ({ name, privateIp }: Host, { keepsNode = false 
     ({ secrets }) => {
       const api = asManager(secrets)
       const vote = `${privateIp}:${PORT}`
-      // one that has left is listed for a day
+      // a member that has left stays listed for a day
       const isThere = ({ Addr, Status }: Members['Members'][number]) =>
         Addr === privateIp && (Status === 'alive' || Status === 'failed')
       return onOne(
@@ -99,7 +103,7 @@ export const removedFromNomad = ({ name, privateIp }: Host, { keepsNode = false 
           ...api,
           observe: '/v1/operator/raft/configuration',
           want: (reported: unknown) => !(reported as Raft).Servers.some(({ Address }) => Address === vote),
-          // by its address only in Raft's older protocol. Source: hashicorp/raft, api.go, RemovePeer
+          // only Raft's older protocol removes a peer by address. Source: hashicorp/raft, api.go, RemovePeer
           apply: (have) => {
             const reported = have?.kind === 'present' ? (have.body as unknown as Raft).Servers : []
             const id = reported.find(({ Address }) => Address === vote)?.ID ?? ''
@@ -134,8 +138,9 @@ export const removedFromNomad = ({ name, privateIp }: Host, { keepsNode = false 
   )
 
 /**
- * That Nomad has no node of a machine whose name and address another one has by now. What ran on the old one would be waited
- * for until its `lost_after`, up to a day, and takes its place only then. Source: Nomad's HTTP API, "List Nodes", "Purge Node"
+ * Purges the node of a machine whose name and address now belong to a new machine. Otherwise Nomad replaces the old
+ * allocations only after their `lost_after`, up to a day.
+ * Source: Nomad's HTTP API, "List Nodes", "Purge Node"
  */
 export const noFormerNodes: Role = defineRole(
   'nomad',
@@ -157,8 +162,8 @@ export const noFormerNodes: Role = defineRole(
   { secrets: nomadSecrets },
 )
 
-// Nomad may take the old one for ready up to five minutes after an election. Source: Nomad's configuration reference,
-// "failover_heartbeat_ttl"
+// Nomad may report the old node as ready for up to five minutes after an election.
+// Source: Nomad's configuration reference, "failover_heartbeat_ttl"
 const formerIn = (all: readonly Node[], name: string): Node | undefined => {
   const own = all.filter((one) => one.Name === name)
   return own.find((old) =>
@@ -169,11 +174,11 @@ const formerIn = (all: readonly Node[], name: string): Node | undefined => {
   )
 }
 
-/** A host without Nomad: its agent, its data with all that ran there, and all secrets that it had. */
+/** Stops Nomad and its tasks on a host, and deletes its data and secrets. */
 export const withoutNomad: Role = defineRole('nomad', NomadVars, () => [
   noTasks(),
   service('nomad', { enabled: false, running: false }),
-  // refused while something is still mounted in it: that would be deleted too
+  // fails while anything is mounted inside, because the mounted data would be deleted too
   absent(DATA, { recursive: true }),
   absent('/etc/nomad.d', { recursive: true }),
   absent(markPath('nomad')),
@@ -186,15 +191,15 @@ const noTasks = () =>
     run: END,
   })
 
-/** A host on which no task of Nomad runs, and no agent that would start one. */
+/** Stops all Nomad tasks on a host, and the agent that would restart them. */
 export const withoutTasks: Role = defineRole('nomad', NomadVars, () => [noTasks()])
 
-/** What a server has written down: all jobs, variables, the keys that open them, and tokens. */
+/** A server's state: all jobs, variables, encryption keys and tokens. */
 const SERVER = `${DATA}/server`
 
 /**
- * A host that was a server, and is not one any more, keeps nothing of what servers know. Its data is deleted only while the
- * others have a leader without it. Source: Nomad's HTTP API, "Read Leader"
+ * Deletes the server data of a former server, but only while the remaining servers have a leader.
+ * Source: Nomad's HTTP API, "Read Leader"
  */
 export const noServerOfNomad: Role = defineRole('nomad', NomadVars, () => [
   command('nomad keeps nothing of a server', {
@@ -207,7 +212,7 @@ rm -rf --one-file-system ${SERVER}`,
   absent(markPath('nomad')),
 ])
 
-/** An agent that keeps nothing of what its server was called. Its client goes on with its tasks once the next run starts it. */
+/** Deletes the agent's server identity. Its client resumes its tasks when the next run starts it. */
 export const namelessNomad: Role = defineRole('nomad', NomadVars, () => [
   command('nomad has forgotten its own name', {
     unless: `[ ! -e ${CONFIG} ]`,
@@ -217,8 +222,9 @@ export const namelessNomad: Role = defineRole('nomad', NomadVars, () => [
 ])
 
 /**
- * That no server remembers one that has left: once a minute the leader removes any server with its address. From 1.7 on
- * they forget it on request, before only by a restart. Source: nomad/leader.go (removeRaftPeer); GH-18463
+ * Makes all servers forget a server that has left. Otherwise the leader removes any server with that address once a
+ * minute. From 1.7 on, servers forget it on request. Older servers need a restart.
+ * Source: nomad/leader.go (removeRaftPeer); GH-18463
  */
 export const clearedFromNomad = ({ name }: Host): Role =>
   defineRole(

@@ -6,12 +6,12 @@ type Input = HealthInput<NomadVars>
 
 const CONSUL = 'consul.service.consul'
 const END = 'end of the first'
-/** Not the task's log, which Nomad cuts off when a task ends before its logger has caught up. */
+/** A file instead of the task's log, which Nomad truncates if a task ends before its logger catches up. */
 const ANSWERS = 'alloc/data/names'
 
 /**
- * Whether names resolve where it matters: in a container of a bridge-mode job with the `dns` block of our jobs. Only
- * servers may submit one, so each does it for itself and for its share of the other hosts.
+ * Checks DNS inside a container of a bridge-mode job with the same `dns` block as our jobs. Only servers may submit
+ * jobs, so each server checks itself and its share of the other hosts.
  */
 export const dnsInContainers = (input: Input): readonly HealthCheck[] => {
   const { host, hosts, vars } = input
@@ -37,7 +37,7 @@ const dnsInContainer = (input: Input, node: Host): HealthCheck => {
   }
 }
 
-/** The addresses that nslookup found. What stands before the first name is the server that it asked. */
+/** Parses nslookup's output. The address before the first name is the DNS server's. */
 const addressesIn = (text: string): readonly string[] => {
   const name = text.search(/^Name:/m)
   const found = name < 0 ? [] : text.slice(name).matchAll(/^Address[^:]*:\s*(\d+\.\d+\.\d+\.\d+)/gm)
@@ -58,7 +58,7 @@ ask "/v1/client/fs/cat/$id?path=${ANSWERS}"
 case $code:$answer in 200:?*) printf '%s\\n' "$answer" ;; *) printf 'it printed nothing: %s\\n' "$events" ;; esac
 ask '/v1/job/${job.ID}?purge=true' DELETE`
 
-/** Source: Nomad's "JSON job specification". Names and images hold no quote: see the schemas of inventory and vars. */
+/** The inventory and vars schemas allow no quotes in names and images. Source: Nomad's "JSON job specification". */
 const jobOf = ({ cluster, vars, image }: Input, host: Host) => ({
   ID: `caravan-check-${host.name}`,
   Name: `caravan-check-${host.name}`,

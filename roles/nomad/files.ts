@@ -26,15 +26,15 @@ const CONSUL = '/etc/nomad.d/consul.hcl'
 const SETTINGS = '/etc/nomad.d/settings.json'
 export const JOIN = '/etc/nomad.d/nomad-join.hcl'
 export const DATA = '/opt/nomad/data'
-/** The role storage writes it. */
+/** The storage role writes this file. */
 export const STORAGE = '/etc/nomad.d/storage.hcl'
 
 type Input = RoleInput<NomadVars>
 
-/** What the agent reads besides our own files. */
+/** The files that the agent reads besides this role's. */
 const besides = ({ vars }: Input): readonly string[] => [STORAGE, ...vars.keep.map((name) => `/etc/nomad.d/${name}`)]
 
-/** The directories of an agent. A client's data is root's alone. Source: Nomad's deployment requirements. */
+/** Only root may access a client's data. Source: Nomad's deployment requirements. */
 export const directories = (input: Input): readonly Resource[] => [
   noOthersIn('/etc/nomad.d', {
     role: 'nomad',
@@ -50,7 +50,7 @@ export const directories = (input: Input): readonly Resource[] => [
 /** Certificate and key of the agent, and the CA that all agents trust. Source: `nomad tls cert create`. */
 export const certificates = ({ host, cluster, secrets, vars }: Input): readonly Resource[] => {
   const ca = secrets.ca('nomad-ca')
-  // agents ask for this very name when they verify a server; one that is both has the server's
+  // agents require exactly this name when they verify a server. An agent that is both uses the server name
   const subject = `${isServer(host) ? 'server' : 'client'}.${vars.region}.nomad`
   return [
     file(CA_FILE, { content: ca.trusted }),
@@ -68,7 +68,7 @@ export const certificates = ({ host, cluster, secrets, vars }: Input): readonly 
   ]
 }
 
-/** The configuration that an agent restarts on. */
+/** The files whose changes restart the agent. */
 export const configuration = (input: Input): readonly Resource[] => {
   const { host, secrets, vars, releases, image } = input
   const content = template('nomad/nomad.hcl.ejs', {
@@ -79,7 +79,7 @@ export const configuration = (input: Input): readonly Resource[] => {
     privateIp: host.privateIp,
     http: listenOn(input).join(' '),
     server: isServer(host),
-    // without one the host is kept out of the run: see health.ts
+    // preflight rejects a host without a private interface: see health.ts
     interface: host.facts.privateInterface ?? 'none',
     volumes: volumesOf(input),
     journal: jobsLogToJournal(host),
@@ -90,7 +90,7 @@ export const configuration = (input: Input): readonly Resource[] => {
   return [
     file(CONSUL, { content: template('nomad/consul.hcl.ejs', { token, identities }) }),
     file(CONFIG, { content, mode: '0640', validate: VALIDATE, siblings: [CONSUL, JOIN, ...besides(input)] }),
-    // read after the others, so that it wins
+    // read last, so it overrides the other files
     file(SETTINGS, {
       content: `${JSON.stringify(vars.settings, null, 2)}\n`,
       mode: '0640',
@@ -103,7 +103,7 @@ export const configuration = (input: Input): readonly Resource[] => {
 // The whole directory, as the agent reads it. Source: `nomad config validate -help`.
 const VALIDATE = `/usr/local/bin/nomad config validate "\${1%/*}"`
 
-/** What an agent reads at its first start only. */
+/** Settings that matter only at an agent's first start. */
 export const joining = (input: Input): Resource => {
   const { host, hosts, secrets } = input
   const servers = serversOf(hosts)
@@ -140,24 +140,24 @@ export const unitFile = (input: Input): Resource => {
   })
 }
 
-/** Where the API listens. The first address is the one that Consul checks. */
+/** The API's listen addresses. Consul checks the first one. */
 const listenOn = ({ cluster, host }: Input): readonly string[] => [
   '127.0.0.1',
   host.privateIp,
   ...(cluster.expose === 'management' && host.facts.publicInterface !== undefined
-    ? // it is a pattern. Source: hashicorp/go-sockaddr, template
+    ? // the argument is a regular expression. Source: hashicorp/go-sockaddr, template
       [`{{ GetInterfaceIP "^${host.facts.publicInterface}$" }}`]
     : []),
 ]
 
 type Volume = NomadVars['hostVolumes'][string] & Readonly<{ name: string }>
 
-/** The host's volumes; one that wants a slot is not on a host that has none. */
+/** A host without a slot skips the volumes with `[slot]` in their name. */
 const volumesOf = ({ host: { slot }, vars }: Input): readonly Volume[] =>
   Object.entries(vars.client ? vars.hostVolumes : {}).flatMap(([name, volume]) =>
     name.includes('[slot]') && slot === undefined ? [] : [{ ...volume, name: name.replace('[slot]', `[${slot}]`) }],
   )
 
-/** They may be anywhere, also on a mount that others share: what is in them is nobody's to purge. */
+/** These directories may be anywhere, even on a shared mount, so they are never purged. */
 export const volumeDirectories = (input: Input): readonly Resource[] =>
   volumesOf(input).map(({ path, owner, group, mode }) => directory(path, { owner, group, mode, parents: true }))

@@ -15,7 +15,6 @@ import { CERTIFICATE } from './files.ts'
 import { pendingAllocations } from './pending.ts'
 import { containersOf, type NomadVars } from './vars.ts'
 
-/** What keeps a host from being an agent of Nomad, or makes it a poor one. */
 export const findings = ({ host, cluster, vars }: RoleInput<NomadVars>): readonly Finding[] => {
   const found: Finding[] = []
   if (host.facts.privateInterface === undefined)
@@ -41,7 +40,7 @@ export const findings = ({ host, cluster, vars }: RoleInput<NomadVars>): readonl
   return found
 }
 
-/** Containers would take the addresses of hosts, which nobody on this host could reach any more. */
+/** If the ranges overlap, containers take the addresses of hosts, which this host then cannot reach. */
 const sharedNetwork = (network: string, vars: NomadVars): readonly Finding[] => {
   const bridge = containersOf(vars)
   const first = (range: string) => range.split('/')[0] ?? ''
@@ -129,15 +128,16 @@ const node = ({ host }: Input): HealthCheck => {
 }
 
 /**
- * The forwarded ports. portmap has a table of nftables instead where it does not use iptables. Source: README.md of
- * CNI's portmap plugin, "Rule structure"
+ * Prints the forwarded ports. portmap uses an nftables table if it does not use iptables.
+ * Source: README.md of CNI's portmap plugin, "Rule structure"
  */
 const FORWARDED = `iptables -w 5 -t nat -S || exit
 ! /usr/sbin/nft list tables ip 2>/dev/null | grep -q ' cni_hostport$' || /usr/sbin/nft -n list table ip cni_hostport`
 
 /**
- * What Nomad gave the containers that run, by their environment, and what the kernel forwards. Nothing else of an
- * environment leaves the host. Source: hashicorp/nomad, client/taskenv/env.go
+ * Prints the ports that Nomad assigned to running containers, from their environment, and the kernel's forwarding
+ * rules. The rest of the environment never leaves the host.
+ * Source: hashicorp/nomad, client/taskenv/env.go
  */
 const PORTS = `ids=$(docker ps -q --filter label=com.hashicorp.nomad.alloc_id) || exit
 [ -z "$ids" ] || docker inspect -f '{{println "network" .HostConfig.NetworkMode}}{{range .Config.Env}}{{println .}}{{end}}' $ids |
@@ -158,7 +158,7 @@ const ports = ({ host }: Input): HealthCheck => ({
       .every((line) => /^\S+ \S+ ([\d.]+):\d+$/.exec(line)?.[1] === host.privateIp),
 })
 
-/** `web.web[0] http 10.33.0.2:23456` for each port. In the network of the host nothing has to be forwarded. */
+/** `web.web[0] http 10.33.0.2:23456` for each port. Containers in the host network need no forwarding. */
 const portsIn = (text: string): readonly string[] => {
   const forwarded = new Set([...text.matchAll(/\bdport (\d+) .*\bdnat /gi)].map(([, port]) => port))
   return text
@@ -174,7 +174,10 @@ const portsIn = (text: string): readonly string[] => {
     })
 }
 
-/** Where the kernel forwards them from: what Nomad says of a port is what it wants. Source: the portmap plugin of CNI. */
+/**
+ * Checks the kernel's forwarding rules, because Nomad reports only the intended address.
+ * Source: the portmap plugin of CNI.
+ */
 const privatePorts = ({ host }: Input): HealthCheck => ({
   name: 'ports are private',
   problem: 'containers have ports on public addresses',

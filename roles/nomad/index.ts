@@ -49,9 +49,9 @@ export default defineRole(
     const config = configuration(input)
     const unit = unitFile(input)
     const { version } = releases('nomad')
-    // from 1.8.0 to 1.10.0 systemd kills an agent that reloads: it does not say so
+    // from 1.8.0 to 1.10.0 the agent does not notify systemd of a reload, so systemd kills it
     const reloads = !atLeast(version, '1.8.0') || atLeast(version, '1.10.1')
-    // what the role storage offers is a file of its own, which is only watched here
+    // the storage role writes this file, and this role only watches it
     const offered = file(STORAGE, { content: '' })
     const restartOn = [binary, unit, ...config, offered]
     return [
@@ -98,14 +98,14 @@ export default defineRole(
   },
 )
 
-// by its packages Docker is stopped and started, and not restarted
+// package upgrades stop and start Docker instead of restarting it
 const startedWithDocker = (): readonly Resource[] => [
   directory('/etc/systemd/system/docker.service.wants'),
   symlink('/etc/systemd/system/docker.service.wants/nomad.service', '/etc/systemd/system/nomad.service'),
 ]
 
-// Its API may answer 500 as long as there is no leader: to wait for peers is the gate's work. Where a certificate was
-// replaced it shows that Nomad took it.
+// The API may return 500 until there is a leader, and the gate waits for that. This check also shows that Nomad loaded
+// a replaced certificate.
 const answers = (): Resource =>
   ready('nomad answers, with the certificate of its file', {
     check: `curl -q -sS -o /dev/null --noproxy '*' --cacert ${API.ca} '${API.url}/v1/status/leader?stale' || exit 1

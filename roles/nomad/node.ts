@@ -3,8 +3,9 @@ import { ASK_NODE, asOwnNode } from './api.ts'
 import { NomadVars } from './vars.ts'
 
 /**
- * Whether jobs can run on the host. Its node registers once there is a leader, so servers ask after their gate. A former
- * drain has other words for its status. Source: hashicorp/nomad, nomad/structs: Node, NodeStatus*, DriverInfo
+ * Waits until jobs can run on the host. A node registers only when there is a leader, so servers check after their
+ * gate. The status of a past drain uses other values, so it cannot match.
+ * Source: hashicorp/nomad, nomad/structs: Node, NodeStatus*, DriverInfo
  */
 export const nodeIsReady = (): Resource =>
   ready('nomad runs jobs here, by a healthy docker', {

@@ -4,24 +4,27 @@ import { PORT } from './cluster.ts'
 import { CONFIG, DATA, JOIN } from './files.ts'
 import type { NomadVars } from './vars.ts'
 
-/** For `docker ps`: containers of Nomad's tasks. */
+/** A `docker ps` filter for the containers of Nomad's tasks. */
 export const TASKS = '--filter label=com.hashicorp.nomad.alloc_id'
 
-/** Ends the agent, and its tasks, which would outlive it. Mounts of theirs are below its data. */
+/** Stops the agent and its tasks, which would outlive it. Unmounts their mounts in the data directory. */
 export const END = [
   'systemctl disable --now nomad',
   `docker ps -q ${TASKS} | xargs -r docker stop -t 120`,
   `docker ps -aq ${TASKS} | xargs -r docker rm -f`,
-  // what has written their logs
+  // ends the tasks' log writers
   'systemctl kill nomad',
-  // what is mounted in a mount goes first
+  // nested mounts first
   `findmnt -rno TARGET | grep ^${DATA}/ | tac | xargs -r umount`,
 ].join('; ')
 
-/** Removes the agent, unless something is still mounted in its data: that would be deleted too. For people. */
+/** A command for the user that removes the agent. It keeps the files if unmounting fails, to protect mounted data. */
 const WIPE = `${END} && rm -rf ${DATA} /etc/nomad.d`
 
-/** Whose agent is on the host. Source: hashicorp/nomad, command/agent/keyring.go, client/client.go, nomad/server.go */
+/**
+ * Detects a foreign agent on the host.
+ * Source: hashicorp/nomad, command/agent/keyring.go, client/client.go, nomad/server.go
+ */
 export const agentOwnership = ({ hosts, vars, secrets }: RoleInput<NomadVars>): Resource =>
   agent('nomad', {
     sign: JOIN,
@@ -36,7 +39,8 @@ export const agentOwnership = ({ hosts, vars, secrets }: RoleInput<NomadVars>): 
   })
 
 /**
- * What it is called: a client by its node, a server by the living member at its address, whose name ends in its region.
+ * Checks the agent's name. A client's name comes from its node. A server's name comes from the alive member at its
+ * address, without the region suffix.
  * Source: Nomad's HTTP API, "List Members", "Read Node"
  */
 export const agentIdentity = (input: RoleInput<NomadVars>): Resource => {
@@ -58,7 +62,7 @@ echo "$(field Name | sed 's/\\.[^.]*$//') $(field dc)"`,
       : withApi(
           asked,
           asOwnNode,
-          // networks and volumes of the node have names too; its own follows one of these, by the order of the keys
+          // networks and volumes have names too. The node's own name follows one of these keys, depending on key order
           `{ ${ASK_NODE}; } >/dev/null || exit
 datacenter=$(field Datacenter)
 answer=$(printf %s "$answer" | grep -oE '("ModifyIndex":[0-9]+|"Datacenter":"[^"]*"),"Name":"[^"]*"')

@@ -2,7 +2,9 @@ import { type HealthCheck, type HealthInput, isServer, serversOf, withApi } from
 import { asManager } from './api.ts'
 import type { NomadVars } from './vars.ts'
 
-/** Seconds without a sign of progress after which an allocation hangs. While Docker pulls an image it says so every 2 minutes. */
+/**
+ * Seconds without progress after which an allocation counts as stuck. An image pull reports progress every 2 minutes.
+ */
 const HANGS = 180
 
 type Reported = Readonly<{ DisplayMessage: string; Time: number }>
@@ -15,8 +17,8 @@ type Allocation = Readonly<{
 }>
 
 /**
- * Allocations that do not start, with Nomad's reason: a deployment reports them once, and a foreign job has none. Only servers
- * may ask, so each reports its own and its share of the other hosts.
+ * Reports allocations that do not start, with Nomad's reason. A deployment reports them only once, and a foreign job
+ * has none. Only servers may query this, so each server covers itself and its share of the other hosts.
  * Source: Nomad's HTTP API, "Allocations" and "Filtering"
  */
 export const pendingAllocations = ({ host, hosts, secrets }: HealthInput<NomadVars>): HealthCheck => {

@@ -2,12 +2,13 @@ import { command, http, onOne, type Resource, Secret, type Secrets, withApi } fr
 import { asManager } from './api.ts'
 import { DATA } from './files.ts'
 
-/** Gossip, as Nomad reports it: how many of its servers have a key. */
+/** The gossip keyring as Nomad reports it. `Keys` counts the servers that have each key. */
 type Keyring = Readonly<{ Keys: Readonly<Record<string, number | undefined>>; NumNodes: number }>
 
 /**
- * While the gossip key is being changed: all servers have both keys, send by the one in use, and at last forget the other.
- * No API reports the key that a server sends with. It is the first in its file. `servers`: how many there must be.
+ * Rotates the gossip key: all servers install both keys, encrypt with the current one, and finally remove the other. No
+ * API reports a server's primary key, but it is the first in the keyring file. `servers`: the required number of
+ * servers.
  * Source: hashicorp/nomad, command/agent/agent_endpoint.go; hashicorp/serf, serf/keymanager.go
  */
 export const gossipKeys = (secrets: Secrets, servers: number): readonly Resource[] => {
@@ -39,9 +40,9 @@ export const gossipKeys = (secrets: Secrets, servers: number): readonly Resource
 }
 
 /**
- * While the management token is being changed: the other value may do everything, too, and at last nothing. Nomad takes a
- * token that we made only when it is bootstrapped, and again only where its leader finds the number of the last time in a
- * file; so each server writes it, and removes it at once.
+ * Rotates the management token: the other value first gets all rights, and is finally deleted. Nomad accepts a token
+ * value from us only in a bootstrap. A second bootstrap requires the reset index in a file on the leader. Each server
+ * therefore writes that file and removes it right afterwards.
  * Source: Nomad's documentation, "Reset the ACL system"; hashicorp/nomad, nomad/acl_endpoint.go, Bootstrap
  */
 export const managementTokens = (secrets: Secrets): readonly Resource[] => {
@@ -66,7 +67,7 @@ export const managementTokens = (secrets: Secrets): readonly Resource[] => {
   ]
 }
 
-// As with the role's bootstrap: one that Nomad does not know is refused, or not found.
+// Nomad returns 403 or 404 for an unknown token.
 const ASK_SELF = 'ask /v1/acl/token/self\ncase $code in 403 | 404) exit 0 ;; esac\n'
 
 const bootstrapAgain = (token: Secret): string => `reset=${DATA}/server/acl-bootstrap-reset
@@ -82,14 +83,15 @@ done
 refused
 exit 1`
 
-/** Where the agent of Consul keeps what was registered with it, and by which token. */
+/** The Consul agent stores its registrations and their tokens here. */
 const REGISTERED = '/opt/consul/services /opt/consul/checks'
 
 /**
- * While the token by which Nomad speaks to Consul is being changed: Consul's agent keeps syncing each service with the
- * token that registered it, and Nomad registers none again for that. So the agent's own files get the token in use, which
- * it reads on a reload. The mark stays where a run was cut off in between.
- * Source: hashicorp/consul, agent/agent.go, reloadConfigInternal; hashicorp/nomad, command/agent/consul/service_client.go
+ * Rotates Nomad's Consul token. The Consul agent syncs each service with the token that registered it, and Nomad does
+ * not register services again for a new token. So this writes the current token into the agent's files and reloads the
+ * agent. The marker file stays if a run is interrupted between these steps.
+ * Source: hashicorp/consul, agent/agent.go, reloadConfigInternal; hashicorp/nomad,
+ * command/agent/consul/service_client.go
  */
 export const registeredByToken = (secrets: Secrets, name: 'consul-nomad-server-token' | 'consul-nomad-token') => {
   const other = secrets.other(name)

@@ -1,6 +1,6 @@
 import { type Host, isServer, type SecretKind } from '../../core/index.ts'
 
-/** Those that begin with `consul` are tokens of Consul. */
+/** The names that start with `consul` are Consul tokens. */
 export const nomadSecrets = {
   'nomad-gossip-key': 'key',
   'nomad-ca': 'ca',
@@ -10,5 +10,4 @@ export const nomadSecrets = {
   'consul-nomad-token': 'uuid',
 } as const satisfies Readonly<Record<string, SecretKind>>
 
-/** The token by which the agent of a host speaks to Consul. */
 export const consulTokenOf = (host: Host) => (isServer(host) ? 'consul-nomad-server-token' : 'consul-nomad-token')

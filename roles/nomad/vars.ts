@@ -71,11 +71,11 @@ const schema = z.strictObject({
     .meta({ description: 'A public name that status.mjs --deep resolves in a container' }),
 })
 
-/** The title lets other roles read them. */
+/** The title lets other roles read these vars. */
 export const NomadVars = schema.meta({ title: 'nomad' })
 export type NomadVars = z.infer<typeof NomadVars>
 
-/** The addresses of containers in bridge mode. Source: Nomad's client configuration, `bridge_network_subnet`. */
+/** The subnet of bridge-mode containers. Source: Nomad's client configuration, `bridge_network_subnet`. */
 export const containersOf = ({ settings }: Pick<NomadVars, 'settings'>): string => {
   const { bridge_network_subnet: own } = (settings.client ?? {}) as { bridge_network_subnet?: string }
   return own ?? '172.26.64.0/20'

@@ -6,8 +6,8 @@ const METHOD = 'nomad-workloads'
 const TASKS = 'nomad-tasks-default'
 
 /**
- * How workloads get a token of Consul by the identity that Nomad signs: a service to write itself, a task to read. Consul
- * asks the Nomad of its own host for the keys, so this comes after the servers of Nomad.
+ * Lets workloads exchange their Nomad identity for a Consul token. A service may register itself, and a task may read.
+ * Consul fetches the signing keys from the local Nomad, so this runs after the Nomad servers start.
  * Source: Nomad's documentation of 1.10, "Integrate Consul ACL"; consul's API, "ACL Auth Methods" and "Binding Rules"
  */
 export const workloads = (secrets: Secrets, keys: readonly string[]): readonly Resource[] => {
@@ -82,7 +82,10 @@ const bindingRule = (api: ReturnType<typeof consulApi>, rule: Rule): Resource =>
   })
 }
 
-/** A cluster that began before 1.7 signs by a key that Consul does not take; a new one is RSA. Source: Nomad's upgrade guide */
+/**
+ * A cluster created before 1.7 signs with a key type that Consul rejects. A new key is RSA.
+ * Source: Nomad's upgrade guide
+ */
 const signsByRsa = (secrets: Secrets): Resource =>
   http('nomad signs identities by RSA', {
     ...asManager(secrets),

@@ -17,7 +17,7 @@ import { KEYS, loginKeys, ROOT_KEYS } from './resource/login-keys.ts'
 const SUDOERS = '/etc/sudoers.d/caravan-people'
 const DROP_IN = 'zzz-caravan-people.conf'
 
-// Only root can write these keys, so a thief cannot add one. Source: sshd_config(5)
+// Only root can write these files, so a compromised account cannot add a key. Source: sshd_config(5)
 const SSHD = `# Written by Caravan.
 Match Group ${GROUP}
   AuthorizedKeysFile ${KEYS}/%u
@@ -30,7 +30,9 @@ export const PeopleVars = z.strictObject({})
 
 export const optional: RoleOptions<unknown> = { yieldsName: true, isOff: ({ cluster }) => cluster.people === undefined }
 
-/** Logins for the `people` of the inventory. Accounts come last, because the switch cannot restore a deleted one. */
+/**
+ * Logins for the inventory's `people`. Accounts come last, because the dead man's switch cannot restore a deleted one.
+ */
 export default defineRole(
   'people',
   PeopleVars,

@@ -4,7 +4,7 @@ import { asManager } from '../nomad/api.ts'
 import { optional, PeopleVars } from './index.ts'
 import { personalTokens, READER } from './resource/tokens.ts'
 
-/** A token of Consul and one of Nomad for each person. */
+/** A Consul token and a Nomad token for each person. */
 export default defineRole(
   'people',
   PeopleVars,

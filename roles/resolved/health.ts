@@ -1,12 +1,11 @@
 import type { HealthCheck, HealthInput } from '../../core/index.ts'
 
-/** The first half keeps D-Bus from starting one that is stopped. Source: resolvectl(1). */
+/** Without is-active, D-Bus would start a stopped systemd-resolved. Source: resolvectl(1). */
 export const resolves = (name: string): string =>
   `systemctl -q is-active systemd-resolved.service && resolvectl query --legend=no ${name}`
 
 const NOT_INSTALLED = 'systemd-resolved is not installed'
 
-/** Names that systemd-resolved must resolve for programs of the host. */
 export const resolvedHealth = ({
   hosts,
   vars,

@@ -13,7 +13,7 @@ import {
 import { resolvedHealth, resolves } from './health.ts'
 
 export const ResolvedVars = z.strictObject({
-  // an address in its place would always be "resolved"
+  // an IP address would always count as resolved
   publicName: z
     .string()
     .regex(/^([a-z\d]([a-z\d-]*[a-z\d])?\.)+[a-z]([a-z\d-]*[a-z\d])?$/i, 'must be a name such as example.com')
@@ -26,7 +26,8 @@ export const ResolvedVars = z.strictObject({
 })
 
 /**
- * Names of Consul for programs of the host, where it has systemd-resolved: its global server is the node's own CoreDNS.
+ * Lets programs on the host resolve Consul names. If systemd-resolved is installed, its global server becomes the
+ * node's CoreDNS.
  * Source: resolved.conf(5), systemd-resolved.service(8) "Protocols and routing".
  */
 export default defineRole(

@@ -3,7 +3,7 @@ import { command, type DeadMan, file, precondition, type Resource } from '../../
 
 export const DROP_INS = '/etc/ssh/sshd_config.d'
 
-/** A reload with an address that it cannot bind ends sshd. Open sessions survive a restart. */
+/** sshd exits on a reload if it cannot bind an address. Open sessions survive a restart. */
 const RESTART = 'systemctl reset-failed ssh.service; systemctl restart ssh.service'
 export const RELOAD = 'systemctl try-reload-or-restart ssh.service'
 
@@ -14,7 +14,7 @@ export const readsDropIns = (): Resource =>
     hint: `make this its first line: Include ${DROP_INS}/*.conf`,
   })
 
-/** A file of sshd and its reload. Two roles have such a file, so neither of them owns the service. */
+/** An sshd drop-in and its reload. Two roles have a drop-in, so neither owns the service. */
 export const dropIn = (name: string, content: string): readonly Resource[] => {
   const [path, stamp] = [`${DROP_INS}/${name}`, `/var/lib/caravan/${name}.loaded`]
   const state = `stat -c '%i %y' ${path}`
@@ -23,14 +23,14 @@ export const dropIn = (name: string, content: string): readonly Resource[] => {
     command(`sshd has loaded ${name}`, {
       unless: `echo '${createHash('sha256').update(content).digest('hex')}  ${path}' | sha256sum -c --status &&
   [ "$(${state})" = "$(cat ${stamp})" ]`,
-      // the reload only sends a signal, and the next connection must meet the new settings
+      // the reload only sends a signal, and the next connection must get the new settings
       run: `${RELOAD} && sleep 1 && mkdir -p /var/lib/caravan && ${state} >${stamp}`,
       within: '20s',
     }),
   ]
 }
 
-/** Puts these paths back unless a new connection becomes root. */
+/** Restores these paths unless a new connection gets root access. */
 export const restoring = (name: string, paths: readonly string[]): DeadMan => ({
   name,
   save: paths.map((path, index) => `[ ! -e ${path} ] || cp -a ${path} ${index}`).join('\n'),

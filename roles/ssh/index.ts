@@ -11,7 +11,7 @@ import {
 } from '../../core/index.ts'
 import { DROP_INS, dropIn, RELOAD, readsDropIns, restoring } from './drop-in.ts'
 
-// sshd takes the first value that it reads, so every foreign file comes before this one
+// sshd uses the first value that it reads, so foreign files take precedence over this one
 const NAME = 'zz-caravan.conf'
 const PATH = `${DROP_INS}/${NAME}`
 
@@ -65,7 +65,7 @@ const linesOf = ({ root, settings }: SshVars): readonly string[] =>
 
 const undo = restoring('ssh', [PATH])
 
-// The switch does not survive a reboot, so a boot removes a file that was not confirmed. Source: tmpfiles.d(5)
+// The dead man's switch does not survive a reboot, so a boot removes an unconfirmed file. Source: tmpfiles.d(5)
 const AT_BOOT = '/etc/tmpfiles.d/caravan-unconfirmed-ssh.conf'
 const deadMan: DeadMan = {
   ...undo,

@@ -1,7 +1,9 @@
-/** MiB at the beginning of a device that must be zeros before it may be formatted: more than any file system's first marks. */
+/**
+ * MiB at the start of a device that must be zero before formatting. This covers every file system's first signatures.
+ */
 const BLANK = 16
 
-/** Formats a device only without signatures and with zeros at its start. Other content stays. */
+/** Formats a device only if it has no signatures and starts with zeros. */
 export const blankOnly = (device: string, fsType: string) => {
   const known = `[ -n "$(timeout 10 blkid -p -o value -s TYPE -- ${device}; timeout 10 blkid -p -o value -s PTTYPE -- ${device})" ]`
   const zeros = `timeout 60 cmp -s -n ${BLANK * 1024 * 1024} ${device} /dev/zero`
@@ -15,7 +17,7 @@ mkfs.${fsType} -q ${device} </dev/null`,
 }
 
 /**
- * Makes the bare directory immutable, so that not even root writes to it while nothing is mounted there.
+ * Makes the empty mount point immutable, so that not even root can write to it while nothing is mounted.
  * Source: chattr(1), attribute i
  */
 export const bareIsSealed = (place: string) => ({
@@ -26,16 +28,16 @@ export const bareIsSealed = (place: string) => ({
 chattr +i -- '${place}'`,
 })
 
-/** Bytes at the end of a device that a file system may leave unused: less than its smallest group of blocks. */
+/** Bytes that a file system may leave unused at the end of a device. Less than its smallest block group. */
 const REMAINDER = 16 * 1024 * 1024
 
-/** Prints size and number of the blocks that a mounted file system has. Source: dumpe2fs(8), xfs_info(8) */
+/** Prints the block size and block count of a mounted file system. Source: dumpe2fs(8), xfs_info(8) */
 const blocksOf = (device: string, fsType: string, place: string): string =>
   fsType === 'xfs'
     ? `xfs_info '${place}' | sed -nE 's/^data .*bsize=([0-9]+) +blocks=([0-9]+),.*/\\1 \\2/p'`
     : `dumpe2fs -h ${device} 2>/dev/null | awk '/^Block count:/ { n = $3 } /^Block size:/ { print $3, n }'`
 
-/** Enlarges the file system after its device was enlarged. Programs go on using it. Source: resize2fs(8), xfs_growfs(8) */
+/** Grows the file system online after its device was enlarged. Source: resize2fs(8), xfs_growfs(8) */
 export const fillsDevice = (device: string, fsType: string, place: string) => ({
   unless: `
 mountpoint -q -- '${place}' || exit 0

@@ -1,7 +1,6 @@
 import type { HealthCheck } from '../../core/index.ts'
 import { fillsDevice } from './device.ts'
 
-/** Where a volume has its data, and on which device. */
 export type Stored = Readonly<{ path: string; device?: Readonly<{ name: string; fsType: string; place: string }> }>
 
 /** CrateDB puts no more shards on a disk that is 85 % full. Source: cluster.routing.allocation.disk.watermark.low */
@@ -28,7 +27,10 @@ ${device === undefined ? '' : larger(device)}`,
   judge: (answer, status) => status === 0 && /^\d/.test(answer),
 })
 
-/** A container keeps the directory that it started with, even after a run has made a new one. Source: proc_pid_mountinfo(5) */
+/**
+ * A container keeps the directory that it started with, even after a run recreates it.
+ * Source: proc_pid_mountinfo(5)
+ */
 const isNotDeleted = ({ path }: Stored): HealthCheck => ({
   name: `containers on ${path}`,
   // a request to its socket would start Docker

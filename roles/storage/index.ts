@@ -48,9 +48,10 @@ export const StorageVars = z
 type Volume = Readonly<{ name: string } & z.infer<typeof volume>>
 
 /**
- * Where stateful jobs keep their data: on each host with a slot a host volume `NAME[slot]`, which a job with `per_alloc`
- * asks for, so that an allocation and its data stay together. Source: https://developer.hashicorp.com/nomad/docs/
- * configuration/client#host_volume-block and …/job-specification/volume#per_alloc
+ * Volumes for stateful jobs. Each host with a slot offers a host volume `NAME[slot]`. A job requests it with
+ * `per_alloc`, so an allocation stays with its data.
+ * Source: https://developer.hashicorp.com/nomad/docs/configuration/client#host_volume-block and
+ * …/job-specification/volume#per_alloc
  */
 export default defineRole(
   'storage',
@@ -62,7 +63,7 @@ export default defineRole(
     return [
       directory(VOLUMES, {}),
       ...volumes.flatMap(prepared),
-      // as the role nomad has it; its service restarts on this file
+      // the same mode as in the nomad role, which restarts Nomad when storage.hcl changes
       directory('/etc/nomad.d', { mode: '0750' }),
       file('/etc/nomad.d/storage.hcl', {
         content: template('storage/storage.hcl.ejs', { volumes: offered }),
@@ -80,7 +81,7 @@ export default defineRole(
 
 const placeOf = ({ name, path }: Volume): string => path ?? `${VOLUMES}/${name}`
 
-/** On a device the data is below the mount point: where nothing is mounted, that directory does not exist. */
+/** On a device, the data is in a subdirectory of the mount point, so it is missing while nothing is mounted. */
 export const dataOf = (volume: Volume): string =>
   volume.device === undefined ? placeOf(volume) : `${placeOf(volume)}/data`
 
@@ -98,7 +99,7 @@ const prepared = (volume: Volume): readonly Resource[] => {
     group: volume.group,
     mode: volume.mode,
     parents: true,
-    // a path that somebody chose may hold more than the data of the cluster, unless it has a device of its own
+    // a custom path may also hold foreign data, unless it has its own device
     purge: volume.device !== undefined || volume.path === undefined,
   })
   const { device, fsType } = volume
@@ -111,7 +112,7 @@ const prepared = (volume: Volume): readonly Resource[] => {
     mount(place, {
       source: device,
       fsType,
-      // Source: systemd.mount(5): without nofail a volume that is gone would keep the host from booting
+      // without nofail, a missing volume would block the boot. Source: systemd.mount(5)
       options: ['discard', 'nofail', 'x-systemd.before=nomad.service'],
       pass: fsType === 'ext4' ? 2 : 0,
     }),

@@ -3,7 +3,7 @@ import { defineOptionalRole, directory, file, leftovers, packages, service, temp
 const UNIT = '/etc/systemd/system/caravan-updates'
 const NEEDRESTART = '/etc/needrestart/conf.d'
 
-/** Their upgrades restart a program, or reload a network setting, that a rollout changes host by host. */
+/** Upgrading these packages restarts a program or reloads network settings. A rollout must do that host by host. */
 const GUARDED = [
   ...['docker', 'containerd', 'runc', 'consul', 'nomad', 'haproxy', 'nftables', 'netplan', 'libnetplan'],
   ...['systemd', 'libsystemd', 'libpam-systemd', 'libnss-systemd', 'libnss-resolve', 'udev', 'libudev'],
@@ -32,7 +32,7 @@ export default defineOptionalRole(
       file('/etc/apt/apt.conf.d/90caravan-updates', {
         content: template('updates/caravan-updates.conf.ejs', { except: [...GUARDED, ...vars.except] }),
       }),
-      // on Ubuntu it restarts every service that uses an upgraded library
+      // on Ubuntu, needrestart would restart every service that uses an upgraded library
       directory(NEEDRESTART, { parents: true }),
       file(`${NEEDRESTART}/caravan.conf`, { content: "# Written by Caravan.\n$nrconf{restart} = 'l';\n" }),
       ...packages([{ name: 'unattended-upgrades', minimal: true }]),

@@ -8,12 +8,12 @@ import { insideTask } from '../../../core/resources/nomad/container.ts'
 import { checkNomadName, type NomadAccess, nomadAccess } from '../../../core/resources/nomad/nomad.ts'
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
 
-/** How Nomad is reached, which is asked whose container it is; and what the user is. */
+/** Access to Nomad is needed to check which job a container belongs to. */
 export type CrateUserOptions = NomadAccess &
   Readonly<{
-    /** The job of Nomad that is CrateDB, in the namespace `default`. */
+    /** CrateDB's Nomad job, in the namespace `default`. */
     job: string
-    /** Its task whose container is a node of CrateDB. */
+    /** The task that runs a CrateDB node. */
     task: string
     password: Secret
   }>
@@ -22,11 +22,11 @@ export type CrateUserWant = Readonly<{ nomad: HttpAccess; job: string; task: str
 
 export type CrateUserHave = Readonly<{
   exists: boolean
-  /** Whether the password opens it. */
+  /** Whether the password is accepted. */
   opens: boolean
-  /** How many of the privileges on the whole cluster it has: DQL, DML, DDL and AL. */
+  /** The number of cluster-wide privileges that the user has, out of DQL, DML, DDL and AL. */
   privileges: number
-  /** CrateDB has no master now, as after a node was lost, and cannot say any of this. */
+  /** CrateDB has no master, for example after losing a node, so the other fields are unknown. */
   electing?: true
 }>
 
@@ -51,8 +51,8 @@ export const crateUserType: ResourceType<CrateUserWant, CrateUserHave> = {
 }
 
 /**
- * A user of CrateDB with all privileges, who signs in with a password. It is looked at and made through loopback of a
- * container that runs on the host, where CrateDB trusts its superuser `crate`; for `onOne`.
+ * A CrateDB user with a password and all privileges. Probe and apply use the loopback of a local container, where
+ * CrateDB trusts its superuser `crate`. Use it with `onOne`.
  * @throws DeclarationError
  */
 export const crateUser = (name: string, options: CrateUserOptions): Resource<CrateUserWant> => {
@@ -72,7 +72,9 @@ export const crateUser = (name: string, options: CrateUserOptions): Resource<Cra
 // The port within the container. Source: https://cratedb.com/docs/crate/reference/en/latest/interfaces/http.html
 const CRATE = { url: 'http://127.0.0.1:4200' }
 
-/** From here on the container of the job is asked. The password must reach no other that has a task of this name. */
+/**
+ * Sends the following requests to the job's container. Another job's task of the same name must not get the password.
+ */
 const enter = ({ nomad, job, task }: CrateUserWant): string => `
 through=
 ${accessOf(nomad)}ask /v1/job/${job}/allocations

@@ -32,13 +32,13 @@ const SETTINGS = '/etc/caravan-certificates'
 export const PROGRAM = '/usr/local/lib/caravan/certificates'
 const UNIT = '/etc/systemd/system/caravan-certificates'
 
-/** What HAProxy needs of certificates before it reads its configuration: a directory, and one that the host makes itself. */
+/** HAProxy needs the certificate directory and a self-signed certificate before it can load its configuration. */
 export const beforeConfig = (input: Input): readonly Resource[] =>
   domainsOf(input.vars.publish).size === 0
     ? []
     : [
         ...packages(['openssl']),
-        // HAProxy reads them as root, before it becomes another user
+        // HAProxy reads them as root, before it drops privileges
         directory(CERTIFICATES, { mode: '0700', secret: true }),
         directory(SERVED, { mode: '0700', secret: true }),
         command('haproxy has a certificate of its own', {
@@ -53,10 +53,10 @@ exit $status`,
         }),
       ]
 
-/** What gets certificates from the authority, and shares them among hosts. */
+/** The service that gets certificates from the authority and shares them among hosts. */
 export const certificates = (input: Input): readonly Resource[] => {
   const { host, hosts, vars } = input
-  // also where a server itself publishes nothing
+  // even if the server itself publishes nothing
   const access = isServer(host) && hosts.some((one) => publishedOn(one).length > 0) ? accessToConsul(input) : []
   if (domainsOf(vars.publish).size === 0) return [...access, ...off(input)]
   const files = [program(input), ...settings(input)]
@@ -74,12 +74,12 @@ export const certificates = (input: Input): readonly Resource[] => {
     }),
     unit,
     timer,
-    // it runs when its timer starts, too
+    // the service also runs when its timer starts
     service('caravan-certificates.timer', { enabled: true, running: true, restartOn: [...files, unit, timer] }),
   ]
 }
 
-/** It holds no secret. Source: lego's documentation, "Command Line" */
+/** The script contains no secrets. Source: lego's documentation, "Command Line" */
 const program = ({ host, hosts, vars, secrets }: Input): Resource => {
   const [first = ''] = [...domainsOf(vars.publish).keys()].map((name) => name.replace(/^\*\./, ''))
   const { directory: authority, email } = vars.acme
@@ -98,7 +98,7 @@ const program = ({ host, hosts, vars, secrets }: Input): Resource => {
   })
 }
 
-/** Then a new cluster may be one that is about to be restored, with its certificates. Servers can detect that. */
+/** With backups, a new cluster may soon be restored, including its certificates. Only servers can detect that. */
 const hasBackups = (host: Host): boolean => place(varsOf(host, BackupVars)) !== undefined
 
 const settings = ({ vars, secrets }: Input): readonly Resource[] => {
@@ -121,7 +121,9 @@ const publishedOn = ({ vars }: Host): readonly string[] => [
   ...domainsOf((vars.haproxy?.publish ?? {}) as Publish).keys(),
 ]
 
-/** What is published here, and by any host, as two words for `sh`. In names of files and keys a wildcard is `_.example.org`. */
+/**
+ * Two `sh` words: this host's domains, and those of all hosts. File names and keys spell a wildcard `_.example.org`.
+ */
 const publishedNames = ({ host, hosts }: Input): string =>
   [publishedOn(host), hosts.flatMap(publishedOn)]
     .map((domains) => `'${[...new Set(domains)].sort().join(' ').replaceAll('*', '_')}'`)
@@ -162,7 +164,9 @@ const accessToConsul = ({ hosts, secrets }: Input): readonly Resource[] => {
   )
 }
 
-/** Nothing is published here: what there was of it goes, here and, where no other host serves it, in Consul. */
+/**
+ * Removes the host's certificates and their service. Also deletes certificates from Consul that no other host serves.
+ */
 const off = (input: Input): readonly Resource[] => [
   command('no certificates of former domains', {
     unless: `[ ! -e ${SETTINGS} ]`,

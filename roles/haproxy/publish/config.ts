@@ -3,26 +3,26 @@ import type { HaproxyVars } from '../vars.ts'
 import { accountKeyFrom } from './keys.ts'
 import { sitesOf } from './vars.ts'
 
-/** The secret that hosts that serve certificates have, and no other. */
+/** Only hosts that serve certificates get this secret. */
 export const CERTIFICATES_KEY = 'certificates-key'
-/** Certificates that a person brings, with their keys, as PEM. */
+/** The user's own certificates and keys, as PEM. */
 export const OWN_CERTIFICATES = 'own-certificates'
-/** A token of the project at Hetzner that has the DNS zones. */
+/** A token for the Hetzner project that has the DNS zones. */
 export const DNS_TOKEN = 'hetzner-dns-token'
-/** What sites with `login` ask for. */
+/** The password for sites with `login`. */
 export const LOGIN = 'publish-password'
 export const LOGIN_SALT = 'publish-salt'
 
 export const CERTIFICATES = '/etc/haproxy/caravan-certificates'
-/** Where each domain has one file, with its certificate and key. */
+/** Contains one file per domain, with its certificate and key. */
 export const SERVED = `${CERTIFICATES}/served`
-/** What the host made itself: for names that have no certificate yet. */
+/** A self-signed certificate for names that have no certificate yet. */
 export const OWN = `${CERTIFICATES}/own.pem`
 
-// the first certificate is for names that no other one has. Source: HAProxy configuration manual, 5.1, crt
+// the first certificate is the fallback for unmatched names. Source: HAProxy configuration manual, 5.1, crt
 const TLS = ['ssl', 'crt', OWN, 'crt', SERVED, 'alpn', 'h2,http/1.1', 'ssl-min-ver', 'TLSv1.2']
 
-/** Pages of the cluster, where the host has them. Source: HAProxy configuration manual, 5.2, verifyhost */
+/** The local addresses of the cluster's web UIs. Source: HAProxy configuration manual, 5.2, verifyhost */
 const PAGES = {
   consul: { backend: 'cluster_consul', server: ['127.0.0.1:8500'] },
   nomad: {
@@ -38,11 +38,11 @@ const PAGES = {
       'localhost',
     ],
   },
-  // that of the role is for it too
+  // reuses the role's backend
   crate: { backend: 'crate_http', server: [] },
 } as const
 
-/** The sections of haproxy.cfg that serve what `publish` names; empty where it names nothing. */
+/** The haproxy.cfg sections for `publish`. Empty if nothing is published. */
 export const publishSections = ({
   cluster,
   vars,

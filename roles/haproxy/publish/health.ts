@@ -4,7 +4,6 @@ import type { HaproxyVars } from '../vars.ts'
 import { PROGRAM } from './certificates.ts'
 import { domainsOf, sitesOf } from './vars.ts'
 
-/** What `status` asks about published sites: each certificate, and each service behind them. */
 export const publishHealth = ({ publish }: Pick<HaproxyVars, 'publish'>): readonly HealthCheck[] => [
   ...[...domainsOf(publish).keys()].map(certificateOf),
   ...[...new Set(sitesOf(publish).flatMap(({ service }) => service ?? []))].map(instancesOf),

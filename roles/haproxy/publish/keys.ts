@@ -1,15 +1,15 @@
 import { createECDH, createHash, createPrivateKey } from 'node:crypto'
 import { derivedBytes, Secret } from '../../../core/index.ts'
 
-/** By which the authority knows the cluster. */
+/** Identifies the cluster to the certificate authority. */
 export type AccountKey = Readonly<{
   /** PEM, as lego reads it. */
   pem: Secret
-  /** What answers a challenge, after its token: it is public. Source: RFC 8555, 8.1; RFC 7638 */
+  /** Follows the token in a challenge response. It is public. Source: RFC 8555, 8.1; RFC 7638 */
   thumbprint: string
 }>
 
-/** A key of ECDSA P-256, made from a secret of 32 bytes. */
+/** Derives an ECDSA P-256 key from a 32-byte secret. */
 export const accountKeyFrom = (secret: Secret): AccountKey => {
   const pair = createECDH('prime256v1')
   pair.setPrivateKey(scalarFrom(secret))
@@ -24,7 +24,7 @@ export const accountKeyFrom = (secret: Secret): AccountKey => {
   }
 }
 
-// One in 2³² is not a private key. Source: SEC 2, 2.4.2, n of secp256r1
+// One value in 2³² is not a valid private key. Source: SEC 2, 2.4.2, n of secp256r1
 const ORDER = Buffer.from('ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551', 'hex')
 
 const scalarFrom = (secret: Secret, attempt = 0): Buffer => {

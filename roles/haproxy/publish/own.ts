@@ -6,7 +6,7 @@ import { domainsOf } from './vars.ts'
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g
 
-/** The certificates and keys of the secret, for the domains that say `certificate: own`. */
+/** Installs certificates and keys from the secret for the domains with `certificate: own`. */
 export const ownCertificates = ({ vars, secrets }: RoleInput<HaproxyVars>): readonly Resource[] => {
   const domains = [...domainsOf(vars.publish)].flatMap(([domain, kind]) => (kind === 'own' ? [domain] : []))
   if (domains.length === 0) return []
@@ -34,9 +34,9 @@ const read = (secret: Secret): Known => {
   }
 }
 
-/** The key, its certificate, and those that lead from there to the root. */
+/** The key, its certificate and the intermediate certificates. */
 const textFor = (domain: string, certificates: Known['certificates'], keys: Known['keys']): string => {
-  // a certificate for `*.example.org` is found by any name below example.org
+  // any name below example.org matches a certificate for `*.example.org`
   const fitting = certificates.filter((one) => one.checkHost(domain.replace('*', 'any')) !== undefined)
   const [certificate] = fitting.toSorted((one, other) => other.validToDate.getTime() - one.validToDate.getTime())
   if (certificate === undefined) throw wrong(`no certificate in it is for ${domain}`)
@@ -51,7 +51,7 @@ const textFor = (domain: string, certificates: Known['certificates'], keys: Know
 
 const chainOf = (certificate: X509Certificate, all: readonly X509Certificate[]): readonly X509Certificate[] => {
   const issuer = all.find((one) => one !== certificate && one.ca && certificate.checkIssued(one))
-  // who trusts a root has it
+  // a client that trusts the root already has it
   const isRoot = issuer === undefined || issuer.checkIssued(issuer)
   return [certificate, ...(isRoot ? [] : chainOf(issuer, all))]
 }

@@ -5,10 +5,10 @@ type Vars = Pick<HaproxyVars, 'publish'>
 
 const isOn = ({ publish }: Vars): boolean => Object.keys(publish).length > 0
 
-/** Where published sites listen on IPv4, as the words of HAProxy's `bind`; on IPv6 it is the same. */
+/** The IPv4 `bind` addresses of published sites. IPv6 uses the same ports. */
 export const publishBinds = (vars: Vars): readonly string[] => (isOn(vars) ? ['*:80', '*:443'] : [])
 
-/** Firewalls and checks are made from it. */
+/** Firewall rules and checks use this list. */
 export const publishPorts = (vars: Vars): readonly Port[] =>
   isOn(vars)
     ? [
@@ -18,8 +18,9 @@ export const publishPorts = (vars: Vars): readonly Port[] =>
     : []
 
 /**
- * That neither another program nor another frontend of haproxy.cfg has these ports. HAProxy would share a port with a
- * frontend of its own, and each would get some of the requests. Source: ss(8); HAProxy configuration manual, "bind"
+ * Requires that no other program or haproxy.cfg frontend uses these ports. HAProxy would share a port between two
+ * frontends, and each would get some of the requests.
+ * Source: ss(8); HAProxy configuration manual, "bind"
  */
 export const portsAreFree = (vars: Vars): readonly Resource[] =>
   isOn(vars)

@@ -5,35 +5,34 @@ const DOMAIN = `(\\*\\.)?(${LABEL}\\.)+${LABEL}`
 const KEY = new RegExp(`^${DOMAIN}(/[A-Za-z0-9._~-]+)*/?$`)
 
 const site = z.strictObject({
-  /** As Consul knows it. */
+  /** The service's name in Consul. */
   service: dnsLabel.optional(),
-  /** In its place, a page of the cluster: for addresses of `cluster.management` alone. */
+  /** A cluster web UI instead of a service. Only addresses in `cluster.management` may open it. */
   page: z.enum(['consul', 'nomad', 'crate']).optional(),
-  /** Another domain that answers in place of this one. With `service`, that is served there. */
+  /** The domain to redirect to. If `service` is set, it is served under that domain. */
   redirectTo: z
     .string()
     .regex(new RegExp(`^(${LABEL}\\.)+${LABEL}$`), 'must be a domain in lower case, such as www.example.org')
     .optional(),
-  /** Asks for a user and password. */
+  /** Requires a user name and password. */
   login: z.boolean().optional(),
-  /** Where the certificate comes from: the authority, asked by HTTP or by DNS, or `secrets.age`. */
+  /** The certificate's source: the authority, with an HTTP or DNS challenge, or `secrets.age`. */
   certificate: z.enum(['http', 'dns', 'own']).optional(),
 })
 
 type Entry = z.infer<typeof site>
 export type Publish = Readonly<Record<string, Entry>>
 
-/** What answers under a domain, below a path. */
 export type Site = Readonly<{
   domain: string
-  /** Such as `/api`; empty: all that no longer path has. */
+  /** Such as `/api`. An empty path matches all requests that no longer path matches. */
   path: string
   service: string | undefined
   page: Entry['page']
   redirectTo: string | undefined
   login: boolean
   certificate: 'http' | 'dns' | 'own'
-  /** The key in the inventory that it is from. */
+  /** The site's key in the inventory. */
   key: string
 }>
 
@@ -48,7 +47,7 @@ const siteOf = (
   return [{ ...own, service: undefined, redirectTo }, ...(service === undefined ? [] : [target])]
 }
 
-/** All sites, the first that matches a request first: a domain before a wildcard, a longer path before a shorter one. */
+/** All sites in matching order: exact domains before wildcards, longer paths before shorter ones. */
 export const sitesOf = (publish: Publish): readonly Site[] => {
   const rank = ({ domain, path }: Site) => (domain.startsWith('*') ? 0 : 1e6) + domain.length * 1e3 + path.length
   return Object.entries(publish)
@@ -56,7 +55,7 @@ export const sitesOf = (publish: Publish): readonly Site[] => {
     .sort((one, other) => rank(other) - rank(one) || (one.domain < other.domain ? -1 : 1))
 }
 
-/** Each domain, with where its certificate comes from. */
+/** Maps each domain to the source of its certificate. */
 export const domainsOf = (publish: Publish): ReadonlyMap<string, Site['certificate']> =>
   new Map(sitesOf(publish).map(({ domain, certificate }) => [domain, certificate]))
 
@@ -111,7 +110,7 @@ export const acme = z
     directory: z.url({ protocol: /^https$/ }).default('https://acme-v02.api.letsencrypt.org/directory'),
     /** Default: hostmaster of the first domain. */
     email: z.email().optional(),
-    /** A file of this project. */
+    /** A file in this project. */
     ca: z.string().min(1).optional(),
   })
   .prefault({})

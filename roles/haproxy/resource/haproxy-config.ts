@@ -36,19 +36,19 @@ import { type HaproxyConfigHave, PACKAGED, parseConfigs, probeConfigs, STAMP } f
 import { refuseInvalid } from './refused.ts'
 import { type Config, parseConfig, renderConfig, versionIn } from './text.ts'
 
-/** What HAProxy's configuration should say. Mode: default `'0644'`, with a secret in it `'0600'`. */
+/** The default mode is `'0644'`, or `'0600'` if the content is a secret. */
 export type HaproxyConfigOptions = OwnershipOptions &
   Validation &
   Readonly<{
-    /** The whole text; sections that are named twice are joined. Hashes of passwords in it are never shown. */
+    /** The whole text. Sections with the same name are joined. Password hashes are never shown. */
     content: string | Secret
-    /** What becomes of what others changed: it is kept, or ours takes its place. Default `keep`. */
+    /** Whether foreign changes are kept or replaced. Default `keep`. */
     foreign?: 'keep' | 'replace'
-    /** Sections that are the role's alone: what others change in them is changed back. Default: none. */
+    /** Sections in which foreign changes are always reverted. Default: none. */
     own?: readonly string[]
-    /** How sections were called in former texts, by their names in this one: what others changed there moves along. */
+    /** Maps section names to their former names. Foreign changes move to the renamed section. */
     formerly?: Readonly<Record<string, string>>
-    /** The directory on the host that remembers what was last written. Default `/var/lib/caravan/haproxy`. */
+    /** The host directory that records the last written text. Default `/var/lib/caravan/haproxy`. */
     state?: string
   }>
 
@@ -108,7 +108,7 @@ ${await replaceFile({ owner: want.owner, group: want.group, mode: '0600', conten
     const content = Buffer.from(contentOf(config, have.kind === 'file' ? have : undefined))
     return judgeContent({ ...want, path: id, content })
   },
-  // the file itself changes under the hands of others, who reload it themselves
+  // other programs change the file itself, and then reload HAProxy themselves
   inputs: (id, want) => [stampOf(id, want)],
   writes: (id, want) => [
     { path: id, becomes: 'a file' },
@@ -144,10 +144,10 @@ const textOf = ({ content }: HaproxyConfigWant): string => revealed(content) as 
 
 const wanted = (want: HaproxyConfigWant): Config => parseConfig(textOf(want))
 
-/** Passwords and their hashes are not for others to see. Source: HAProxy configuration manual, 12.1 "Userlists" */
+/** Masks passwords and their hashes. Source: HAProxy configuration manual, 12.1 "Userlists" */
 const hide = (text: string): string => text.replaceAll(/\b(password|stats\s+auth)(\s+)\S+/g, '$1$2…')
 
-/** What the file shall say: what the role wants, with what others changed since. */
+/** The role's configuration, merged with the foreign changes since the last write. */
 const nextOf = (want: HaproxyConfigWant, have: HaproxyConfigHave): Config | readonly Clash[] | 'absent' => {
   if (have.kind !== 'file') return 'absent'
   if (have.isPackaged || want.foreign === 'replace') return wanted(want)
@@ -174,7 +174,7 @@ const changesOf = (want: HaproxyConfigWant, { state, text, base }: HaveFile, nex
   const changes = configChanges(parseConfig(text), next, hide)
   if (base === undefined)
     return [{ property: 'origin', from: 'written by others', to: 'written by Caravan' }, ...changes]
-  // who wrote the file since has said whose it is
+  // if another program wrote the file since, its ownership stays
   const owned = state.sha256 === base.written ? ownershipChanges(want, state) : []
   const known = sameConfig(parseConfig(base.text), wanted(want))
   const remembered = { property: 'remembered', from: 'an older text of the role', to: 'this one' }
@@ -187,22 +187,23 @@ const wholeDiff = (want: HaproxyConfigWant): Pick<Change, 'diff'> => ({
 
 const contentOf = (config: Config, found: HaveFile | undefined): string => {
   if (found?.base !== undefined && sameConfig(config, parseConfig(found.text))) return found.text
-  // the Data Plane API takes a file without one for its first
+  // the Data Plane API treats a file without a version as version 1
   const version = found && (versionIn(found.text) ?? (found.base && 1))
   return `${version === undefined ? '' : `# _version=${version + 1}\n`}${renderConfig(config)}`
 }
 
-/** Whether it was written by us, or by a package, or says the same as what we write. */
+/** True if Caravan or a package wrote the file, or if it matches the new configuration. */
 const isOurs = ({ base, isPackaged, text }: HaveFile, next: Config): boolean =>
   base !== undefined || isPackaged || sameConfig(parseConfig(text), next)
 
-/** What was there before the first time stays beside it, as it was. */
+/** Saves a copy of the original file before the first write. */
 const keepCopy = (path: string): string => {
   const [file, copy] = [path, `${path}.before-caravan`].map(quote)
   return `[ -e ${copy} ] || cp -p -T -- ${file} ${copy}`
 }
 
-// Others may write the file at any time. What a package brings before the first time is not theirs.
+// Other programs may write the file at any time. A package's default file before our first write is not a foreign
+// change.
 const guard = (path: string, stamp: string, next: string, have: HaproxyConfigHave | undefined): string => {
   const seen = have?.kind === 'file' ? have.state.sha256 : 'absent'
   const first = have === undefined || have.kind === 'unfit' || have.base === undefined

@@ -2,10 +2,11 @@ import { diff3Merge } from 'node-diff3'
 import type { Change } from '../../../core/declare/resource.ts'
 import { type Config, keywordOf, type Section, textOf } from './text.ts'
 
-/** What both sides changed, each in its own way. */
+/** Lines that both sides changed differently. */
 export type Clash = Readonly<{ section: string; ours: readonly string[]; theirs: readonly string[] }>
 
-// The lines of one keyword in one section: what is merged, and compared, by itself. The head is one as well.
+// A unit is the lines of one keyword in one section, or the section's head. Each unit is merged and compared
+// separately.
 type Units = ReadonlyMap<string, readonly string[]>
 type Unit = Readonly<{ section: string; keyword: string }>
 
@@ -36,7 +37,7 @@ export const sameConfig = (one: Config, other: Config): boolean => {
   return left.size === right.size && [...left].every(([key, lines]) => same(lines, right.get(key) ?? []))
 }
 
-/** Merges by keyword and section. It is a clash where both sides changed the same keyword differently. */
+/** Merges per section and keyword. Conflicting changes to the same keyword are a clash. */
 export const mergeConfigs = (base: Config, ours: Config, theirs: Config): Config | readonly Clash[] => {
   const [b, o, t] = [unitsOf(base), unitsOf(ours), unitsOf(theirs)]
   const merged = new Map<string, readonly string[]>()
@@ -49,14 +50,14 @@ export const mergeConfigs = (base: Config, ours: Config, theirs: Config): Config
   }
   for (const key of merged.keys()) {
     const { section } = unitOf(key)
-    // one side took the section away, the other one went on with it
+    // one side deleted the section, and the other side changed it
     if (!merged.has(keyOf(section, HEAD)) && !clashes.some((clash) => clash.section === section))
       clashes.push({ section, ours: linesIn(ours, section), theirs: linesIn(theirs, section) })
   }
   return clashes.length > 0 ? clashes : arrange(merged, ours, theirs)
 }
 
-/** Stands for a missing common base: the keywords of `global` that ours names. All else there stays. */
+/** The substitute for a missing merge base: their `global` lines whose keywords we also set. Their other lines stay. */
 export const baseBefore = (ours: Config, theirs: Config): Config =>
   new Map(
     ['', 'global'].flatMap((name) => {
@@ -74,7 +75,7 @@ const mergeLines = (
 ): readonly string[] | undefined => {
   if (same(ours, theirs) || same(base, theirs)) return ours
   if (same(base, ours)) return theirs
-  // what one side took away and the other left as it was is gone, whatever stands beside it
+  // drop a line that one side deleted and the other left unchanged, regardless of its neighbours
   const left = (lines: readonly string[]) =>
     lines.filter((line) => !base.includes(line) || ours.includes(line) === theirs.includes(line))
   const regions = diff3Merge(left(ours), left(base), left(theirs))
@@ -86,7 +87,7 @@ const linesIn = (config: Config, section: string): readonly string[] => {
   return found === undefined ? [] : [found.head, ...found.lines]
 }
 
-// The order of ours, with what only they have after the line that it follows in theirs.
+// Keeps our order. A line that only they have goes after the line that it follows in their file.
 const arrange = (merged: Units, ours: Config, theirs: Config): Config => {
   const names = new Set([...merged.keys()].map((key) => unitOf(key).section))
   return new Map(
@@ -123,7 +124,7 @@ const interleave = (wanted: readonly string[], ours: readonly string[], theirs: 
   return lines
 }
 
-/** What differs, a change for each section; `shown` takes out what is not to be seen. */
+/** Returns one change per differing section. `shown` masks secrets. */
 export const configChanges = (from: Config, to: Config, shown: (text: string) => string): readonly Change[] =>
   [...new Set([...from.keys(), ...to.keys()])].flatMap((name) => {
     const [before, after] = [from.get(name), to.get(name)]

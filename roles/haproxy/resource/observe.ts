@@ -10,10 +10,9 @@ import {
 } from '../../../core/resources/common/observe.ts'
 import { type Refused, refusedIn } from './refused.ts'
 
-/** What was last written: the text of the role, and the sha256 of the file, where foreign changes are in it too. */
+/** The last write: the role's text, and the sha256 of the written file, which includes foreign changes. */
 type Base = Readonly<{ text: string; written: string }>
 
-/** HAProxy's configuration as it is on a host. */
 export type HaproxyConfigHave =
   | Readonly<{ kind: 'absent'; base: Base | undefined }>
   | Readonly<{
@@ -21,20 +20,20 @@ export type HaproxyConfigHave =
       state: Present
       text: string
       base: Base | undefined
-      /** It is as its package brought it. */
+      /** The file is the package's unchanged default. */
       isPackaged: boolean
-      /** Why HAProxy would not start with it; undefined: it would, or HAProxy is not installed. */
+      /** HAProxy's error for this file. Undefined if the file is valid or HAProxy is not installed. */
       refused?: Refused
     }>
   | Readonly<{ kind: 'unfit'; problem: string; hint: string }>
 
-// Bytes of the file.
+// The maximum file size in bytes.
 const LIMIT = 1024 * 1024
-/** What the file begins with that remembers it; then the sha256 of what was written, and the role's text. */
+/** The start of the stamp file. The sha256 of the written file and the role's text follow. */
 export const STAMP = 'caravan-haproxy 1 '
 
 /**
- * `packaged FILE STAMP`: whether we never wrote the file, and it is as its package brought it: dpkg remembers the sum.
+ * `packaged FILE STAMP` succeeds if Caravan never wrote the file and it matches dpkg's checksum.
  * Source: deb-conffiles(5), dpkg-query(1) "Conffiles"
  */
 export const PACKAGED = `
@@ -46,14 +45,14 @@ packaged() {
 
 type Paths = readonly [file: string, stamp: string]
 
-/** Prints `-` for a valid file, or without a validator. Else prints the validator's message. */
+/** Prints the validator's error in base64, or `-` if the file is valid or there is no validator. */
 const judged = (file: string, validate: string | undefined): string =>
   validate === undefined
     ? 'echo -'
     : `if [ ! -f ${quote(file)} ] || said=$(timeout 10 sh -c ${quote(validate)} sh ${quote(file)} 2>&1) || [ $? -ge 124 ]; then echo -
 else printf '%s' "$said" | head -c 4000 | base64 -w 0; echo; fi`
 
-/** A read-only fragment that looks at each file, and at what was last written there. */
+/** A read-only script that probes each file and its stamp. */
 export const probeConfigs = (all: readonly Readonly<{ paths: Paths; validate: string | undefined }>[]): string => `
 ${lookAt(
   all.flatMap(({ paths }) => paths).map((path) => ({ path, wanted: ANY })),

@@ -1,12 +1,12 @@
 import { ProbeError } from '../../../core/errors.ts'
 import { type Config, parseConfig } from './text.ts'
 
-/** What HAProxy says against the file as it is: its last error, and the text of the line that it names, if any. */
+/** HAProxy's last error for the current file, and the text of the line that the error names. */
 export type Refused = Readonly<{ error: string; line: string | undefined }>
 
-/** Understands what the validator printed about a file. Source: src/cfgparse.c of HAProxy, "Parsing [FILE:LINE]" */
+/** Parses the validator's output. Source: src/cfgparse.c of HAProxy, "Parsing [FILE:LINE]" */
 export const refusedIn = (said: string, text: string): Refused => {
-  // earlier ones may be no reason to refuse the file, and what follows is a summary
+  // take the last error: earlier ones may not be fatal, and only a summary follows
   const errors = said.split('\n').filter((line) => line !== '' && !/rrors?(\(s\))? found in|^\[NOTICE\]/.test(line))
   const error = errors.at(-1) ?? ''
   const number = /\[[^\]]*:(\d+)\]/.exec(error)?.[1]
@@ -16,7 +16,7 @@ export const refusedIn = (said: string, text: string): Refused => {
   }
 }
 
-/** Whether the configuration still has a line of the old one, or the head of a section. */
+/** True if the configuration contains this line or section head. */
 const hasLine = (config: Config, line: string): boolean => {
   const [, section] = [...parseConfig(line)].at(-1) ?? []
   const text = section?.head || section?.lines[0]
@@ -25,7 +25,7 @@ const hasLine = (config: Config, line: string): boolean => {
 
 const HINT = 'rename or correct the section in the file; or write the role’s text alone: haproxy.foreign=replace'
 
-/** @throws ProbeError for a configuration that HAProxy rejects. `refused`: its error about the present file */
+/** @throws ProbeError if HAProxy would reject `next`. `refused`: its error for the current file */
 export const refuseInvalid = (next: Config, refused: Refused | undefined, changes: boolean): void => {
   const names = [...next.keys()]
   for (const listen of names.filter((name) => name.startsWith('listen '))) {

@@ -1,10 +1,10 @@
 /** A section of haproxy.cfg. All text before the first one is a section with an empty head. */
 export type Section = Readonly<{ head: string; lines: readonly string[] }>
 
-/** A configuration in normal form, by the names of its sections, such as `backend web`. */
+/** A normalised configuration, keyed by section name, such as `backend web`. */
 export type Config = ReadonlyMap<string, Section>
 
-// In the order in which the Data Plane API writes them; a `defaults` must come before what takes it.
+// In the order in which the Data Plane API writes them. A `defaults` section must precede the sections that use it.
 // Source: config-parser/writer.go of github.com/haproxytech/client-native; HAProxy configuration manual, 2.1
 const SECTIONS = [
   '',
@@ -30,14 +30,14 @@ const SECTIONS = [
   'listen',
 ]
 
-/** Sections that take their settings from a `defaults`. */
+/** Sections that inherit from a `defaults` section. */
 const PROXIES = ['frontend', 'backend', 'listen']
 
-// What the Data Plane API keeps for itself at the top of the file. Source: configure_data_plane.go of dataplaneapi
+// The Data Plane API's own header lines. Source: configure_data_plane.go of dataplaneapi
 const METADATA =
   /^# (_(version|md5hash|cluster_version)=.*|Dataplaneapi managed File|changing file directly can cause a conflict if dataplaneapi is running)$/
 
-/** Normal form: without whatever the Data Plane API changes when it rewrites a file. */
+/** Normalises the text, so that a rewrite by the Data Plane API makes no difference. */
 export const parseConfig = (text: string): Config => {
   const sections = new Map<string, { head: string; lines: string[] }>([['', { head: '', lines: [] }]])
   let current = ''
@@ -60,19 +60,19 @@ export const parseConfig = (text: string): Config => {
     current = head.split(' ').slice(0, 2).join(' ')
     const known = sections.get(current)
     if (known === undefined) sections.set(current, { head, lines: [] })
-    // what the second head says besides is not lost, but for HAProxy to judge
+    // keep a second head that differs, so that HAProxy can validate it
     else if (known.head !== head) known.lines.push(head)
   }
   return sections
 }
 
-/** The number of the version that the Data Plane API counts in the file; undefined: it has not written it yet. */
+/** The Data Plane API's version counter. Undefined if the file has none. */
 export const versionIn = (text: string): number | undefined => {
   const digits = /^# _version=(\d{1,15})\s*$/m.exec(text)?.[1]
   return digits === undefined ? undefined : Number(digits)
 }
 
-/** The text of a configuration, as the Data Plane API would write it. */
+/** Formats a configuration as the Data Plane API would. */
 export const renderConfig = (config: Config): string => {
   const rank = (name: string): number => SECTIONS.indexOf(name.split(' ')[0] ?? '')
   const inOrder = [...config].sort(([one], [other]) => rank(one) - rank(other) || byName(one, other))
@@ -82,19 +82,19 @@ export const renderConfig = (config: Config): string => {
 export const textOf = ({ head, lines }: Section): string =>
   head === '' ? lines.map((line) => `${line}\n`).join('') : `\n${head}\n${lines.map((line) => `  ${line}\n`).join('')}`
 
-// one `defaults` may build on another that stands before it
+// a `defaults` section may inherit from an earlier one
 const byName = (one: string, other: string): number => {
   if (one.startsWith('defaults ') || one === other) return 0
   return one < other ? -1 : 1
 }
 
-// A word is what no white space outside of quotes divides. Source: HAProxy configuration manual, 2.2
+// Whitespace outside quotes separates words. Source: HAProxy configuration manual, 2.2
 const WORD = /(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s"'\\])+/g
 
 const normalLine = (raw: string): string => {
   const line = raw.trim()
   if (line.startsWith('#')) return `# ${line.replace(/^#\s*/, '')}`.trim()
-  // what is not a whole word, such as half a quote, is for HAProxy to judge
+  // leave a malformed line, such as one with an unclosed quote, for HAProxy to validate
   if (line.replaceAll(WORD, '').trim() !== '') return line
   const words = line.match(WORD) ?? []
   return words.map((word, index) => (isTime(words, index) ? normalTime(word) : word)).join(' ')
@@ -107,7 +107,7 @@ const isTime = (words: readonly string[], index: number): boolean =>
 
 const MILLISECONDS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 }
 
-// In the largest unit that is whole, since the Data Plane API makes 300000 of 5m. Source: misc/time.go of client-native
+// Uses the largest whole unit, because the Data Plane API rewrites 5m as 300000. Source: misc/time.go of client-native
 const normalTime = (word: string): string => {
   const [, digits, unit = 'ms'] = /^(\d{1,12})(ms|[smhd])?$/.exec(word) ?? []
   if (digits === undefined) return word
@@ -116,7 +116,7 @@ const normalTime = (word: string): string => {
   return `${time / size}${name}`
 }
 
-/** What a line is about: lines of one keyword keep their order, those of different keywords need not. */
+/** Order matters only among lines with the same keyword. */
 export const keywordOf = (line: string): string => {
   const [first = '', second = '', third = ''] = line.split(' ')
   if (first === 'no') return `${second} ${third}`

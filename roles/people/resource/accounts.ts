@@ -3,10 +3,10 @@ import { ForeignError } from '../../../core/errors.ts'
 import { quote, words } from '../../../core/remote/shell.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
 
-/** Its members are the accounts that Caravan owns. */
+/** Caravan owns the accounts in this group. */
 export const GROUP = 'caravan-people'
 
-/** `foreign`: wanted names that another account has. */
+/** `foreign`: requested names that belong to accounts outside the group. */
 type Have = Readonly<{ members: readonly string[]; foreign: readonly string[] }>
 
 const ABSENT = 'no account'

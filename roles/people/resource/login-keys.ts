@@ -18,7 +18,7 @@ const listed = (want: Want): readonly Key[] =>
 const without = (all: readonly Key[], other: readonly Key[]): readonly Key[] =>
   all.filter((one) => !other.some(({ name, key }) => name === one.name && key === one.key))
 
-/** A cloud gives root the keys of the whole team, and a revoked key must not work there either. */
+/** Cloud providers give root the whole team's keys, so a revoked key must be removed there too. */
 const revokedForRoot = (want: Want, { keys, ofRoot }: Have): readonly string[] =>
   keys
     .map(({ key }) => key)
@@ -53,7 +53,7 @@ const loginKeysType: ResourceType<Want, Have> = {
     const revoked = [...new Set(without(have.keys, listed(want)).map(({ name }) => name))]
     return [
       SIGN_OUT,
-      // first, because only the files of people show which keys are revoked
+      // first, because only the people's key files show which keys are revoked
       ...revokedForRoot(want, have).map(
         (key) => `(umask 077; grep -vF -e ${quote(key)} ${ROOT_KEYS} >${ROOT_KEYS}.caravan || [ $? = 1 ])
 mv -f ${ROOT_KEYS}.caravan ${ROOT_KEYS}`,
@@ -63,11 +63,11 @@ mv -f ${ROOT_KEYS}.caravan ${ROOT_KEYS}`,
         ([name, keys]) => `printf '%s\\n' ${words(keys)} >.next; chmod 0644 .next; mv -fT .next ${quote(name)}`,
       ),
       ...revoked.filter((name) => !Object.hasOwn(want, name)).map((name) => `rm -f -- ${quote(name)}`),
-      // not the session of this run
+      // keeps the session of this run
       ...revoked.map((name) => `[ "$SUDO_USER" = ${quote(name)} ] || sign_out ${quote(name)}`),
     ].join('\n')
   },
 }
 
-/** Exactly these keys open the accounts of people. A revoked key ends its owner's sessions. */
+/** Only these keys can log in to people's accounts. Revoking a key ends its owner's sessions. */
 export const loginKeys = (want: Want): Resource => declare(loginKeysType, 'of people', want)

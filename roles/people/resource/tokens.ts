@@ -50,7 +50,7 @@ const tokensIn = (text: string): readonly Token[] => {
   try {
     return (JSON.parse(text) as readonly Body[]).map(tokenOf).filter(({ name }) => name.startsWith(TOKEN_PREFIX))
   } catch {
-    // the text holds tokens
+    // the text contains tokens and must not be shown
     return unexpectedOutput('tokens', 'not a list of tokens')
   }
 }
@@ -82,5 +82,5 @@ const tokensType: ResourceType<Want, readonly Token[]> = {
   asksProgram: true,
 }
 
-/** Exactly these people have a token. The program creates its value, and `playbooks/tokens.mjs` prints it. */
+/** Exactly these people have a token. Consul or Nomad generates its value, and `playbooks/tokens.mjs` prints it. */
 export const personalTokens = (want: Want): Resource => declare(tokensType, `of people in ${want.program}`, want)
