@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The program `caravan`: the same playbooks by their names alone, and what a project needs besides them.
+// The program `caravan`: runs playbooks by name, and adds project commands such as `init`.
 import { existsSync } from 'node:fs'
 
 if (existsSync(new URL('caravan', import.meta.url))) {
@@ -7,6 +7,6 @@ if (existsSync(new URL('caravan', import.meta.url))) {
   const { caravan } = await import('./caravan/index.ts')
   await caravan()
 } else {
-  // npm packed the repository, and what it built stands in dist/ (packaging/pack.ts)
+  // npm packed the repository, so the built code is in dist/ (packaging/pack.ts)
   await import(new URL('../dist/commands/caravan.mjs', import.meta.url).href)
 }

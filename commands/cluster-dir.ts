@@ -7,13 +7,13 @@ export const clusterDir = (root: string, cluster: string | undefined): string =>
   return cluster === undefined || owner === undefined || owner === cluster ? root : join(root, 'clusters', cluster)
 }
 
-/** From now on the directory is this cluster's, unless it is another one's already. */
+/** Assigns the directory to this cluster, unless another cluster owns it. */
 export const claimDir = (dir: string, cluster: string): void => {
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     writeFileSync(join(dir, OWNER), `${cluster}\n`, { flag: 'wx' })
   } catch {
-    // a cluster owns it already, or it is not writable, which the next write reports
+    // already owned, or not writable (the next write reports that)
   }
 }
 

@@ -4,14 +4,14 @@ import { safeJson, safeText } from '../core/text/safe.ts'
 
 export type Answer = Readonly<{ host: string; exit: number; stdout: string; stderr: string }>
 
-/** For people, on stdout: what the command printed there. What is the same on several hosts is shown once. */
+/** Formats the command's stdout. Identical output from several hosts is shown once. */
 export const outputOf = (answers: readonly Answer[], { bold }: Style): string =>
   grouped(answers, bold, ({ exit, stdout, stderr }) => {
     if (stdout.trim() !== '') return { verb: ['says', 'say'], text: stdout }
     return exit === 0 && stderr.trim() === '' ? { verb: ['says nothing', 'say nothing'], text: '' } : undefined
   })
 
-/** The same for stderr, and how the command failed. */
+/** Formats the command's stderr and failures, grouped like `outputOf`. */
 export const complaintsOf = (answers: readonly Answer[], { red }: Style): string =>
   grouped(answers, red, ({ exit, stderr }) => {
     if (exit !== 0)
@@ -22,7 +22,7 @@ export const complaintsOf = (answers: readonly Answer[], { red }: Style): string
 // Source: timeout(1)
 const TIME_IS_UP = 124
 
-/** `verb`: of one host, and of several where that differs. */
+/** `verb`: the singular form, and the plural if it differs. */
 type Said = Readonly<{ verb: readonly [one: string, many?: string]; text: string }>
 
 const grouped = (
@@ -49,6 +49,6 @@ const grouped = (
   return blocks.join('')
 }
 
-/** For programs: one object a line. */
+/** One JSON object per line. */
 export const answerEvents = (answers: readonly Answer[]): string =>
   answers.map((answer) => `${safeJson({ event: 'answer', ...answer })}\n`).join('')

@@ -36,7 +36,7 @@ const usage = {
 
 type Input = PlaybookInput<Options<typeof usage.flags, (typeof usage.common)[number]>>
 
-/** The playbook `exec`. The exit status is 0 when the command succeeded on all hosts, or else 1. */
+/** The playbook `exec`. Exit status: 0 if the command succeeded on all hosts, otherwise 1. */
 export const exec = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab }, [], async (input) => {
     const { options, hosts, fleet } = input
@@ -44,7 +44,7 @@ export const exec = (lab: BootLab): Promise<void> =>
     const failures = new Map<Host, CaravanError>()
     const failed = (host: Host, error: unknown) => failures.set(host, asCaravanError(error).with({ host: host.name }))
     const stop = new AbortController()
-    // a second Ctrl-C ends the program at once, as it always does
+    // a second Ctrl-C exits immediately, as usual
     process.once('SIGINT', () => stop.abort())
     const working = new Set<string>()
     const line = createStatusLine(
@@ -71,7 +71,7 @@ const commandIn = (
   const [command = ''] = words
   if (words.length === 1 && command.trim() !== '') return command
   const quoted = quote(words.join(' ').trim() || 'uptime')
-  // pasted without these flags, the hint would run on other hosts
+  // without these flags, the suggested command would run on other hosts
   const hosts = limit.length === 0 ? '' : ` --limit ${quote(limit.join())}`
   throw new UsageError(words.length > 1 ? 'the command must be one argument' : 'there is no command to run', {
     hint: `${commandOf(usage.playbook, options)}${hosts} ${quoted}`,

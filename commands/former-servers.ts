@@ -11,10 +11,12 @@ import type { PlaybookInput } from './runner.ts'
 
 type Input = Pick<PlaybookInput, 'inventory' | 'fleet'>
 
-/** How often the lead may go to another host that leaves. */
+/** How often leadership may move to another server that is also leaving. */
 const TRIES = 5
 
-/** A host that leaves the group `servers` loses its vote: the others must have quorum. @throws CaravanError */
+/**
+ * Removes the vote of hosts that left the group `servers`. The remaining servers must have quorum. @throws CaravanError
+ */
 export const retireServers = async (
   plays: readonly Play[],
   secrets: SecretsOf,
@@ -38,7 +40,7 @@ export const retireServers = async (
     for (let tries = 0; former.length > 0 && !isLed() && tries < TRIES; tries++) {
       const host = former[tries % former.length] as Host
       await handOver(asked, { host, transport: fleet.transport(host) })
-      // an election
+      // wait for the election
       await sleep(1000)
       health = (await observeCluster(asked)).health
     }

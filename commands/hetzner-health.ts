@@ -5,7 +5,7 @@ import { addressesAtHetzner } from '../hetzner/addresses.ts'
 import { ownProject } from '../hetzner/client.ts'
 import { findToken } from '../hetzner/token.ts'
 
-/** Whether the addresses of the inventory are those that Hetzner has; nothing is asked without its section or a token. */
+/** Compares the inventory's addresses with Hetzner's. Skipped without a `hetzner` section or a token. */
 export const healthAtHetzner = async ({ hetzner }: Inventory, hosts: readonly Host[]): Promise<readonly Health[]> => {
   if (hetzner === undefined || hosts.length === 0 || findToken() === undefined) return []
   const servers = await ownProject().list('servers')

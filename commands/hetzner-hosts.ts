@@ -14,10 +14,10 @@ import { HetznerError } from '../hetzner/errors.ts'
 import type { Thing } from '../hetzner/things.ts'
 import { findToken, requireToken } from '../hetzner/token.ts'
 
-/** Hosts that Hetzner knows. `warning`: why they are those of before. */
+/** `warning` explains why the hosts come from the cache. */
 export type HostsAtHetzner = Readonly<{ hosts: FoundHosts; warning?: string }>
 
-/** Seconds until the last answer has to do. */
+/** After this time, the cached answer is used. */
 const TIMEOUT_SECONDS = 20
 
 type Groups = Readonly<Record<string, string>>
@@ -35,18 +35,18 @@ export const hostsAtHetzner = async (file: string, dir: string): Promise<HostsAt
     writeWholeSync(cache, `${JSON.stringify({ at: Date.now(), groups, hosts }, null, 2)}\n`, 0o600)
     return { hosts }
   } catch (error) {
-    // a code is an answer: what was known before would hide it
+    // the cache must not hide a real API error
     const isSilent = error instanceof HetznerError && (error.code ?? 'rate_limit_exceeded') === 'rate_limit_exceeded'
     if (!isSilent || known === undefined) throw error
     return { hosts: known.hosts, warning: old(asCaravanError(error).message, known) }
   }
 }
 
-// The reader of the whole file reports its errors.
+// Ignores errors, because the inventory parser reports them later.
 const wantedIn = (file: string): Readonly<{ groups: Groups; network: string }> => {
   try {
     const text = readFileSync(file, 'utf8')
-    // most inventories: every playbook would read their YAML twice
+    // avoids parsing the YAML twice for most inventories
     if (!text.includes('hetzner')) return { groups: {}, network: '' }
     const { hetzner, cluster } = parseYaml(text) as Readonly<Record<string, unknown>>
     return { groups: hetznerSchema.parse(hetzner).groups, network: clusterSchema.parse(cluster ?? {}).network }
@@ -118,7 +118,7 @@ const hostOf = (server: Thing<'servers'>, network: string): Omit<FoundHost, 'gro
     throw new CaravanError(`the server ${name} has no address in the private network ${network}`, {
       hint: `hcloud server attach-to-network ${name} --network …; or correct cluster.network`,
     })
-  // the place in stateful jobs must not change when another server comes or goes
+  // the slot in stateful jobs must stay the same when other servers are added or removed
   const slot = /^\d+$/.test(labels.slot ?? '') ? Number(labels.slot) : undefined
   return { address: publicAddressOf(server) ?? privateIp, privateIp, ...(slot === undefined ? {} : { slot }) }
 }

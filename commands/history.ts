@@ -23,7 +23,7 @@ const usage = {
   },
 } as const
 
-/** The playbook `history`: prints what the records of runs say. Reads no host. */
+/** The playbook `history`: prints recorded runs without contacting hosts. */
 export const history = (lab: FindLab): Promise<void> =>
   runCommand({ ...usage, lab }, async (options) => {
     const dir = options.lab ? (await lab()).labDir() : inventoryPaths(options.inventory).dir

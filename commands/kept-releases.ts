@@ -9,9 +9,9 @@ import { lockFile } from './releases.ts'
 import type { Installed } from './upgrade/steps.ts'
 
 /**
- * The inventory with the releases that hosts run, which stay where it names none. versions.lock lists them. `ask` lists what all
- * hosts have, and is called only while the lock does not say it. Without `ask` the newest release that was ever verified
- * counts.
+ * Adds the installed releases from versions.lock to the inventory. They are kept unless the inventory names a version.
+ * `ask` queries all hosts, and is called only if the lock file lacks an entry.
+ * Without `ask`, the newest verified release is used.
  */
 export const withKept = async (
   plays: readonly Play[],
@@ -38,7 +38,7 @@ export const withKept = async (
   return { ...inventory, kept: { ...found, ...installed } }
 }
 
-/** Program → the hosts on which no vars of a role say which release it is. */
+/** Program → the hosts where role vars do not pin its release. */
 const decidingHosts = (plays: readonly Play[], inventory: Inventory): ReadonlyMap<Program, readonly string[]> => {
   const pairs = plays.flatMap((play) =>
     hostsOfPlay(play, inventory).flatMap((host) => {
@@ -51,7 +51,7 @@ const decidingHosts = (plays: readonly Play[], inventory: Inventory): ReadonlyMa
   return new Map(groups.map(([program, own]) => [program, own.map(([, host]) => host)]))
 }
 
-/** Hosts with HAProxy 3 may have a Data Plane API of their own. */
+/** Hosts with HAProxy 3 may have a separate Data Plane API version. */
 const newestOf = (versionsOf: (program: Program) => readonly string[]): Kept => {
   const newest = (versions: readonly string[]) => versions.toSorted(compareVersions).at(-1)
   const isFor3 = (version: string): boolean => !version.startsWith('2.')

@@ -12,22 +12,22 @@ import { type ClusterNow, clustersNow } from './members.ts'
 import { type BootLab, findInventory, type PlaybookInput, withInventory } from './runner.ts'
 import { runSite } from './site.ts'
 
-/** How a host leaves its clusters under the name that it has. */
+/** Describes how a host leaves its clusters under its current name. */
 export type Leaving = Readonly<{
   playbook: string
   plays: readonly Play[]
   lab: BootLab
-  /** @throws CaravanError where the inventory has no such host. */
+  /** @throws CaravanError if the host is not in the inventory. */
   find: (input: PlaybookInput) => Host
-  /** What ends on the host, and what the others forget of it. */
+  /** Plays that stop the host's services and remove it from the other hosts' state. */
   leave: (host: Host) => readonly Play[]
-  /** What the inventory says from then on. */
+  /** The change to the inventory. */
   edit: (host: Host) => NamesEdit
 }>
 
 export const leavingFlags = ['inventory', 'check', 'diff', 'yes', 'json', 'forks', 'lockWait', 'vars', 'lab'] as const
 
-/** Lets a host leave, writes that into the inventory, and runs the site by it. Cut off anywhere, it goes on when it is run again. */
+/** Makes a host leave, updates the inventory, and runs the site. A second run resumes after any interruption. */
 export const leaveAndConverge = async (
   { playbook, plays, lab, find, leave, edit }: Leaving,
   given: Omit<CommonOptions, 'limit' | 'roles' | 'acceptNewHostKeys'>,
@@ -45,7 +45,7 @@ export const leaveAndConverge = async (
   const left = await within(async (input) => {
     const host = find(input)
     change = edit(host)
-    // what cannot be written is reported before anything leaves
+    // dry run, so that an invalid edit fails before the host leaves
     change(readFileSync(paths.inventory, 'utf8'))
     const clusters = await clustersNow(plays, input)
     refuseNeeded(host, clusters, options)
@@ -81,7 +81,7 @@ const leadElsewhere = async (host: Host, clusters: readonly ClusterNow[], { flee
       await handOver(cluster, { host, transport: fleet.transport(host) })
 }
 
-/** The servers, and the host itself unless it is gone already. */
+/** The servers, plus the leaving host if it is still reachable. */
 const taking = async (host: Host, { inventory, fleet }: PlaybookInput): Promise<readonly Host[]> => {
   const isThere = await fleet.connect(host).then(
     () => true,

@@ -11,11 +11,11 @@ import { didYouMean } from '../core/text/nearest.ts'
 import type { PlaybookInput } from './runner.ts'
 import { secretsInputOf } from './site.ts'
 
-/** The host that a command is about. @throws UsageError that names the nearest one. */
+/** The host named on the command line. @throws UsageError that suggests the closest name. */
 export const hostNamed = (playbook: string, words: readonly string[], { hosts }: Inventory): Host => {
   const [name = ''] = words
   const names = hosts.map((host) => host.name)
-  // no host by its name: somebody who copies the hint would lose it
+  // the hint names no real host, because copying it would remove that host
   if (words.length !== 1)
     throw new UsageError('this command requires the name of one host', { hint: `${commandOf(playbook)} HOST` })
   const host = hosts.find((one) => one.name === name)

@@ -8,9 +8,9 @@ import { type CommonOptions, shortCommandOf } from '../core/terminal/cli.ts'
 import type { Style } from '../core/terminal/style.ts'
 import { pad, width } from '../core/text/layout.ts'
 
-/** What a run brought, and how to use it: plain data, for any view. */
+/** How to use the roles that a run added. Plain data for any view. */
 export type NextSteps = Readonly<{
-  /** Whether there was no cluster before. */
+  /** True if the run created the cluster. */
   isFirst: boolean
   steps: readonly Readonly<{ topic: string; note?: string; command: string }>[]
 }>
@@ -19,7 +19,7 @@ type Planned = Readonly<Record<string, readonly PlannedEvent[]>>
 
 type Options = Pick<CommonOptions, 'lab' | 'inventory'>
 
-/** What is new by this plan. `identity`: the file that opens the secrets, where it should be copied. */
+/** The steps for the new roles in this plan. `identity`: the age identity file, if the user should back it up. */
 export const nextStepsOf = (
   planned: Planned,
   plays: readonly Play[],
@@ -45,7 +45,7 @@ export const nextStepsOf = (
   return { isFirst, steps: isFirst ? [...steps, ...about] : steps }
 }
 
-/** What is opened by the same command shares a line. */
+/** Topics with the same command share a line. */
 const joined = (found: readonly Access[], options: Options): NextSteps['steps'] =>
   [...Map.groupBy(found, ({ open, note }) => JSON.stringify([open, note])).values()].map((group) => {
     const { note, open } = group[0] as Access
@@ -58,7 +58,7 @@ const joined = (found: readonly Access[], options: Options): NextSteps['steps'] 
     }
   })
 
-/** Roles whose service or job none of their hosts had. */
+/** Roles whose service or job did not exist on any of their hosts. */
 const newRoles = (planned: Planned, plays: readonly Play[], inventory: Inventory): ReadonlySet<string> => {
   const isNew = (role: string): boolean => {
     const hosts = plays.filter((play) => play.role.name === role).flatMap((play) => hostsOfPlay(play, inventory))
@@ -74,12 +74,12 @@ const isNewService = ({ resource, changes }: PlannedEvent): boolean =>
   resource.startsWith('service ') &&
   changes.some(({ property, from, to }) => property === 'running' && from === 'no unit' && to === 'active')
 
-// where Nomad is new itself, it cannot be asked yet
+// if Nomad is also new, the job's state cannot be probed yet
 const isNewJob = ({ resource, changes }: PlannedEvent): boolean =>
   resource.startsWith('nomadJob ') &&
   changes.some(({ property, from }) => property === 'state' && (from === 'absent' || from.startsWith('(cannot be')))
 
-/** For people. A command is never broken, so that it can be copied. */
+/** Commands are never wrapped, so that they can be copied. */
 export const nextLines = ({ isFirst, steps }: NextSteps, columns: number, style: Style): readonly string[] => {
   if (steps.length === 0) return []
   const left = steps.map(({ topic, note }) => (note === undefined ? topic : `${topic}: ${note}`))

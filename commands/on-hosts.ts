@@ -11,8 +11,8 @@ export type ShellHost = Host & Readonly<{ $: HostShell }>
 export type OnHosts<Own extends Flags> = Readonly<{ hosts: readonly ShellHost[]; options: Options<Own> }>
 
 /**
- * Runs your own code on the hosts that `--limit` leaves, each with a `$` that runs commands there.
- * It prints errors and exits with 1. `work` may return another exit status.
+ * Runs your own code on the hosts that `--limit` selects. Each host has a `$` that runs commands on it.
+ * On an error, it prints the error and exits with 1. `work` may return another exit status.
  */
 export const onHosts = <const Own extends Flags = NoFlags>(
   playbook: Playbook<Own>,
@@ -20,7 +20,7 @@ export const onHosts = <const Own extends Flags = NoFlags>(
 ): Promise<void> =>
   runPlaybook(playbook, [], async ({ options, hosts, fleet }) => {
     const limit = limiter(options.forks)
-    // what a person has to unlock is open before anything runs; a host that is down fails in the first command
+    // prompt for credentials before anything runs. An unreachable host fails at its first command.
     if (fleet.ask !== undefined)
       await openHosts(hosts, { ...fleet, forks: options.forks, failed: () => {} }, async () => {})
     const shells = hosts.map((host) => ({

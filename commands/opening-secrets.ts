@@ -11,7 +11,7 @@ import { secretsPath } from '../core/secrets/path.ts'
 import type { CommonOptions } from '../core/terminal/cli.ts'
 import type { PlaybookInput } from './runner.ts'
 
-/** Where the secrets of an inventory are, and what opens them: beside it; those of the lab beside the lab's. */
+/** Locates the secrets file and its key. The file is beside the inventory, also for the lab. */
 export const secretsPlace = ({
   options,
   inventory,
@@ -33,7 +33,7 @@ export const secretsPlace = ({
 
 type Input = PlaybookInput<Pick<CommonOptions, 'forks'>>
 
-/** The first server with the mark of an established cluster. @throws where servers give no clear answer */
+/** The first server that is marked as part of an established cluster. @throws if a server's state is unclear */
 export const establishedServer = async (plays: readonly Play[], input: Input): Promise<string | undefined> => {
   const errors: CaravanError[] = []
   const detail = 'there is no secrets.age, and new secrets are made only when no server has a cluster yet'
@@ -46,7 +46,7 @@ export const establishedServer = async (plays: readonly Play[], input: Input): P
   return servers.find(({ established }) => established)?.host.name
 }
 
-/** Writes new secrets while all hosts are leased; established servers record the file. @throws CaravanError */
+/** Writes new secrets while all hosts are leased. Established servers record the file. @throws CaravanError */
 export const saveSecrets = async (file: SecretsFile, plays: readonly Play[], input: Input): Promise<void> => {
   const errors: unknown[] = []
   const failed = (_: Host, error: unknown) => (error instanceof ConnectError ? 0 : errors.push(error))

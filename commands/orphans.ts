@@ -17,7 +17,7 @@ import type { PlaybookInput } from './runner.ts'
 
 type Input = PlaybookInput<Pick<CommonOptions, 'forks' | 'json' | 'verbose' | 'lab' | 'inventory'>>
 
-/** Prints what an earlier inventory put on hosts and no role declares now. Exit status 0: nothing. */
+/** Prints resources from an earlier inventory that no role declares now. Exit status 0: there are none. */
 export const orphans = async (plays: readonly Play[], secrets: Providers['secrets'], input: Input): Promise<number> => {
   const { options, inventory, hosts, dir, fleet } = input
   const { releases, image } = await openReleases(

@@ -13,8 +13,9 @@ type Input = Readonly<{
 }>
 
 /**
- * The selected plays, with the firewall in front of the hosts where one of them opens public ports: else these stay closed there
- * until a run of the whole site. Where the run cannot change that firewall, a warning names the command that does.
+ * Adds the cloud firewall play if a selected play opens public ports.
+ * Otherwise these ports would stay closed until the next full site run.
+ * If this run cannot change the firewall, a warning names the command that can.
  */
 export const withGuards = (
   plays: readonly Play[],

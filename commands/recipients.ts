@@ -9,7 +9,7 @@ import type { SecretsFile } from '../core/secrets/file.ts'
 import type { Recipients } from '../core/secrets/recipients.ts'
 import { type CommonOptions, commandOf } from '../core/terminal/cli.ts'
 
-/** The people who should open secrets.age. Undefined: these plays do not decide that. */
+/** The people who may decrypt secrets.age. Undefined if the role `people` is not selected. */
 export const recipientsIn = (chosen: readonly Play[], { people = {} }: Cluster): Recipients | undefined =>
   chosen.some(({ role }) => role.name === 'people')
     ? Object.fromEntries(Object.entries(people).flatMap(([name, { age }]) => (age === undefined ? [] : [[name, age]])))
@@ -17,7 +17,7 @@ export const recipientsIn = (chosen: readonly Play[], { people = {} }: Cluster):
 
 type Scope = Pick<RunInput, 'plays' | 'selected' | 'hosts'>
 
-/** Adds a play that shows new and former recipients in the plan, where there are any. */
+/** Adds a play that shows added and removed recipients in the plan, if there are any. */
 export const withRecipients = (
   { plays, selected, hosts }: Scope,
   file: SecretsFile | undefined,
@@ -39,7 +39,7 @@ export const withRecipients = (
     api: { observe: async () => [file.recipientChanges()], change: async () => {} },
   })
   const role = defineRole('people', z.strictObject({}), () => [declare(type, 'of secrets.age', null)])
-  // a controller that joins only for this must not run its other plays, such as Hetzner's firewall
+  // if the controller is added only for this play, it must not run its other plays, such as the Hetzner firewall
   const kept = [...selected].filter((index) => hosts.includes(controllerHost) || plays[index]?.on !== CONTROLLER)
   return {
     plays: [...plays, play(role, { on: CONTROLLER })],

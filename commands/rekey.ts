@@ -8,10 +8,10 @@ import { count } from '../core/text/layout.ts'
 import { didYouMean } from '../core/text/nearest.ts'
 import type { Paths } from './secrets-file.ts'
 
-/** What `rekey` changes: recipients such as `age1…`. */
+/** `add` and `remove` list recipients such as `age1…`. */
 export type Rekeying = Readonly<{ add: readonly string[]; remove: readonly string[]; yes: boolean }>
 
-/** Encrypts the file to its present recipients, you and the added ones. @throws UsageError; CaravanError */
+/** Encrypts the file to its current recipients, the user and the added recipients. @throws UsageError; CaravanError */
 export const rekey = async (
   place: Paths,
   { store, key }: Readonly<{ store: Store; key: FileKey }>,
@@ -49,7 +49,7 @@ export const rekey = async (
   return 0
 }
 
-/** Warns where a single identity opens the file: who loses it has lost all secrets. */
+/** Warns if only one identity can decrypt the file. Losing that identity loses all secrets. */
 export const warnOfOnlyRecipient = (recipients: readonly string[], emit: Ui['emit']): void => {
   if (recipients.length !== 1) return
   const hint = `${commandOf('secrets')} rekey --recipient age1… adds one that you keep elsewhere`

@@ -9,7 +9,7 @@ import type { PlaybookInput } from './runner.ts'
 /** `versions.lock` beside an inventory. */
 export const lockFile = ({ file }: Pick<Inventory, 'file'>): string => join(dirname(file), 'versions.lock')
 
-/** What the plays install on hosts, and where it is known what that is: beside the inventory; for the lab beside its. */
+/** The releases that the plays install, with the catalogue and lock file that resolve them. */
 export const releasesInput = (
   plays: readonly Play[],
   hosts: PlaybookInput['hosts'],

@@ -12,7 +12,7 @@ const usage = {
   common: leavingFlags,
 } as const
 
-/** The playbook `remove`: the host leaves, its name is taken out of the inventory, and the site runs on the others. */
+/** The playbook `remove`: the host leaves its clusters and the inventory. Then the site runs on the remaining hosts. */
 export const remove = (site: Pick<Leaving, 'plays' | 'leave' | 'lab'>): Promise<void> =>
   runCommand({ ...usage, lab: site.lab }, (options) =>
     leaveAndConverge(

@@ -31,7 +31,7 @@ export const rename = (site: Pick<Leaving, 'plays' | 'leave' | 'lab'>): Promise<
     ),
   )
 
-/** The host that is meant, and its new name. @throws UsageError */
+/** Parses the host and its new name. @throws UsageError */
 export const namesIn = (words: readonly string[], inventory: Inventory): Readonly<{ host: Host; next: string }> => {
   const [name = '', next = ''] = words
   if (words.length !== 2)
@@ -45,5 +45,5 @@ export const namesIn = (words: readonly string[], inventory: Inventory): Readonl
   return { host: hostNamed(usage.playbook, [name], inventory), next }
 }
 
-/** Words that mean something else where a host could stand. */
+/** Keywords that cannot be host names. */
 const RESERVED = ['all', 'controller']

@@ -21,20 +21,20 @@ const usage = {
 
 export type Replacing = Readonly<{
   plays: readonly Play[]
-  /** What the other servers forget of the old machine, before the new one is set up. */
+  /** Plays that remove the old machine from the other servers' state, before the new one is set up. */
   forget: (host: Host) => readonly Play[]
-  /** What is waited for at the end. */
+  /** Plays that wait for recovery at the end. */
   whole: readonly Play[]
   lab: BootLab
 }>
 
-/** What leads on: nothing that ends here again. */
+/** The hint for a rejected replacement. Its steps must not lead to the same error. */
 const wayFrom = ({ name }: Host, health: ClusterHealth, options: Pick<CommonOptions, 'lab' | 'inventory'>): string =>
   hasQuorum(health)
     ? `if it is the new machine already: ${commandOf('site', options)} does the rest; if it is the old one: ${commandOf('reboot', options)} --off ${name}, then give a new machine its addresses`
     : `bring back another server first: docs/day-2/members.md#a-cluster-that-has-lost-votes-to-old-names`
 
-/** The playbook `replace`: a run of the site, with what the old machine left taken away first. */
+/** The playbook `replace`: removes the old machine's cluster state, then runs the site. */
 export const replace = ({ plays, forget, whole, lab }: Replacing): Promise<void> =>
   runPlaybook(
     { ...usage, lab },
@@ -46,11 +46,11 @@ export const replace = ({ plays, forget, whole, lab }: Replacing): Promise<void>
         if (answer !== true)
           throw new CaravanError(`${cluster.name}: ${answer}`, { hint: wayFrom(host, health, input.options) })
       }
-      // says what to do where the machine shows another host key
+      // fails with a hint if the host key has changed
       await input.fleet.connect(host)
       const all = { ...input, options: { ...input.options, limit: [], roles: [] } }
       const only = forget(host)
-      // a run of its own: what is forgotten comes back by the next one
+      // a separate run, because the next run recreates what this one removes
       const forgotten = await runSite(
         { playbook: usage.playbook, plays: [...plays, ...only], only },
         { ...all, hosts: input.hosts.filter((one) => one !== host && isServer(one)) },

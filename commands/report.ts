@@ -14,10 +14,9 @@ export const reportFlag = {
   },
 } as const satisfies Flags
 
-/** Whether a report in this file is a page for a browser. */
 export const isPage = (file: string): boolean => /\.html?$/i.test(file)
 
-/** Writes the events of `work` as a report, too. An unwritable path fails before any host changes. */
+/** Also writes the events of `work` to a report. An unwritable path fails before any host changes. */
 export const withReport = async <Result>(
   { playbook, file, diff, emit }: Readonly<{ playbook: string; file: string; diff: boolean; emit: Emit }>,
   work: (emit: Emit) => Promise<Result>,

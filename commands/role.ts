@@ -12,7 +12,7 @@ const usage = {
   common: ['inventory', 'lab', 'acceptNewHostKeys'],
 } as const
 
-/** The playbook `role`, for somebody at a terminal: plan, yes and apply are those of the site. */
+/** The playbook `role`: asks for roles and hosts in a terminal, then plans and applies like `site`. */
 export const role = ({ plays, lab }: Readonly<{ plays: readonly Play[]; lab: BootLab }>): Promise<void> =>
   runPlaybook(
     { ...usage, lab },
@@ -47,7 +47,7 @@ export const role = ({ plays, lab }: Readonly<{ plays: readonly Play[]; lab: Boo
     },
   )
 
-/** The flags of the site that are not asked for. */
+/** Defaults for the site flags that are not prompted for. */
 const NOTHING_ELSE = {
   ...{ check: false, diff: false, yes: false, json: false, vars: [] },
   forks: commonFlags.forks.initial,

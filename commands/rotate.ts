@@ -14,14 +14,14 @@ import { approval, runSite, stopOnInterrupt } from './site.ts'
 
 export type Asked = Readonly<{ names: readonly string[]; all: boolean }>
 
-/** What hosts are brought to at each stage. */
+/** The state of the hosts after each stage. */
 const STAGE_TEXTS: Readonly<Record<(typeof STAGES)[number], string>> = {
   add: 'the new value is accepted beside the old one',
   use: 'the new value is in use, and the old one is still accepted',
   end: 'the old value is revoked',
 }
 
-/** Gives secrets new values in stages that can be resumed, while everything runs. @throws CaravanError; UsageError */
+/** Rotates secrets in resumable stages, without downtime. @throws CaravanError; UsageError */
 export const rotate = async (asked: Asked, plays: readonly Play[], given: PlaybookInput): Promise<number> => {
   const input = askingOnce(given)
   const { file, key, store } = await open(input)
@@ -32,7 +32,7 @@ export const rotate = async (asked: Asked, plays: readonly Play[], given: Playbo
     return runSite({ playbook: 'secrets', plays }, { ...input, options }, { stop, approve })
   }
   const begun = Object.keys(store.rotating ?? {})
-  // waits for what is only late, and changes nothing
+  // this run only waits for delayed state, and changes nothing
   if (begun.length === 0 && (await run(names, async () => false)) !== 0)
     throw new CaravanError('nothing was rotated: some hosts cannot be reached, or differ from the inventory', {
       hint: `${commandOf('site', input.options)}, then again`,
@@ -43,7 +43,7 @@ export const rotate = async (asked: Asked, plays: readonly Play[], given: Playbo
   const agree = async () => options.yes || (await ui.confirm(`Give new values to ${fresh.join(', ')}?`))
   if (fresh.length > 0 && !(await beforeLoss({ losses, agree }, ui.emit))) return 1
   const next = await newValues(fresh, plays)
-  // that yes covers what the stages change; what a run before left is shown and asked for as by the site
+  // that confirmation covers all stages. Changes left by an interrupted run need their own confirmation.
   const agreed = approval({ ui, options: { yes: true } })
   let approve = begun.length === 0 ? agreed : approval(input)
   let now = await changeStore(file, key, (found = store) => beginRotation(found, next))
@@ -58,11 +58,11 @@ export const rotate = async (asked: Asked, plays: readonly Play[], given: Playbo
   return 0
 }
 
-/** Since when a value is in use, where that was kept. */
+/** When the value was set, if that was recorded. */
 const writtenIn = ({ since = {} }: Store, name: string) =>
   since[name] === undefined ? {} : { written: Date.parse(since[name]) }
 
-/** A passphrase is asked for once, however many runs there are. */
+/** Asks for the passphrase only once across all runs. */
 const askingOnce = (input: PlaybookInput): PlaybookInput => {
   let answer: Promise<string> | undefined
   return { ...input, ui: { ...input.ui, askPassword: (...question) => (answer ??= input.ui.askPassword(...question)) } }

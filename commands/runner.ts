@@ -30,7 +30,7 @@ export type InventoryPaths = Readonly<{ inventory: string; dir: string }>
 /** Loads the function that returns the lab's directory. */
 export type FindLab = () => Promise<{ labDir: () => string }>
 
-/** Loads what boots the lab where it is not up. */
+/** Loads the function that boots the lab. */
 export type BootLab = () => Promise<{
   labUp: (options: {
     log: (line: string) => void
@@ -46,12 +46,12 @@ export type Playbook<Own extends Flags = Flags, Common extends CommonFlag = Comm
     leaveOff?: boolean
   }>
 
-/** What a playbook works with, once its command line and the inventory were read. */
+/** The parsed command line and inventory of a playbook. */
 export type PlaybookInput<Given = CommonOptions> = Readonly<{
   options: Given
   inventory: Inventory
   hosts: Inventory['hosts']
-  /** Where Caravan keeps what it knows about these hosts. */
+  /** The directory for Caravan's state about these hosts. */
   dir: string
   fleet: Fleet
   ui: Ui
@@ -59,7 +59,7 @@ export type PlaybookInput<Given = CommonOptions> = Readonly<{
 
 type Work<Given> = (given: Given) => Promise<number | undefined> | Promise<void>
 
-// Flags of all playbooks that this command lacks are as if they were not given.
+// Common flags that this command does not support get their defaults.
 const start = async <const Own extends Flags = NoFlags>(usage: Usage<Own>, work: Work<Options<Own>>): Promise<void> => {
   surviveClosedPipe(process.stdout, process.stderr)
   const argv = ownArguments()
@@ -82,7 +82,7 @@ export const runCommand: <const Own extends Flags = NoFlags, Common extends Comm
   work: Work<Options<Own, Common>>,
 ) => Promise<void> = start
 
-/** The same for a command that works on hosts: it reads the inventory, with the vars of these roles. */
+/** Like `runCommand`, but also reads the inventory, with the vars of these roles. */
 export const runPlaybook = <const Own extends Flags = NoFlags, Common extends CommonFlag = CommonFlag>(
   playbook: Playbook<Own, Common>,
   roles: readonly Role[],
@@ -90,11 +90,11 @@ export const runPlaybook = <const Own extends Flags = NoFlags, Common extends Co
 ): Promise<void> =>
   start(playbook, async (options) => withInventory(await findInventory(playbook, options), options, roles, work))
 
-// zx may stand before the playbook
+// zx may precede the playbook in argv
 const ownArguments = (): readonly string[] =>
   process.argv.slice(Math.max(playbookAt(process.argv.slice(1), process.cwd()), 0) + 2)
 
-/** Comes before the words of a command line that a shell wants to complete. */
+/** The first argument when a shell requests completions. */
 export const COMPLETE = '--complete'
 
 const printCompletions = async (usage: Usage, words: readonly string[]): Promise<void> => {
@@ -108,13 +108,13 @@ export const version = (): string => JSON.parse(readFileSync(join(caravanRoot, '
 
 export const versionLine = (): string => `caravan ${version()}\n`
 
-/** The inventory of this project, or another one that is kept in the same way. */
+/** The paths for an inventory. Default: the project's inventory.yaml. */
 export const inventoryPaths = (inventory = join(projectRoot, 'inventory.yaml')): InventoryPaths => ({
   dir: clusterDir(join(projectRoot, '.caravan'), clusterNameIn(inventory)),
   inventory,
 })
 
-/** The inventory that the command line means; with `--lab` the lab is booted, and its machines stand for the hosts. */
+/** Finds the inventory for the command line. `--lab` boots the lab and uses its machines as hosts. */
 export const findInventory = async (
   { lab, leaveOff }: Pick<Playbook, 'lab' | 'leaveOff'>,
   options: Pick<CommonOptions, 'lab' | 'inventory'>,
@@ -130,7 +130,7 @@ export const findInventory = async (
 
 type InventoryOptions = Pick<CommonOptions, 'limit' | 'vars' | 'acceptNewHostKeys' | 'json' | 'verbose' | 'diff'>
 
-/** Does work with an inventory. @throws what `work` does; InventoryError */
+/** @throws InventoryError, or the errors of `work` */
 export const withInventory = async <Given extends InventoryOptions>(
   { dir, inventory: file }: InventoryPaths,
   options: Given,
@@ -159,7 +159,7 @@ export const withInventory = async <Given extends InventoryOptions>(
   }
 }
 
-/** Every role there is: Caravan's, and those of the project. */
+/** The roles of Caravan and of the project. */
 export const roleNames = (): readonly string[] =>
   [...new Set([caravanRoot, projectRoot])].flatMap((cwd) => globSync('roles/*/', { cwd }).map((path) => basename(path)))
 
@@ -170,7 +170,7 @@ const refuseExample = ({ file, hosts }: Inventory): void => {
   })
 }
 
-/** The hosts that `--limit` leaves. @throws UsageError that names what is unknown, with the nearest valid name. */
+/** The hosts that `--limit` selects. @throws UsageError for an unknown name, with the closest valid name. */
 export const selectHosts = ({ hosts, groups }: Inventory, limit: readonly string[]): Inventory['hosts'] => {
   const known = [...hosts.map(({ name }) => name), ...Object.keys(groups), CONTROLLER, 'all']
   for (const name of limit) {

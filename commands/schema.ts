@@ -16,7 +16,7 @@ const usage = {
   common: ['check'],
 } as const
 
-/** The playbook `schema`: the vars of all roles of these plays are in what it writes. */
+/** The playbook `schema`: writes the inventory's JSON schema, including the vars of these plays' roles. */
 export const schema = ({ plays }: Readonly<{ plays: readonly Play[] }>): Promise<void> =>
   runCommand(usage, async ({ check }) => {
     const path = join(projectRoot, 'inventory.schema.json')

@@ -19,7 +19,7 @@ import { askSecret } from '../core/terminal/prompts.ts'
 
 export type Paths = Readonly<{ file: string; cluster: string | undefined; identity: string }>
 
-/** Opens the file for a person, who is asked for its passphrase on a terminal. @throws CaravanError */
+/** Decrypts the file. In a terminal, it prompts for the passphrase. @throws CaravanError */
 export const openFile = async (place: Paths): Promise<Readonly<{ store: Store; key: FileKey }>> => {
   const content = await readEncrypted(place.file)
   if (content === undefined)
@@ -35,11 +35,13 @@ const keyFor = (place: Pick<Paths, 'file' | 'identity'>, content: Uint8Array): P
   return fileKeyFor({ ...place, askPassphrase: terminal && ask }, content)
 }
 
-/** Opens the file in an editor and merges concurrent changes. @throws CaravanError when both changed one secret */
+/**
+ * Opens the file in an editor and merges concurrent changes. @throws CaravanError if both sides changed the same secret
+ */
 export const editFile = async (place: Paths): Promise<boolean> => {
   const isNew = (await readEncrypted(place.file)) === undefined
   const { store, key } = isNew ? await newStore(place.identity) : await openFile(place)
-  // the history is nobody's to edit
+  // the history is not editable
   const { history, ...shown } = isNew ? { ...store, cluster: place.cluster } : store
   const text = await editPrivately(storeText(shown))
   if (text === storeText(shown)) return false
@@ -50,7 +52,7 @@ export const editFile = async (place: Paths): Promise<boolean> => {
   return true
 }
 
-/** What a person has changed is in use since today. */
+/** Sets the date of edited secrets to today. */
 const sinceToday = (edited: Store, before: Store): Store => {
   const changed = Object.keys(edited.secrets).filter(
     (name) => !isDeepStrictEqual(edited.secrets[name], before.secrets[name]),

@@ -47,10 +47,10 @@ const usage = {
   },
 } as const
 
-/** What `rotate` needs besides: the site, and the lab that it may boot. */
+/** Loads the plays and the lab, which only `rotate` needs. */
 export type LoadSite = () => Promise<Readonly<{ plays: readonly Play[]; lab: BootLab }>>
 
-/** The playbook `secrets`. But for `rotate` it reads no host, and of the inventory only the name of the cluster. */
+/** The playbook `secrets`. Except for `rotate`, it contacts no host and reads only the inventory's cluster name. */
 export const secretsCommand = (findLab: FindLab, loadSite: LoadSite): Promise<void> =>
   runCommand({ ...usage, lab: findLab }, async (options) => {
     const [command, ...names] = options.positionals
@@ -103,7 +103,7 @@ const init = async ({ identity }: Paths): Promise<void> => {
   print(`In each clone, let git merge secrets.age: ${TEACH_GIT}`)
 }
 
-/** Not for `edit`, which is how a cluster gets another name. */
+/** Rejects the file of another cluster. `edit` skips this check, so that a cluster can be renamed. */
 const openOwn = async (place: Paths): ReturnType<typeof openFile> => {
   const opened = await openFile(place)
   refuseForeign(place.file, opened.store, place.cluster)

@@ -54,13 +54,13 @@ const ON_LAB = '--lab                               on three machines on this co
 
 export type Converging = Pick<Site, 'playbook' | 'plays'> &
   Readonly<{
-    /** Those of `plays` that are meant, whatever `--roles` says: on all their hosts, or on none. */
+    /** Runs exactly these `plays` and ignores `--roles`. Each runs on all its hosts or on none. */
     only?: readonly Play[]
-    /** What else is done once all hosts are leased, and before anything is changed on any of them. */
+    /** Runs after all hosts are leased and before any host is changed. */
     beforeApply?: (secrets: SecretsOf, file: SecretsFile | undefined) => Promise<void>
   }>
 
-/** What `site` does once its command line and the inventory were read. `more`: for who makes several runs. */
+/** Runs the site with a parsed command line and inventory. `more` is for callers that make several runs. */
 export const runSite = async (
   { playbook, plays, only, beforeApply }: Converging,
   input: PlaybookInput,
@@ -75,7 +75,7 @@ export const runSite = async (
   let planned: NewPlan = {}
   const people = only === undefined ? recipientsIn(chosen, inventory.cluster) : undefined
   const { secrets, file: secretsFile } = await openSecrets({ ...secretsInputOf(plays, selected, input), people })
-  // alone: what they ask and do is not compared with the site
+  // `only` plays run alone, so their resources are not compared with the site's
   const scope = { plays: only ?? plays, selected: only === undefined ? selected : new Set(only.keys()), hosts: taking }
   const exit = await run({
     id: runId(),
@@ -113,10 +113,10 @@ const selectedOf = (plays: readonly Play[], only: Converging['only'], input: Pla
     ? withGuards(plays, selectPlays(plays, input.options.roles, input.inventory), input)
     : new Set(only.map((one) => plays.indexOf(one)))
 
-/** The releases that these plays install. What a person should know of them is a warning. */
+/** Resolves the releases that these plays install, and emits their warnings. */
 const releasesOf = async (chosen: readonly Play[], taking: readonly Host[], input: PlaybookInput): Promise<Opened> => {
   const { inventory, options, ui } = input
-  // hosts beyond --limit decide what a new one gets. The run itself reports a host that does not answer
+  // hosts outside --limit also decide a new host's release. The run itself reports unreachable hosts.
   const ask = () => installedOn({ ...input, hosts: inventory.hosts, ui: { ...ui, emit: () => {} } })
   const kept = inventory.kept === undefined ? await withKept(chosen, inventory, ask) : inventory
   const opened = await openReleases(releasesInput(chosen, taking, { inventory: kept }))
@@ -128,17 +128,17 @@ const releasesOf = async (chosen: readonly Play[], taking: readonly Host[], inpu
 type PlanEvent = Extract<RunEvent, { event: 'plan' }>
 type NewPlan = PlanEvent['hosts']
 
-/** How many earlier runs an estimate is made from. */
+/** The number of earlier runs used for a time estimate. */
 const RUNS = 10
 
-/** A plan with what this computer knows besides: its own templates, and how long such changes took. */
+/** Adds the project's own templates and a time estimate to a plan. */
 const completed = (plan: PlanEvent, templates: readonly string[], dir: string): PlanEvent => {
   const hasChanges = Object.values(plan.hosts).some((all) => all.length > 0)
   const estimate = hasChanges ? estimateOf(plan.hosts, readRuns(join(dir, 'runs'), RUNS)) : undefined
   return { ...plan, ...(estimate !== undefined && { estimate }), ...(templates.length > 0 && { templates }) }
 }
 
-/** Ends a run that set up something new with how to use it. */
+/** Prints how to use the roles that the run added. */
 const showNextSteps = async (planned: NewPlan, plays: readonly Play[], input: PlaybookInput): Promise<void> => {
   const { inventory, options, ui } = input
   const path = identityPath(undefined)
@@ -149,7 +149,7 @@ const showNextSteps = async (planned: NewPlan, plays: readonly Play[], input: Pl
   ui.print(...nextLines(next, ui.columns(), ui.style))
 }
 
-/** The templates of the project that these plays use in place of Caravan's. Those that are behind are reported. */
+/** The project's templates that override Caravan's in these plays. Warns about outdated ones. */
 const ownTemplatesOf = (plays: readonly Play[], emit: Ui['emit']): readonly string[] => {
   const own = ownTemplates().filter(({ name }) => plays.some(({ role }) => name.startsWith(`${role.name}/`)))
   for (const { name, isBehind } of own)
@@ -162,7 +162,6 @@ const ownTemplatesOf = (plays: readonly Play[], emit: Ui['emit']): readonly stri
   return own.map(({ name }) => name)
 }
 
-/** What the secrets of these plays need to be opened. */
 export const secretsInputOf = (
   plays: readonly Play[],
   selected: ReadonlySet<number>,
@@ -174,7 +173,7 @@ export const secretsInputOf = (
   established: () => establishedServer(plays, input),
 })
 
-// this computer takes part where a play asks for it, unless --limit leaves it out
+// adds this computer if a play runs on it, unless --limit excludes it
 const withController = (
   hosts: readonly Host[],
   plays: readonly Play[],
@@ -188,7 +187,7 @@ const withController = (
     : hosts
 }
 
-/** The plays that `--roles` leaves. @throws UsageError that names what is unknown, with the nearest valid name. */
+/** The plays that `--roles` selects. @throws UsageError for an unknown role, with the closest valid name. */
 export const selectPlays = (
   plays: readonly Play[],
   roles: readonly string[],
@@ -213,7 +212,7 @@ export const selectPlays = (
   return selected
 }
 
-/** `--yes` covers the plan that was shown, and never what changed since. */
+/** `--yes` covers only the plan that was shown, not later changes to it. */
 export const approval =
   ({ options, ui }: Readonly<{ options: Pick<CommonOptions, 'yes'>; ui: Ui }>): RunInput['approve'] =>
   async (question) => {
@@ -221,7 +220,7 @@ export const approval =
     return ui.canAsk && (await ui.confirm('It changed since the plan. Apply that too?'))
   }
 
-/** Ctrl-C lets what is being applied finish. A second one ends the program at once, as it always does. */
+/** Ctrl-C lets the current change finish. A second Ctrl-C exits immediately, as usual. */
 export const stopOnInterrupt = ({ emit, leave }: Ui): AbortSignal => {
   const stop = new AbortController()
   process.once('SIGINT', () => {
@@ -235,6 +234,6 @@ export const stopOnInterrupt = ({ emit, leave }: Ui): AbortSignal => {
   return stop.signal
 }
 
-/** When a run began, and what distinguishes it from other runs: containers that start in one second have the same process number too. */
+/** The start time plus random bytes. A PID is not unique, because containers that start together can share it. */
 export const runId = (): string =>
   `${new Date().toISOString().replaceAll(/[-:]/g, '').slice(0, 15)}-${randomBytes(6).toString('hex')}`

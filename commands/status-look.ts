@@ -20,7 +20,7 @@ import type { PlaybookInput } from './runner.ts'
 import { runId } from './site.ts'
 import type { Seen } from './status-model.ts'
 
-/** What was seen in one look at all hosts. */
+/** The result of checking all hosts once. */
 export type Looked = Pick<Seen, 'found' | 'planned' | 'errors' | 'silent'>
 
 export type Looking = Readonly<{
@@ -28,15 +28,15 @@ export type Looking = Readonly<{
   selected: ReadonlySet<number>
   secrets: SecretsOf
   releases: ReleasesInput
-  /** Asks what takes long, too. */
+  /** Also runs slow checks. */
   deep: boolean
-  /** Gets the phases of each host. */
+  /** Receives the phase events of each host. */
   progress: Emit
 }>
 
 type Input = PlaybookInput<Pick<CommonOptions, 'forks'>>
 
-/** Runs the site as `--check` does, and asks the questions of the roles in the same round trip. */
+/** Runs the site like `--check`, and runs the roles' health checks in the same round trip. */
 export const lookAt = async (
   { plays, selected, secrets, releases, deep, progress }: Looking,
   { inventory, hosts, dir, fleet, options: { forks } }: Input,
@@ -48,7 +48,7 @@ export const lookAt = async (
   const asking = askingFleet(fleet, (host) =>
     questionsFor(chosen, inventory, host, known, portsOf).filter(({ check }) => deep || check.deep !== true),
   )
-  // without the releases the site cannot be compared, and the questions are asked all the same
+  // without the releases, drift cannot be detected, but the health checks still run
   const opened = await openReleases(releases).catch(() => undefined)
   const providers = { ...noProviders, ...known, ...(opened && { releases: opened.releases, image: opened.image }) }
   const site = { inventory, providers, plays, selected: opened === undefined ? new Set<number>() : selected, hosts }
@@ -61,7 +61,7 @@ export const lookAt = async (
   return { found, planned, errors, silent: hosts.flatMap(({ name }) => (asking.answers.has(name) ? [] : [name])) }
 }
 
-/** A fleet that asks each host its questions in the first script that it runs there. */
+/** A fleet that adds the health checks to the first script on each host. */
 const askingFleet = (fleet: Fleet, questionsOf: (host: Host) => readonly Question[]) => {
   const answers = new Map<string, readonly Health[]>()
   const reached = new Set<Host>()
@@ -71,7 +71,7 @@ const askingFleet = (fleet: Fleet, questionsOf: (host: Host) => readonly Questio
     await fleet.connect(host)
     reached.add(host)
   }
-  /** Asks those that no script was sent to, since what is declared for them contradicts itself. */
+  /** Checks the hosts that received no script because their declared resources conflict. */
   const others = async (): Promise<readonly ErrorEvent[]> => {
     const left = [...reached].filter(({ name }) => !answers.has(name))
     const ends = await Promise.allSettled(left.map((host) => transport(host).run(':')))
@@ -107,7 +107,7 @@ const checkSite = async (site: SiteInput, progress: Emit) => {
 
 type Known = Pick<Providers, 'secrets' | 'image'>
 
-/** What the roles of a host want to know. */
+/** The health checks of a host's roles. */
 export const questionsFor = (
   plays: readonly Play[],
   inventory: Inventory,

@@ -3,15 +3,17 @@ import type { HealthCheck } from '../core/declare/health.ts'
 import type { ErrorEvent, PlannedEvent } from '../core/events/schema.ts'
 
 /**
- * How a role is on a host. `broken`: here is a cause. `follows`: it fails because of a cause elsewhere. `differs`: it works, and a
- * run of the site would change something. `silent`: the host did not answer. `none`: the host does not have the role.
+ * The state of a role on a host.
+ * `broken`: the cause is here. `follows`: it fails because of a cause elsewhere.
+ * `differs`: it works, but a site run would change something.
+ * `silent`: the host did not respond. `none`: the host does not have the role.
  */
 export type Cell = 'well' | 'broken' | 'follows' | 'differs' | 'silent' | 'none'
 
-/** Something that is wrong, with all that fails because of it. */
+/** A root cause and the failures that follow from it. */
 export type Cause = Readonly<{
   hosts: readonly string[]
-  /** The role that it is in; undefined: the host itself. */
+  /** Undefined if the cause is the host itself. */
   role: string | undefined
   /** Such as `docker is stopped`. */
   problem: string
@@ -19,30 +21,30 @@ export type Cause = Readonly<{
   followers: readonly string[]
   /** A command that fixes it, to be pasted into a shell. */
   command: string | undefined
-  /** What to do where no command does it. */
+  /** Advice for when no command fixes it. */
   hint: string | undefined
 }>
 
-/** How a cluster is: plain data, for any view. */
+/** The cluster status as plain data, for any view. */
 export type Overview = Readonly<{
   hosts: readonly string[]
   roles: readonly string[]
-  /** By host, then by role. */
+  /** Indexed by host, then role. */
   cells: Readonly<Record<string, Readonly<Record<string, Cell>>>>
   causes: readonly Cause[]
-  /** What differs from the inventory where nothing fails because of it: `file /etc/hosts` on these hosts. */
+  /** Drift that causes no failure, such as `file /etc/hosts` on these hosts. */
   drift: readonly Readonly<{ resource: string; role: string; hosts: readonly string[] }>[]
   checks: number
   failed: number
 }>
 
-/** What an overview is made from. */
+/** The input for an overview. */
 export type Seen = Readonly<{
   hosts: readonly string[]
-  /** In the order of the plays, with the roles that each cannot work without, and the hosts that have it. */
+  /** In play order. `builtOn` lists the roles that a role requires. */
   roles: readonly Readonly<{ name: string; builtOn: readonly string[]; hosts: readonly string[] }>[]
   found: readonly Health[]
-  /** What a run of the site would do, by host. */
+  /** The planned changes per host. */
   planned: Readonly<Record<string, readonly PlannedEvent[]>>
   errors: readonly ErrorEvent[]
   /** Hosts that did not answer. */
@@ -50,30 +52,30 @@ export type Seen = Readonly<{
   commands: Commands
 }>
 
-/** The commands that fix problems, for the inventory that was asked about. */
+/** Builds the commands that fix problems, for the current inventory. */
 export type Commands = Readonly<{
   site: string
   /** A playbook with its arguments. */
   playbook: (name: string, words: readonly string[]) => string
-  /** Turns a machine on; undefined: only its owner can. */
+  /** Turns a machine on. Undefined if Caravan cannot. */
   turnOn: (host: string) => string | undefined
   /** Shows all checks of a role on a host. */
   details: (host: string, role: string) => string
 }>
 
-/** A cause on one host. `reach`: what may follow from it. */
+/** A cause on one host. `reach`: the scope of failures that it can explain. */
 type Found = Readonly<{
   host: string
   role: string | undefined
   problem: string
   reach: 'all' | 'host' | 'role' | 'none'
   command?: string | undefined
-  /** In place of a command: `HOSTS` stands for all hosts with the same cause. */
+  /** Replaces `command`. `HOSTS` stands for all hosts with the same cause. */
   remedy?: HealthCheck['remedy']
   hint?: string | undefined
 }>
 
-/** What is wrong, and what only follows from it. */
+/** Separates root causes from the failures that follow from them. */
 export const overviewOf = (seen: Seen): Overview => {
   const { hosts, roles, found, silent } = seen
   const causes = [
@@ -85,7 +87,7 @@ export const overviewOf = (seen: Seen): Overview => {
   const cells: Record<string, Record<string, Cell>> = Object.fromEntries(hosts.map((host) => [host, {}]))
   const followers = new Map<Found, Set<string>>()
   const below = dependencies(roles)
-  // what a role needs is judged before it, in whichever order they are set up
+  // evaluate dependencies first, regardless of play order
   for (const role of roles.toSorted((one, other) => needsOf(below, one).size - needsOf(below, other).size)) {
     const judged = hosts.map((host) => ({ host, ...judge(seen, causes, host, role, below) }))
     for (const { host, cell, because } of judged) {
@@ -133,7 +135,7 @@ const failedChecks = ({ found }: Seen, host: string, role: string): readonly Hea
 const driftOf = ({ planned }: Seen, host: string, role: string): readonly PlannedEvent[] =>
   (planned[host] ?? []).filter((one) => one.role === role && one.kind === 'firm')
 
-/** Where checks fail and the host is not as declared. A service that does not run is a cause by itself. */
+/** Roles with both failed checks and drift. Stopped services are a separate cause. */
 const drifted = (seen: Seen): readonly Found[] =>
   seen.hosts.flatMap((host) =>
     seen.roles.flatMap(({ name: role }) => {
@@ -155,7 +157,7 @@ const silence = (seen: Seen, host: string): Found => {
   return { host, role: undefined, problem, reach: 'all', command, hint: isOff ? 'turn it on' : error?.hint }
 }
 
-/** What keeps a run of the site from changing the host, such as a full disk. */
+/** Problems that block a site run on the host, such as a full disk. */
 const refusals = (seen: Seen, host: string): readonly Found[] => {
   if (seen.silent.includes(host)) return []
   const own = seen.found.filter((one) => one.host === host)
@@ -169,11 +171,11 @@ const refusals = (seen: Seen, host: string): readonly Found[] => {
   })
 }
 
-/** What a service is in place of running. */
+/** The state of a service that should be running but is not. */
 const whyStopped = ({ changes }: PlannedEvent): string | undefined =>
   changes.find(({ property, to }) => property === 'running' && to === 'active')?.from
 
-/** Services that do not run. One that stops together with another one follows from that. */
+/** Stopped services. A service is omitted if a role that it depends on is also stopped. */
 const stopped = ({ hosts, roles, planned, silent, commands }: Seen): readonly Found[] =>
   hosts.flatMap((host) => {
     if (silent.includes(host)) return []
@@ -192,7 +194,7 @@ const stopped = ({ hosts, roles, planned, silent, commands }: Seen): readonly Fo
 
 type Below = ReadonlyMap<string, ReadonlySet<string>>
 
-/** All roles that each one needs, near or far, and itself. */
+/** Maps each role to itself and its transitive dependencies. */
 const dependencies = (roles: Seen['roles']): Below => {
   const direct = new Map(roles.map(({ name, builtOn }) => [name, builtOn]))
   const walk = (name: string, known: Set<string>): Set<string> => {
@@ -207,7 +209,7 @@ const dependencies = (roles: Seen['roles']): Below => {
 const needsOf = (below: Below, { name }: Readonly<{ name: string }>): ReadonlySet<string> =>
   below.get(name) ?? new Set()
 
-/** The cause that a failure of a role on a host follows from: one on the same host before others. */
+/** Finds the cause of a role's failure on a host. Prefers a cause on the same host. */
 const explaining = (causes: readonly Found[], host: string, role: string, below: Below): Found | undefined => {
   const needs = needsOf(below, { name: role })
   const explains = ({ reach, host: where, role: what = '' }: Found): boolean =>
@@ -215,7 +217,7 @@ const explaining = (causes: readonly Found[], host: string, role: string, below:
   return causes.find((one) => one.host === host && explains(one)) ?? causes.find(explains)
 }
 
-/** Checks fail, and the site knows what is not as declared. */
+/** Reports drift as the cause of failed checks. */
 const differing = ({ commands }: Seen, host: string, drift: readonly PlannedEvent[]): Found => {
   const [first, ...more] = drift
   const problem = `${first === undefined ? '' : inWords(first)}${more.length === 0 ? '' : `, and ${more.length} more`}`
@@ -229,7 +231,7 @@ const inWords = ({ resource, changes }: PlannedEvent): string => {
   return `${resource} ${changes.some(({ from }) => from === 'absent') ? 'is missing' : 'is not as declared'}`
 }
 
-/** Only the checks know that something is wrong. */
+/** Reports a failed check that has no other known cause. */
 const complaint = ({ commands }: Seen, bad: readonly Health[]): Found => {
   const [first] = bad as readonly [Health]
   const { host, role, check } = first
@@ -237,13 +239,12 @@ const complaint = ({ commands }: Seen, bad: readonly Health[]): Found => {
   return { host, role, problem: problemOf(first), reach, remedy: check.remedy, command: commands.details(host, role) }
 }
 
-/** What is wrong, in words. */
 const problemOf = ({ role, check, answer }: Health): string => {
   const { problem = `${role}: ${check.name}: ${answer.split('\n')[0] || 'no answer'}` } = check
   return typeof problem === 'string' ? problem : problem(answer)
 }
 
-/** The same on several hosts is one cause. */
+/** Merges identical causes from several hosts. */
 const joined = (
   causes: readonly Found[],
   followers: ReadonlyMap<Found, ReadonlySet<string>>,

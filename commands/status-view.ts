@@ -9,7 +9,7 @@ import type { Cause, Cell, Overview } from './status-model.ts'
 
 export type StatusOptions = Readonly<{ columns: number; style: Style; details: string }>
 
-/** For people: the hosts and their roles as a table, then what is wrong and the commands that fix it. */
+/** Formats a table of hosts and roles, then the problems and their fixes. */
 export const statusLines = (overview: Overview, options: StatusOptions): readonly string[] => [
   ...matrixLines(overview, options),
   '',
@@ -18,7 +18,7 @@ export const statusLines = (overview: Overview, options: StatusOptions): readonl
   ...endLines(overview, options),
 ]
 
-/** Above this many hosts, those that are alike share a row. */
+/** Above this many hosts, hosts with the same status share a row. */
 const ROWS = 6
 
 const signs: Readonly<Record<Cell, readonly [sign: string, paint: keyof Style]>> = {
@@ -76,7 +76,7 @@ const shortened = (hosts: readonly string[], columns: number): string => {
 
 const widthOf = (columns: readonly Column[]): number => columns.reduce((sum, { title }) => sum + width(title) + 2, 0)
 
-/** Joins the roles that are well on all hosts into one column, if the terminal is too narrow for all roles. */
+/** Merges the roles that are healthy on all hosts into one column, if the terminal is too narrow. */
 const folded = (all: readonly Column[], hosts: readonly string[], room: number): readonly Column[] => {
   if (widthOf(all) <= room) return all
   const { well = [], others = [] } = Object.groupBy(all, ({ of }) =>
@@ -97,7 +97,7 @@ const bandsOf = (all: readonly Column[], room: number): readonly (readonly Colum
   return bands
 }
 
-/** The causes, and below those that one command fixes, that command. */
+/** Lists the causes, grouped by the command that fixes them. */
 const causeLines = ({ causes }: Overview, { columns, style }: StatusOptions): readonly string[] => {
   const remedies = Map.groupBy(causes, ({ command, hint }) => command ?? `: ${hint}`)
   return [...remedies.values()].flatMap((group) => [
@@ -109,7 +109,7 @@ const causeLines = ({ causes }: Overview, { columns, style }: StatusOptions): re
   ])
 }
 
-// a command is never broken: what is too long for the terminal can still be copied
+// commands are never wrapped, so that they can be copied
 const remedyLines = ({ command, hint }: Cause, columns: number, style: Style): readonly string[] =>
   command === undefined
     ? hint === undefined
@@ -127,7 +127,7 @@ const sentence = ({ hosts, problem, followers }: Cause): string => {
 const listed = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 
-/** Lines of what differs that are shown. */
+/** Maximum number of drift lines shown. */
 const DRIFT = 3
 
 const driftLines = ({ drift }: Overview, { columns, style }: StatusOptions): readonly string[] => {
@@ -160,11 +160,11 @@ const endLines = (
   return [...gap, `${counted.join(' · ')} · ${end}`]
 }
 
-/** Columns of an answer beside its check, and where it is shown whole. */
+/** Maximum width of a check's output, in short and in full form. */
 const ANSWER = 60
 const WHOLE = 4096
 
-/** For people: a line for each check, and for each that failed what came and what was expected. */
+/** One line per check. Failed checks also show the actual and expected result. */
 export const checkLines = (found: readonly Health[], { columns, style }: Pick<StatusOptions, 'columns' | 'style'>) => {
   const wide = Math.max(0, ...found.map(({ role, check }) => width(`${role}  ${check.name}`)))
   return [...Map.groupBy(found, ({ host }) => host)].flatMap(([host, all]) => [
@@ -195,7 +195,7 @@ const answerLines = ({ check, answer, status }: Health, columns: number): readon
 
 const asked = ({ ask }: HealthCheck): string => (isSecret(ask) ? `[${ask.name}]` : ask)
 
-/** For programs: one object a line for each check, then one for each cause. */
+/** One JSON object per line: the checks, then the causes. */
 export const statusEvents = (found: readonly Health[], causes: readonly Cause[] = []): string =>
   [
     ...found.map(({ host, role, check, answer, status, well }) => {

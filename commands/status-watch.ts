@@ -1,13 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Ui } from '../core/terminal/ui.ts'
 
-/** Seconds between two looks. */
+/** Seconds between refreshes. */
 const PAUSE = 5
 
-/**
- * Keeps a screen up to date until Ctrl-C. Where the cursor cannot be moved, a screen is printed each time that it differs from
- * the one before.
- */
+/** Refreshes the screen until Ctrl-C. Without cursor control, it prints the whole screen whenever it changes. */
 export const watch = async (look: () => Promise<readonly string[]>, ui: Pick<Ui, 'canMove' | 'print' | 'style'>) => {
   const ended = new AbortController()
   const stopped = new Promise<undefined>((resolve) => {
@@ -31,7 +28,7 @@ export const watch = async (look: () => Promise<readonly string[]>, ui: Pick<Ui,
   return 0
 }
 
-/** Over what was there, line by line, so that it does not flicker. Source: ECMA-48, CUP, EL and ED */
+/** Overwrites the screen line by line, to avoid flicker. Source: ECMA-48, CUP, EL and ED */
 const draw = (lines: readonly string[]): void => {
   const shown = lines.slice(0, process.stdout.rows || lines.length)
   process.stdout.write(`\x1b[H${shown.map((line) => `${line}\x1b[K`).join('\n')}\x1b[J`)

@@ -26,7 +26,7 @@ import { type Overview, overviewOf, type Seen } from './status-model.ts'
 import { checkLines, statusEvents, statusLines } from './status-view.ts'
 import { watch } from './status-watch.ts'
 
-/** A playbook that asks hosts how they do. `plays` are those of the site. */
+/** A playbook that checks the health of hosts. `plays` are the site's plays. */
 export type Status = Pick<Playbook, 'playbook' | 'summary' | 'examples' | 'lab'> & Readonly<{ plays: readonly Play[] }>
 
 const common = ['inventory', 'limit', 'roles', 'json', 'forks', 'vars', 'lab', 'acceptNewHostKeys'] as const
@@ -44,8 +44,8 @@ const flags = {
 type Input = PlaybookInput<Options<typeof flags, (typeof common)[number]>>
 
 /**
- * Asks every host the questions of its roles, in one round trip each, and changes nothing. The exit status is 0 when
- * all is well and every host answered, or else 1.
+ * Runs the health checks of all roles, in one round trip per host, and changes nothing.
+ * Exit status: 0 if all checks pass and every host responded, otherwise 1.
  */
 export const status = ({ plays, ...about }: Status): Promise<void> =>
   runPlaybook(
@@ -63,7 +63,7 @@ const report = async (plays: readonly Play[], input: Input): Promise<number> => 
   const { secrets, values, recipients } = await openSecrets(secretsInputOf(plays, selected, input))
   if (options.orphans) return orphans(plays, secrets, input)
   warnOfOldSecrets(values, input)
-  // the identity of the lab is made with it, and goes with it
+  // the lab's identity is created and deleted with the lab
   if (!options.lab) warnOfOnlyRecipient(recipients, ui.emit)
   const releases = releasesInput(chosen, input.hosts, { inventory: await withKept(chosen, inventory) })
   const progress: Emit = (event) => {
@@ -89,7 +89,7 @@ const report = async (plays: readonly Play[], input: Input): Promise<number> => 
   }
   if (options.json) process.stdout.write(statusEvents(found, overview.causes))
   else ui.print(...unproved(releases, input), ...screenOf(looked, input))
-  // people read in the overview which hosts did not answer
+  // the text overview already lists unreachable hosts
   const others = errors.filter(({ host }) => host === undefined || (options.json && silent.includes(host)))
   if (others.length > 0)
     printError(new AggregateError(others.map(({ message, ...details }) => new CaravanError(message, details))), options)
@@ -108,7 +108,7 @@ const askHetzner = async ({ inventory, hosts, options }: Input): Promise<Pick<Lo
 
 const seenBy = (looked: Looked, chosen: readonly Play[], { inventory, hosts, options }: Input): Seen => {
   const names = hosts.map(({ name }) => name)
-  // a role that is off appears only where it has left something, such as a login
+  // a disabled role appears only if it has left something behind, such as a login
   const isShown = ({ role }: Play, host: Host): boolean =>
     !role.isOff?.({ cluster: inventory.cluster, vars: ownVarsOf(role, host) }) ||
     (looked.planned[host.name] ?? []).some((one) => one.role === role.name && one.kind === 'firm')
@@ -136,7 +136,7 @@ const seenBy = (looked: Looked, chosen: readonly Play[], { inventory, hosts, opt
   }
 }
 
-/** All of one host, or all there is with `--verbose`; else the overview alone. */
+/** Lists every check for a single host or with `--verbose`. Otherwise shows only the overview. */
 const screenOf = ({ found, overview }: Viewed, { options, hosts, ui }: Input): readonly string[] => {
   const isDetailed = options.verbose || hosts.length === 1
   const details = isDetailed ? '' : `details: ${shortCommandOf('status', options)} --verbose`
@@ -152,7 +152,7 @@ const warnOfOldSecrets = (values: Values, { inventory, options, ui }: Input): vo
   if (due.size > 0) ui.emit({ event: 'warning', message, hint })
 }
 
-/** Names the releases that the lab has not proved; nothing where it has proved all. */
+/** Lists the releases that were not tested in the lab. */
 const unproved = (releases: ReleasesInput, { ui }: Input): readonly string[] => {
   const catalogue = readCatalogue(releases.catalogue)
   const names = programsIn(releases, catalogue).flatMap(({ product, version }) =>

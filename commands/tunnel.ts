@@ -12,35 +12,35 @@ import { type CommonOptions, commandOf, shortCommandOf } from '../core/terminal/
 import { printError } from '../core/terminal/errors.ts'
 import { type Playbook, type PlaybookInput, runPlaybook } from './runner.ts'
 
-/** A page that a program serves on its host. */
+/** A web UI that a program serves on its host. */
 export type Page = Readonly<{
   name: string
-  /** TCP, on the host; the same here if it is free. */
+  /** The TCP port on the host. The same local port is used if it is free. */
   port: number
   /** Such as `/ui/`. */
   path: string
-  /** True: the program listens on the host's private address. Default: on its loopback. */
+  /** True if the program listens on the host's private address. Default: loopback. */
   private?: boolean
   /** An optional role. The page is left out unless the inventory enables it. */
   role?: string
-  /** For what is not a page: the command that uses the port, as `psql -p PORT`. Its word PORT is replaced. */
+  /** For a port without a web UI: the client command, such as `psql -p PORT`. PORT is replaced with the local port. */
   command?: string
-  /** Where the host keeps the certificate of the CA that its TLS is by; the browser here then needs to know none. */
+  /** The path of the CA certificate on the host. The tunnel then handles TLS, so the browser does not need the CA. */
   ca?: string
-  /** The secret that a person signs in with. */
+  /** The name of the secret that holds the login token. */
   token?: string
-  /** The same where it is a password; the user is `admin`. */
+  /** The name of the secret that holds the password of the user `admin`. */
   password?: string
 }>
 
-/** What a playbook that opens pages says of itself. */
+/** The name and help text of a tunnel playbook. */
 export type Tunnel = Pick<Playbook, 'playbook' | 'summary' | 'examples' | 'lab'>
 
 const common = ['inventory', 'limit', 'lab', 'acceptNewHostKeys'] as const
 
 type Input = PlaybookInput<Pick<CommonOptions, (typeof common)[number]>>
 
-/** Opens web UIs through SSH, each on a port of this computer's loopback, until Ctrl-C. */
+/** Forwards web UIs through SSH to this computer's loopback ports, until Ctrl-C. */
 export const tunnel = (about: Tunnel, all: readonly Page[]): Promise<void> =>
   runPlaybook({ ...about, common }, [], async (input) => {
     const pages = all.filter(({ role }) => role === undefined || input.hosts.some(({ vars }) => vars[role]?.enabled))
@@ -81,10 +81,10 @@ const serve = async (input: Input, served: Served): Promise<Readonly<{ url: stri
   return { url, server }
 }
 
-/** Each page on the first host that serves it. One host after the other: a person is asked for no more than it takes. */
+/** Finds the first host that serves each page. Tries hosts one at a time, to keep prompts to a minimum. */
 const findPages = async ({ hosts, fleet }: Input, pages: readonly Page[]): Promise<readonly Served[]> => {
   const found: Served[] = []
-  // a host that is down does not keep the pages of the others away
+  // an unreachable host must not block the pages on other hosts
   const failed = (_: Host, error: unknown) => printError(error, QUIETLY)
   for (const host of hosts) {
     const missing = pages.filter((page) => found.every((one) => one.page !== page))
@@ -114,7 +114,7 @@ const reach = ({ fleet }: Input, { host, page, ca }: Served): Duplex => {
   return secured
 }
 
-/** The port itself, or any other where it is taken here. */
+/** Listens on `port`, or on any free port if it is in use. */
 const listen = async (server: Server, port: number): Promise<number> => {
   for (const wanted of [port, 0]) {
     server.listen(wanted, '127.0.0.1')
@@ -125,7 +125,7 @@ const listen = async (server: Server, port: number): Promise<number> => {
   throw new CaravanError('cannot listen on any port of this computer')
 }
 
-// A browser that cannot be started is not a failure: the address is on the screen.
+// Ignores a browser that fails to start, because the URL is already printed.
 const browse = (url: string): void => {
   const program = process.platform === 'darwin' ? 'open' : 'xdg-open'
   spawn(program, [url], { stdio: 'ignore', detached: true })

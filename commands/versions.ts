@@ -9,7 +9,7 @@ import { type Playbook, runPlaybook } from './runner.ts'
 
 const COMMANDS = 'outdated | lock'
 
-/** The playbook `versions`, which reaches no host: `outdated` says what is newer, `lock` writes versions.lock. */
+/** The playbook `versions`: `outdated` lists newer releases, `lock` writes versions.lock. It contacts no host. */
 export const versions = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ plays: readonly Play[] }>): Promise<void> =>
   runPlaybook(
     {

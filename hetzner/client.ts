@@ -6,35 +6,35 @@ import { type Connection, type Method, request } from './request.ts'
 import { type Action, actionSchema, KINDS, type Kind, type Thing } from './things.ts'
 import { requireToken } from './token.ts'
 
-/** Which things of a kind: those of that name, or whose labels fit, as in `cluster=prod,role`. */
+/** Filters by name, or by a label selector such as `cluster=prod,role`. */
 export type Filter = Readonly<{ name?: string; label_selector?: string }>
 
-/** A project at Hetzner. Everything throws a `HetznerError` that says what to do. */
+/** A Hetzner project. All methods throw `HetznerError`. */
 export type Hetzner = Readonly<{
-  /** All things of a kind that pass the filter, from all pages. */
+  /** Lists all matches, across all pages. */
   list: <Of extends Kind>(kind: Of, filter?: Filter) => Promise<readonly Thing<Of>[]>
-  /** Makes a thing. It is there at once; `finish` waits for what goes on after that, such as the boot of a server. */
+  /** Returns immediately. Use `finish` to wait for the actions, such as a server's boot. */
   create: <Of extends Kind>(
     kind: Of,
     body: Readonly<{ name: string; [property: string]: unknown }>,
   ) => Promise<Readonly<{ thing: Thing<Of>; actions: readonly Action[] }>>
-  /** Changes name or labels of a thing. */
+  /** Changes the name or labels. */
   update: (kind: Kind, id: number, body: object) => Promise<void>
-  /** Does something with a thing, such as `set_rules` with a firewall, and waits until it is done. */
+  /** Runs an action, such as `set_rules` on a firewall, and waits until it is done. */
   act: (kind: Kind, id: number, command: string, body?: object) => Promise<void>
-  /** Deletes a thing, and waits until it is gone. */
+  /** Waits until the deletion is done. */
   remove: (kind: Kind, id: number) => Promise<void>
   /** Waits until these actions are done. */
   finish: (actions: readonly Action[]) => Promise<void>
 }>
 
-/** The API's own address, or what HCLOUD_ENDPOINT says, as for the official command line. */
+/** HCLOUD_ENDPOINT overrides the default, as in the `hcloud` CLI. */
 const endpointIn = (env: NodeJS.ProcessEnv): string =>
   (env.HCLOUD_ENDPOINT || 'https://api.hetzner.cloud/v1').replace(/\/+$/, '')
 
 export const openHetzner = (given: Pick<Connection, 'token'> & Partial<Connection>): Hetzner => {
   const to = { endpoint: endpointIn(process.env), fetch: proxiedFetch, pause: 1000, patience: 300, ...given }
-  // fetch would show it with its complaint
+  // fetch would include the token in its error message
   if (!/^[!-~]+$/.test(to.token.reveal()))
     throw new HetznerError(`${to.token.name} is not a Hetzner token: it has invalid characters`)
   const ask = async <T>(schema: z.ZodType<T>, method: Method, path: string, body?: object): Promise<T> => {
@@ -62,13 +62,13 @@ export const openHetzner = (given: Pick<Connection, 'token'> & Partial<Connectio
   }
 }
 
-/** The project of the token that this computer has. @throws CaravanError that says how to give one. */
+/** The project of this computer's token. @throws CaravanError if there is no token. */
 export const ownProject = (fetch: Connection['fetch'] = proxiedFetch): Hetzner =>
   openHetzner({ token: requireToken(), fetch })
 
 type Ask = <T>(schema: z.ZodType<T>, method: Method, path: string) => Promise<T>
 
-/** More than any project has, so that endless paging fails. */
+/** More pages than any project has. Stops endless paging. */
 const PAGES = 1000
 
 const metaSchema = z.object({ pagination: z.object({ next_page: z.int().nullable() }) })
@@ -88,7 +88,7 @@ const allPages = async <Of extends Kind>(kind: Of, filter: Filter, ask: Ask): Pr
 }
 
 const actionsSchema = z.object({ actions: z.array(actionSchema) })
-/** What a write has started, under the three names that the API has for it. */
+/** The API returns started actions under three different keys. */
 const startedSchema = z.looseObject({
   action: actionSchema.nullish(),
   actions: z.array(actionSchema).nullish(),
@@ -101,7 +101,7 @@ const startedBy = ({ action, actions, next_actions }: z.infer<typeof startedSche
   ...(next_actions ?? []),
 ]
 
-/** The API takes so many ids at once. Source: hcloud-go, action_waiter.go */
+/** Maximum IDs per request. Source: hcloud-go, action_waiter.go */
 const AT_ONCE = 25
 
 const waitFor = async (

@@ -20,5 +20,5 @@ const type = apiType<Readonly<Record<never, never>>, Have>({
   },
 })
 
-/** Deletes a server, with its disk; volumes stay. */
+/** Deletes a server and its disk. Volumes are kept. */
 export const deletedServer = (name: string): Resource => declare(type, name, {})

@@ -1,9 +1,8 @@
 import { z } from 'zod'
 import { CaravanError, type ErrorDetails } from '../core/errors.ts'
 
-/** What Hetzner's API refused, or could not do. */
 export class HetznerError extends CaravanError {
-  /** The API's own word, such as `uniqueness_error`; undefined: it gave none. */
+  /** The API's error code, if any, such as `uniqueness_error`. */
   readonly code: string | undefined
 
   constructor(message: string, details: ErrorDetails = {}, code?: string) {
@@ -18,7 +17,7 @@ export class HetznerError extends CaravanError {
 
 const CONSOLE = 'console.hetzner.com'
 
-// The API's messages address programmers. These address users of Caravan.
+// User-friendly replacements for the API's messages.
 const KNOWN: Readonly<Record<string, readonly [what: string, hint: string]>> = {
   unauthorized: [
     'Hetzner rejects this token',
@@ -53,7 +52,7 @@ const answerSchema = z.object({
   }),
 })
 
-/** An answer that is an error, as a person understands it. `token` is the name of the token, such as `HCLOUD_TOKEN`. */
+/** Converts an error response to a readable error. `token` is the token's name, such as `HCLOUD_TOKEN`. */
 export const errorOf = (status: number, body: unknown, request: string, token: string): HetznerError => {
   const { data } = answerSchema.safeParse(body)
   if (data === undefined)

@@ -8,7 +8,7 @@ import { CLUSTER_LABEL, type Thing } from './things.ts'
 
 export type CloudRule = Readonly<{
   protocol: 'tcp' | 'udp' | 'icmp'
-  /** A number, or a range such as `20000-32000`; not with icmp. */
+  /** A port, or a range such as `20000-32000`. Not allowed with icmp. */
   port?: string
   from: readonly string[]
   what: string
@@ -37,7 +37,7 @@ const toRule = ({ protocol, port, from, what }: CloudRule): Rule => ({
   description: what,
 })
 
-/** A rule as people read it, and as it is compared: the order of networks and rules does not count. */
+/** Formats a rule for display and comparison. Sorts the networks, so that their order is ignored. */
 const lineOf = ({ direction, protocol, port, source_ips, destination_ips, description }: Rule): string => {
   const networks = (direction === 'in' ? source_ips : destination_ips).map(networkOf).sort().join(', ')
   const what = description ? ` (${description})` : ''
@@ -46,7 +46,7 @@ const lineOf = ({ direction, protocol, port, source_ips, destination_ips, descri
 
 const linesOf = (rules: readonly Rule[]): readonly string[] => rules.map(lineOf).sort()
 
-/** The hosts whose servers it does not guard yet. */
+/** The hosts that the firewall is not yet applied to. */
 const unguarded = ({ hosts }: Want, { firewall, servers }: Have) =>
   hosts.flatMap((host, index) => {
     const server = servers[index]
@@ -54,7 +54,7 @@ const unguarded = ({ hosts }: Want, { firewall, servers }: Have) =>
       throw new CaravanError(`the project has no server for ${host.name} (${host.address}, ${host.privateIp})`, {
         hint: 'does the token belong to another project? `hcloud server list` shows what it has',
       })
-    // one that is in private networks alone needs none, and gets none
+    // a server without a public address needs no firewall
     if (publicAddressOf(server) === undefined) return []
     return firewall?.applied_to.some((target) => target.server?.id === server.id) ? [] : [{ host, server }]
   })
@@ -69,7 +69,7 @@ const diff = (want: Want, have: Have): readonly Change[] => {
   return changes
 }
 
-/** What others put there by a selector is not ours to decide over. */
+/** Rejects a firewall with a label selector, because it may protect foreign servers. */
 const refuseSelector = (firewall: Have['firewall']): void => {
   const selector = firewall?.applied_to.find(({ label_selector }) => label_selector)?.label_selector?.selector
   if (firewall === undefined || selector === undefined) return
@@ -134,7 +134,7 @@ const type = apiType<Want, Have>({
   },
 })
 
-/** Rules first, then the servers, so that none is ever without. @returns what undoes it */
+/** Sets the rules before attaching servers, so that no server is ever without rules. @returns an undo function */
 const guard = async (
   project: Hetzner,
   name: string,
@@ -155,5 +155,8 @@ const guard = async (
   }
 }
 
-/** A firewall of Hetzner Cloud with exactly these rules, undone where it cuts off a host. Source: docs.hetzner.cloud */
+/**
+ * A Hetzner Cloud firewall with exactly these rules. A change that cuts off a host is rolled back.
+ * Source: docs.hetzner.cloud
+ */
 export const hetznerFirewall = (name: string, want: Want): Resource<Want> => declare(type, name, want)

@@ -6,7 +6,7 @@ import { CLUSTER_LABEL, type Thing } from './things.ts'
 
 type Want = Readonly<{
   range: string
-  /** Machines there are to reach it. */
+  /** The location of the machines that use the network. */
   location: string
   cluster: string
 }>
@@ -40,7 +40,7 @@ const type = apiType<Want, Have>({
     change: async ({ id, want: { range, cluster }, have }, fetch) => {
       const { zone: network_zone, network } = have as Have
       const project = ownProject(fetch)
-      // without a range it gets the first /24 that is free
+      // without a range, Hetzner assigns the first free /24
       const subnet = { type: 'cloud', network_zone }
       if (network !== undefined) return project.act('networks', network.id, 'add_subnet', subnet)
       const labels = { [CLUSTER_LABEL]: cluster }
@@ -49,5 +49,5 @@ const type = apiType<Want, Have>({
   },
 })
 
-/** A private network of the project, with a subnet for the machines of a location. Source: docs.hetzner.cloud, "Networks" */
+/** A private network with a subnet for the machines' location. Source: docs.hetzner.cloud, "Networks" */
 export const hetznerNetwork = (name: string, want: Want): Resource<Want> => declare(type, name, want)

@@ -19,5 +19,5 @@ const type = apiType<Want, boolean>({
   },
 })
 
-/** Keeps its servers, ten at most, on different computers of Hetzner's. Source: docs.hetzner.cloud, "Placement Groups" */
+/** Spreads up to ten servers across physical hosts. Source: docs.hetzner.cloud, "Placement Groups" */
 export const placementGroup = (name: string, want: Want): Resource<Want> => declare(type, name, want)

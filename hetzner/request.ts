@@ -4,29 +4,29 @@ import type { Secret } from '../core/secrets/secret.ts'
 import { errorOf, HetznerError } from './errors.ts'
 
 export type Connection = Readonly<{
-  /** Without a slash at its end. */
+  /** No trailing slash. */
   endpoint: string
   token: Secret
   fetch: typeof globalThis.fetch
-  /** Milliseconds before the first repetition; each later one waits twice as long, at most 30 s. */
+  /** Milliseconds before the first retry. The delay doubles each time, up to 30 s. */
   pause: number
-  /** Seconds until a request that is refused for now, or an action, is given up. */
+  /** Timeout in seconds for retrying a request or waiting for an action. */
   patience: number
 }>
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 
-/** One request takes at most so many seconds. */
+/** Timeout per request. */
 const SECONDS = 30
 const LONGEST_PAUSE = 30_000
 
-// Source: hcloud-go, client_handler_retry.go; `locked` is the same for a thing that another action works on.
+// Retryable errors. Source: hcloud-go, client_handler_retry.go. `locked` means that another action is running.
 const PASSING = ['conflict', 'rate_limit_exceeded', 'bad_gateway', 'timeout', 'locked']
 const PASSING_STATUS = [502, 504]
 
 type Outcome = Readonly<{ body: unknown } | { error: HetznerError; passes: boolean; pause: number }>
 
-/** Requests the API, and repeats what may succeed later, until the deadline. @throws HetznerError */
+/** Sends a request and retries temporary errors until the deadline. @throws HetznerError */
 export const request = async (to: Connection, method: Method, path: string, body?: object): Promise<unknown> => {
   const deadline = Date.now() + to.patience * 1000
   for (let pause = to.pause; ; pause = Math.min(pause * 2, LONGEST_PAUSE)) {
@@ -45,7 +45,7 @@ const attempt = async (to: Connection, method: Method, path: string, body?: obje
       method,
       headers: { authorization: `Bearer ${to.token.reveal()}`, 'content-type': 'application/json' },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      // a token goes to nobody else
+      // never send the token to another host
       redirect: 'error',
       signal: AbortSignal.timeout(SECONDS * 1000),
     })

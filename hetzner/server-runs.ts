@@ -6,10 +6,10 @@ import type { Thing } from './things.ts'
 
 type Want = Readonly<{ server: string }>
 
-/** Seconds. A server of Hetzner's takes 10 to 30. */
+/** A Hetzner server usually takes 10 to 30 s. */
 const TIMEOUT_SECONDS = 300
 
-/** What is still missing; undefined: nothing. */
+/** Why the server is not ready. Undefined if it is ready. */
 const missing = (server: Thing<'servers'> | undefined): string | undefined => {
   if (server === undefined) return 'absent'
   if (server.status !== 'running') return server.status

@@ -16,9 +16,9 @@ type Want = Readonly<{
   cluster: string
   /** Public SSH keys that may log in as root. */
   keys: readonly string[]
-  /** Called when it is made, and only then. */
+  /** Called only when the server is created. */
   userData: () => Promise<Secret>
-  /** Turns a server off for `work`, which turns it on. Undefined: it must not be turned off. */
+  /** Turns the server off for `work`, which turns it on again. Undefined if it must stay on. */
   resize: ((work: () => Promise<void>) => Promise<void>) | undefined
 }>
 type Have = Readonly<{ server: Thing<'servers'> | undefined; network: number | undefined }>
@@ -86,20 +86,20 @@ const type = apiType<Want, Have>({
       }
       if (properties.includes('type')) {
         const change = () => changeType(project, server, want.type)
-        // who is off already takes part in nothing
+        // a server that is already off cannot disrupt a cluster
         await (server.status === 'off' ? change() : want.resize?.(change))
       } else if (properties.includes('power')) await project.act('servers', server.id, 'poweron')
     },
   },
 })
 
-/** A server of the project; one that is there already is adopted. Source: docs.hetzner.cloud, "Servers" */
+/** A Hetzner server. An existing server is adopted. Source: docs.hetzner.cloud, "Servers" */
 export const hetznerServer = (name: string, want: Want): Resource<Want> => declare(type, name, want)
 
 const networkNamed = async (project: Hetzner, name: string): Promise<number | undefined> =>
   (await project.list('networks', { name }))[0]?.id
 
-/** @throws CaravanError with what there is instead; Hetzner itself does not say. */
+/** @throws CaravanError that lists the alternatives, which Hetzner's own error omits. */
 const refuseNotOffered = async (project: Hetzner, wanted: readonly Want[]): Promise<void> => {
   const types = await project.list('server_types')
   const isIn = ({ locations }: Thing<'server_types'>, place: string) =>
@@ -137,11 +137,11 @@ const create = async (project: Hetzner, name: string, want: Want): Promise<void>
   const user_data = (await want.userData()).reveal()
   const labels = { [CLUSTER_LABEL]: cluster }
   const order = { name, server_type, image, location, networks: [network], ssh_keys, user_data, labels }
-  // it boots while the next one is made: serverRuns waits for all
+  // does not wait for the boot, because serverRuns waits for all servers
   await project.create('servers', { ...order, ...(placed && { placement_group: placed.id }) })
 }
 
-/** Ids of public keys, added where missing. Without one Hetzner sends a password that must be changed. */
+/** Uploads missing public keys and returns all IDs. Without a key, Hetzner sends a password that must be changed. */
 const keysOf = async (project: Hetzner, keys: readonly string[]): Promise<readonly string[]> => {
   const known = await project.list('ssh_keys')
   const contentOf = (key: string) => key.trim().split(/\s+/)[1] ?? ''
@@ -155,17 +155,17 @@ const keysOf = async (project: Hetzner, keys: readonly string[]): Promise<readon
   return ids
 }
 
-/** Seconds that the system has to shut down. */
+/** Shutdown timeout in seconds. */
 const SHUTDOWN = 120
 
-/** Waits until the host has shut down, and turns it on as another type. */
+/** Waits until the host has shut down, changes its type, and turns it on. */
 const changeType = async (project: Hetzner, { id, name }: Thing<'servers'>, server_type: string): Promise<void> => {
   const isOff = await poll(Date.now() + SHUTDOWN * 1000, async () =>
     (await serverNamed(project, name)).status === 'off' ? true : undefined,
   )
   if (!isOff) throw new WaitError(`${name} did not shut down within ${SHUTDOWN} s`, { hint: 'run again' })
-  // with a larger disk there would be no way back
+  // a larger disk would prevent a later downgrade
   const changed = project.act('servers', id, 'change_type', { server_type, upgrade_disk: false })
-  // also where there is no other type: a server that stays off is worse
+  // power on even if the change fails
   await changed.finally(() => project.act('servers', id, 'poweron'))
 }

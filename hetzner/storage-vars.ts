@@ -1,6 +1,6 @@
 import type { Thing } from './things.ts'
 
-/** The vars of a host by which CrateDB's data is on a volume. */
+/** The host vars that put CrateDB's data on a volume. */
 export const storageVarsOf = ({ linux_device: device }: Pick<Thing<'volumes'>, 'linux_device'>) => ({
   storage: { volumes: { 'crate-data': { device } } },
 })

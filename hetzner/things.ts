@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** Whose cluster a thing is: the label that Caravan gives to what it makes or adopts. */
+/** The label that names the owning cluster. Caravan sets it on everything it creates or adopts. */
 export const CLUSTER_LABEL = 'caravan'
 
 const id = z.int()
@@ -22,7 +22,7 @@ export const ruleSchema = z.object({
   description: z.string().nullish(),
 })
 
-/** Things of a project by kind, with the properties that Caravan uses. Source: docs.hetzner.cloud/cloud.spec.json */
+/** Schemas of the API objects, limited to the fields that Caravan uses. Source: docs.hetzner.cloud/cloud.spec.json */
 export const KINDS = {
   servers: z.object({
     ...named,
@@ -82,7 +82,7 @@ export const KINDS = {
       z.object({
         name: z.string(),
         deprecation: z.object({ unavailable_after: z.string() }).nullish(),
-        /** False: sold out. Since April 2026. */
+        /** False if sold out. The API has this field since April 2026. */
         available: z.boolean().nullish(),
       }),
     ),
@@ -94,7 +94,7 @@ export const KINDS = {
 export type Kind = keyof typeof KINDS
 export type Thing<Of extends Kind> = Readonly<z.infer<(typeof KINDS)[Of]>>
 
-/** Something that the API is at work on. */
+/** An asynchronous API operation. */
 export const actionSchema = z.object({
   id,
   command: z.string(),

@@ -13,7 +13,7 @@ const configSchema = z.object({
   contexts: z.array(z.object({ name: z.string(), token: z.string() })).default([]),
 })
 
-/** The API token, found as `hcloud` finds it: HCLOUD_TOKEN, else its context. @throws CaravanError */
+/** Finds the API token like `hcloud` does: HCLOUD_TOKEN, otherwise the active context. @throws CaravanError */
 export const findToken = (env: NodeJS.ProcessEnv = process.env): Secret | undefined => {
   if (env.HCLOUD_TOKEN) return Secret.of('HCLOUD_TOKEN', env.HCLOUD_TOKEN.trim())
   const file = env.HCLOUD_CONFIG || join(homedir(), '.config', 'hcloud', 'cli.toml')
@@ -28,7 +28,7 @@ export const findToken = (env: NodeJS.ProcessEnv = process.env): Secret | undefi
   })
 }
 
-/** @throws CaravanError that says how to give a token. */
+/** @throws CaravanError that explains how to provide a token. */
 export const requireToken = (env: NodeJS.ProcessEnv = process.env): Secret => {
   const token = findToken(env)
   if (token !== undefined) return token

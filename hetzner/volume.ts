@@ -22,7 +22,7 @@ const type = apiType<Want, Have>({
       hint: 'detach it there, if nothing needs it: hcloud volume detach',
     })
   },
-  // a volume only grows, and its file system has to grow with it: that is for a person
+  // resizing is manual, because a volume can only grow and its file system must grow too
   foreign: ({ size }, { volume }) =>
     volume === undefined || volume.size === size
       ? []
@@ -48,5 +48,5 @@ const type = apiType<Want, Have>({
   },
 })
 
-/** A volume of a server, as it comes: the role storage formats it. Source: docs.hetzner.cloud, "Volumes" */
+/** An unformatted volume for a server. The role `storage` formats it. Source: docs.hetzner.cloud, "Volumes" */
 export const hetznerVolume = (name: string, want: Want): Resource<Want> => declare(type, name, want)

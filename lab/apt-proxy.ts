@@ -1,5 +1,5 @@
 /**
- * The machines' only way out: an HTTP proxy that forwards to this computer's own apt sources and to nothing else.
+ * The machines' only route out of the lab: an HTTP proxy that forwards only to this computer's apt sources.
  * Run as a program: `node lab/apt-proxy.ts ADDRESS PORT CACHE_DIRECTORY SOURCE_URL...`
  */
 import { createHash } from 'node:crypto'
@@ -11,14 +11,14 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { labProgram } from './processes.ts'
 
-/** Which addresses may be asked for: `http://HOST` as the machines know it → where it really is. */
+/** The allowed hosts: the host that machines request over HTTP → its real origin. */
 export type Upstreams = ReadonlyMap<string, URL>
 
-/** The machines always say http; an https source is spoken to in https from here. */
+/** The machines always use HTTP. The proxy uses HTTPS to reach an HTTPS source. */
 export const upstreams = (sourceUrls: readonly string[]): Upstreams =>
   new Map(sourceUrls.map((url) => [new URL(url).host, new URL(new URL(url).origin)]))
 
-/** Where a proxied request goes, or undefined when it is not for one of the apt sources. */
+/** The upstream URL of a request. Undefined if it is not for an apt source. */
 export const target = (allowed: Upstreams, requested: string): URL | undefined => {
   if (!URL.canParse(requested)) return undefined
   const url = new URL(requested)
@@ -27,7 +27,7 @@ export const target = (allowed: Upstreams, requested: string): URL | undefined =
   return new URL(url.pathname + url.search, origin)
 }
 
-/** A package in the pool never changes under its name, so it can be kept for ever; an index changes. */
+/** Packages in the pool never change, so they can be cached forever. Indexes do change. */
 export const isImmutable = (url: URL): boolean => url.pathname.includes('/pool/') && url.pathname.endsWith('.deb')
 
 const answer = async (allowed: Upstreams, cache: string, req: IncomingMessage, res: ServerResponse): Promise<void> => {
@@ -53,7 +53,7 @@ const fromCache = async (url: URL, cache: string, res: ServerResponse): Promise<
 
 let downloads = 0
 
-/** Passes a package on and keeps it: under a name of its own first, as two machines may ask for it at once. */
+/** Streams a package and caches it. Uses a unique temporary file, because two machines may request it at once. */
 const download = async (url: URL, path: string, res: ServerResponse): Promise<void> => {
   const upstream = await fetchUpstream(url, { host: url.host }, 'GET')
   res.writeHead(upstream.statusCode ?? 502, passedOn(upstream))

@@ -1,4 +1,4 @@
-/** Where the packages of the machines come from: the only places the lab ever reaches outside, but for its mirror. */
+/** The machines' package sources. Apart from its mirror's sources, the lab contacts nothing else outside. */
 import { run } from './shell.ts'
 import type { AptSource, System } from './systems.ts'
 
@@ -9,7 +9,7 @@ export const aptSources = async (system: System): Promise<readonly AptSource[]> 
   return own.some(({ suite }) => suite === system.name) ? own : system.sources
 }
 
-/** One source per address and suite, its components in order, the system's own suites only. */
+/** One source per URL and suite, with its components in order. Keeps only the system's own suites. */
 export const parseSources = (listed: string, { sources }: System): readonly AptSource[] => {
   const wanted = sources.map(({ suite }) => suite)
   const found = new Map<string, AptSource>()
@@ -23,7 +23,7 @@ export const parseSources = (listed: string, { sources }: System): readonly AptS
   return [...found.values()]
 }
 
-/** The sources as lines of a sources.list. Always http: the proxy speaks https to the outside where it is asked to. */
+/** Formats a sources.list. It always uses HTTP, because the proxy handles HTTPS. */
 export const sourceLines = (sources: readonly AptSource[]): string =>
   sources
     .map(({ url, suite, components }) => `deb ${url.replace(/^https:/, 'http:')} ${suite} ${components.join(' ')}\n`)

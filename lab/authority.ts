@@ -1,4 +1,4 @@
-/** A certificate authority that speaks ACME, as Let's Encrypt does: Pebble, on the controller's address. */
+/** The lab's ACME certificate authority: Pebble, on the controller's address. */
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,16 +11,19 @@ import { run } from './shell.ts'
 
 const files = (...names: readonly string[]): string => labPath('authority', ...names)
 
-/** What the lab's inventory says about it. */
+/** The ACME settings for the lab's inventory. */
 export const acmeOfLab = () => ({
   directory: `https://${PUBLIC.controller}:${AUTHORITY_PORT}/dir`,
   ca: files('server.pem'),
 })
 
-/** Where the root is that its certificates are by: a new one each time it starts. */
+/** The path of the root certificate. Pebble creates a new one at each start. */
 export const ISSUER = files('root.pem')
 
-/** Starts it, unless it runs. Source: pebble(1), and its README, "Testing at full speed", "CA Root and Intermediate Certificates" */
+/**
+ * Starts Pebble unless it is running.
+ * Source: pebble(1), and its README, "Testing at full speed", "CA Root and Intermediate Certificates"
+ */
 export const startAuthority = async (log: (line: string) => void): Promise<void> => {
   const program = join(await debianPackage('pebble', log), 'usr/bin/pebble')
   await mkdir(files(), { recursive: true, mode: 0o700 })

@@ -17,7 +17,7 @@ import type { System } from './systems.ts'
 export type LabNode = Pick<Node, 'name' | 'address' | 'privateIp'>
 export type Lab = Readonly<{ dir: string; inventory: string; nodes: readonly LabNode[] }>
 
-/** All machines that there can be. */
+/** All possible machines. */
 export const everyNode = labNodes(MAX_NODES)
 
 export const existing = (): readonly Node[] => {
@@ -32,14 +32,14 @@ type BringUp = Readonly<{
   log: (line: string) => void
 }>
 
-/** Gets the machines' programs while it boots the `wanted` machines. Other machines are removed. */
+/** Boots the `wanted` machines while fetching their programs. Removes all other machines. */
 export const bringUp = async (
   wanted: readonly Node[],
   scrapped: readonly Node[],
   { system, programs, livedIn = false, log }: BringUp,
 ): Promise<Lab> => {
   requireRoot()
-  // both need them, and apt-get runs once at a time
+  // install first, because boot and mirror both need them and apt-get cannot run in parallel
   await ensureRequirements(log)
   const booting = locked(async () => {
     const made = await boot(wanted, scrapped, system, log)
@@ -67,7 +67,7 @@ const boot = async (
 ): Promise<readonly Node[]> => {
   await chmod(labDir(), 0o700)
   const rootfs = await prepare(system, log)
-  // before the disks, which all want them at once
+  // create these first, because all disks use them in parallel
   await Promise.all([clientKey(), password()])
   await writeKnownHosts(wanted)
   await Promise.all([...new Set([...scrapped, ...everyNode.slice(wanted.length)])].map(scrap))

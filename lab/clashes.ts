@@ -17,7 +17,7 @@ export const checkClashes = async (): Promise<void> => {
   }
 }
 
-/** Whether two IPv4 ranges share an address. A default route is everyone's and counts as no overlap. */
+/** Whether two IPv4 ranges overlap. A default route never counts as an overlap. */
 export const overlaps = (a: string, b: string): boolean => {
   if (!/^[0-9]/.test(a) || a === '0.0.0.0/0') return false
   return holds(a, b) || holds(b, a)

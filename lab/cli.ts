@@ -1,4 +1,4 @@
-/** What `playbooks/lab.mjs` does with its arguments. */
+/** The command line of `playbooks/lab.mjs`. */
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -79,7 +79,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   mirror: { takes: 'nothing', run: () => done(ensureMirror(log, { all: true }), 'the mirror has every version') },
 }
 
-/** Runs a command line; returns the exit status. What goes wrong is printed, never thrown. */
+/** Runs a command line and returns the exit status. Prints errors and never throws. */
 export const main = async (argv: readonly string[]): Promise<number> => {
   surviveClosedPipe(process.stdout, process.stderr)
   try {
@@ -147,7 +147,7 @@ const showStatus = async (): Promise<number> => {
 }
 
 const serveHetzner = async (): Promise<number> => {
-  // the token gives access to machines of this computer, and so to root
+  // random, because the token controls the lab's machines and so grants root on this computer
   const token = randomBytes(32).toString('hex')
   const { url, server } = await serveProject(await labProject({ tokens: { [token]: 'write' }, seconds: 1 }))
   console.log(`export HCLOUD_ENDPOINT=${url} HCLOUD_TOKEN=${token}`)

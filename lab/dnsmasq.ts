@@ -1,4 +1,4 @@
-/** Upstream DNS and the DHCP of both networks: one dnsmasq in the router. */
+/** One dnsmasq in the router provides upstream DNS and DHCP for both networks. */
 import { DEFAULT_NODES, labNodes, labPath, MAX_NODES, PRIVATE, PUBLIC, PUBLIC_NAME, SITES } from './config.ts'
 
 const everyNode = labNodes(MAX_NODES)
@@ -6,7 +6,7 @@ const served = everyNode.slice(0, DEFAULT_NODES)
 const [publicRange] = PUBLIC.network.split('/')
 const [privateRange] = PRIVATE.network.split('/')
 
-/** Hands out what Hetzner's DHCP does: /32 addresses, a gateway outside of them, routes and MTU on the private side. */
+/** Mimics Hetzner's DHCP: /32 addresses, a gateway outside them, and routes and MTU for the private network. */
 export const dnsmasqConfig = (): string => `\
 user=root
 keep-in-foreground

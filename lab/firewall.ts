@@ -1,11 +1,11 @@
-/** What may pass through the router, and the counts of what may not. */
+/** The router's firewall and its drop counters. */
 import { labNodes, MAX_NODES, PRIVATE, PUBLIC, SERVED_PORTS } from './config.ts'
 
 const everyNode = labNodes(MAX_NODES)
 const publicNodes = everyNode.map(({ address }) => address).join(', ')
 const privateNodes = everyNode.map(({ privateIp }) => privateIp).join(', ')
 
-/** Lists what may pass. Everything else is counted and dropped before routing. */
+/** An allowlist. All other packets are counted and dropped before routing. */
 export const FIREWALL = `
 table inet lab {
   counter unicast {}
@@ -44,7 +44,7 @@ table inet lab {
 }
 `
 
-/** Packets that the router refused to pass on, since it was built. */
+/** Packets that the router dropped since it was created. */
 export type Drops = Readonly<{
   unicast: number
   linkLocal: number
@@ -57,7 +57,7 @@ type NftObject = Readonly<{
   set?: Readonly<{ name: string; elem?: readonly Readonly<{ concat: readonly (string | number)[] }>[] }>
 }>
 
-/** Reads what `nft --json list table inet lab` printed; `to` lists TCP and UDP as "FROM TO PROTOCOL PORT". */
+/** Parses `nft --json list table inet lab`. `to` lists TCP and UDP as "FROM TO PROTOCOL PORT". */
 export const parseDrops = (listed: string): Drops => {
   const objects: readonly NftObject[] = JSON.parse(listed).nftables
   const packets = (name: string) => objects.find(({ counter }) => counter?.name === name)?.counter?.packets ?? 0

@@ -1,4 +1,4 @@
-/** The lab: three (or up to ten) machines on this computer, as near to Hetzner's as a Linux host can make. */
+/** The lab: three (up to ten) machines on this computer that mimic Hetzner's as closely as Linux allows. */
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { didYouMean } from '../core/text/nearest.ts'
@@ -24,19 +24,19 @@ export { labDir } from './config.ts'
 const DAEMONS = ['apt-proxy', 'mirror', 'registry', 'authority', 'dnsmasq'] as const
 
 export type LabOptions = Readonly<{
-  /** How many machines, 1 to 10; default: as many as there are, or 3. */
+  /** The number of machines, 1 to 10. Default: the existing number, or 3. */
   nodes?: number
-  /** What the disks that are made have on them, as `trixie`; default: Debian 12. Others keep what they have. */
+  /** The system for new disks, such as `trixie`. Default: Debian 12. Existing disks are unchanged. */
   system?: string
-  /** The inventory of a project, whose hosts, groups and vars the machines take. Default: the lab's own. */
+  /** A project inventory whose hosts, groups and vars the machines use. Default: the lab's own. */
   inventory?: string | undefined
-  /** A directory of archives and images that a person brings along. */
+  /** A directory with the user's own archives and images. */
   programs?: string
-  /** True: machines that are made are as others leave them, and not new. */
+  /** True: new machines get foreign software, like hosts that were used before. */
   livedIn?: boolean
   /** True: a stopped machine stays off while the rest of the lab runs. */
   leaveOff?: boolean | undefined
-  /** Takes a line for a person about each step that takes time. */
+  /** Receives a progress line for each slow step. */
   log: (line: string) => void
 }>
 
@@ -59,7 +59,7 @@ const up = async ({ nodes, system, programs, livedIn, leaveOff = false, log }: L
   return bringUp(wanted, [], { system: chosen, programs, livedIn, log })
 }
 
-/** Gives new disks to the machines named, or to all: brand-new ones, with the keys they had. */
+/** Gives new disks to the named machines, or to all. Their keys are kept. */
 export const labReset = async ({
   names,
   nodes,
@@ -71,12 +71,12 @@ export const labReset = async ({
   const wanted = labNodes(count(nodes))
   const scrapped = names?.map(nodeNamed) ?? everyNode
   const chosen = systemNamed(system)
-  // what the mirror was built from may have changed since
+  // the mirror's sources may have changed
   await rm(labPath('versions.lock'), { force: true })
   return bringUp(wanted, scrapped, { system: chosen, programs, livedIn, log })
 }
 
-/** Ends the lab and deletes the machines' disks. Keys and inventory stay. @throws LabError */
+/** Stops the lab and deletes the machines' disks. Keeps keys and inventory. @throws LabError */
 export const labDown = async (): Promise<void> => {
   const owner = routerOwner()
   if (owner && owner !== labDir())
@@ -89,10 +89,10 @@ export const labDown = async (): Promise<void> => {
   })
 }
 
-/** Shuts a machine down in order. Its disk stays. */
+/** Shuts a machine down cleanly. Keeps its disk. */
 export const labStop = (name: string): Promise<void> => locked(() => turnOff(nodeNamed(name)))
 
-/** Pulls a machine's plug: no shutdown, no goodbye to the cluster. Its disk stays. */
+/** Cuts a machine's power, without a shutdown or leaving the cluster. Keeps its disk. */
 export const labKill = (name: string): Promise<void> => locked(() => pullPlug(nodeNamed(name)))
 
 /** Turns a machine on again and waits until it has booted. */
@@ -110,7 +110,7 @@ export const labReboot = (...names: readonly string[]): Promise<void> =>
     await Promise.all(names.map(nodeNamed).map(reboot))
   })
 
-/** Adds a machine with this host key and these public keys for root. An existing one stays as it is. */
+/** Adds a machine with this host key and these public keys for root. Does nothing if it is already running. */
 export const labCreate = (name: string, keys: readonly string[], hostKey?: KeyPair): Promise<void> =>
   locked(async () => {
     const node = everyNode.find((one) => one.name === name)
@@ -123,13 +123,12 @@ export const labCreate = (name: string, keys: readonly string[], hostKey?: KeyPa
     await waitUntilReady(node)
   })
 
-/** Throws a machine away. */
 export const labRemove = (name: string): Promise<void> => locked(() => scrap(nodeNamed(name)))
 
-/** How a machine is: `silent` is one that boots, or whose sshd does not answer. */
+/** `silent`: the machine is booting, or its sshd does not respond. */
 export type NodeStatus = LabNode & Readonly<{ state: 'up' | 'silent' | 'off' }>
 
-/** The machines there are; none when the lab is down. */
+/** The existing machines. Empty if the lab is down. */
 export const labStatus = (): Promise<readonly NodeStatus[]> =>
   Promise.all(
     existing().map(async (node) => {
@@ -138,13 +137,13 @@ export const labStatus = (): Promise<readonly NodeStatus[]> =>
     }),
   )
 
-/** Packets that the router did not let through since the lab came up: none of them `unicast`, if all is well. */
+/** Packets that the router dropped since the lab started. A healthy lab has no `unicast` drops. */
 export const labDrops = async (): Promise<Drops> => {
   if (!routerExists()) throw isDown()
   return routerDrops()
 }
 
-/** @throws LabError with the nearest name */
+/** @throws LabError that suggests the closest name */
 export const nodeNamed = (name: string): Node => {
   const nodes = existing()
   const node = nodes.find((node) => node.name === name)
@@ -155,7 +154,7 @@ export const nodeNamed = (name: string): Node => {
 
 const isDown = (): LabError => new LabError('lab: it is down', { hint: 'npx zx playbooks/lab.mjs up' })
 
-/** Without a single fork, as every test and every run with --lab asks. */
+/** Starts no process, because every test and every --lab run calls it. */
 const isHealthy = async (nodes: readonly Node[], leaveOff: boolean): Promise<boolean> => {
   if (routerOwner() !== labDir() || !DAEMONS.every(daemonPid)) return false
   if (existing().length !== nodes.length || !existsSync(inventoryPath())) return false

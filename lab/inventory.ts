@@ -1,4 +1,4 @@
-/** The inventory that the lab hands to the playbooks. */
+/** The lab's inventory for the playbooks. */
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { diff3Merge } from 'node-diff3'
@@ -20,10 +20,10 @@ const ACCEPTED = '# versions: known vulnerabilities are accepted, since nothing 
 
 export const inventoryPath = (): string => labPath('inventory.yaml')
 
-/** What the lab wrote last: the difference is what a person changed since. */
+/** A copy of the last generated inventory, used to detect the user's edits. */
 const writtenPath = (): string => labPath('inventory.written.yaml')
 
-/** Writes the inventory only if it changes. A person's edits stay. */
+/** Writes the inventory only if it changes. Keeps the user's edits. */
 export const writeInventory = async (nodes: readonly Node[]): Promise<void> => {
   const fresh = textOf(await inventoryOf(nodes), 'written by playbooks/lab.mjs; everything of --lab lives beside it')
   const read = (path: string) => readFile(path, 'utf8').catch(() => undefined)
@@ -33,7 +33,7 @@ export const writeInventory = async (nodes: readonly Node[]): Promise<void> => {
   if (written !== fresh) await writeWhole(writtenPath(), fresh, 0o644)
 }
 
-/** A new text with what a person changed in the one before; where both changed a line, the person's stays. */
+/** Merges the user's edits into the new text. The user's line wins a conflict. */
 export const keepEdits = (edited: string, written: string, fresh: string): string =>
   diff3Merge(edited.split('\n'), written.split('\n'), fresh.split('\n'))
     .flatMap(({ ok, conflict }) => ok ?? conflict?.a ?? [])
@@ -44,10 +44,10 @@ type Layer = Readonly<Record<string, unknown>>
 type Inventory = Layer &
   Readonly<{ cluster: Layer; vars: Layer; groups: Layer; hosts: Readonly<Record<string, Layer>> }>
 
-/** The hosts that an inventory names. @throws LabError where it names none. */
+/** Counts the hosts of an inventory. @throws LabError if it has none. */
 export const hostsIn = async (path: string): Promise<number> => Object.keys((await readOther(path)).hosts).length
 
-/** Writes the inventory of a project for the lab's machines, beside the lab's own, and gives its path. */
+/** Adapts a project's inventory to the lab's machines, writes it beside the lab's own, and returns its path. */
 export const writeInventoryFrom = async (path: string, nodes: readonly Node[]): Promise<string> => {
   const to = labPath(`lab-${basename(path)}`)
   const other = await readOther(path)
@@ -60,7 +60,7 @@ export const writeInventoryFrom = async (path: string, nodes: readonly Node[]): 
   return to
 }
 
-/** What cannot be read stays as it is, for the error that names the line. */
+/** Passes invalid versions through, so that the inventory parser reports the line. */
 const versionsOf = async (own: unknown, lab: Versions): Promise<unknown> => {
   const asked = versionsSchema.safeParse(own ?? {})
   return asked.success ? versionsLike(asked.data, lab, (await labMirror()).available) : own
@@ -76,7 +76,7 @@ const readOther = async (path: string): Promise<Partial<Inventory> & Pick<Invent
   return { ...read, hosts: read.hosts ?? {} }
 }
 
-/** The hosts, groups and vars of an inventory, on machines of the lab: the first host is the first machine. */
+/** Maps an inventory's hosts, groups and vars to the lab's machines, in order. */
 export const onMachines = (
   { cluster, vars, groups, hosts, people }: Partial<Inventory> & Pick<Inventory, 'hosts'>,
   lab: Inventory,
@@ -116,7 +116,7 @@ const inventoryOf = async (nodes: readonly Node[]): Promise<Inventory & Readonly
   const names = nodes.map(({ name }) => name)
   const clients = names.slice(SERVERS)
   const { url, fingerprint, registry, versions, dataplaneapi, crate } = await labMirror()
-  // by their digests, as they may be built anew under the same tag
+  // pinned by digest, because images may be rebuilt under the same tag
   const image = async (name: string) => `${registry}/${name}@${await digestIn({ url: `http://${registry}` }, name)}`
   return {
     cluster: { name: 'lab', datacenter: 'dc1', network: PRIVATE.network },
@@ -127,14 +127,14 @@ const inventoryOf = async (nodes: readonly Node[]): Promise<Inventory & Readonly
       coredns: { upstreams: [PUBLIC.dns], publicName: PUBLIC_NAME },
       resolved: { publicName: PUBLIC_NAME },
       haproxy: { dataplaneapi, acme: acmeOfLab() },
-      // all machines share the processors of this computer: a busy moment is not a reason for an election
+      // all machines share this computer's CPUs, and a load spike must not trigger an election
       consul: { raftMultiplier: 2 },
       nomad: {
         infraImage: await image('pause:3.9'),
         checkImage: await image('busybox:lab'),
         publicName: PUBLIC_NAME,
         raftMultiplier: 2,
-        // each machine of the lab counts all of this computer
+        // each lab machine sees all resources of this computer
         reserved: { cpu: 100, memory: 256, disk: 256 },
       },
       crate: {

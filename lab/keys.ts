@@ -1,4 +1,4 @@
-/** Keys that the lab makes once and keeps over resets, so that nobody's known hosts go stale. */
+/** Keys are created once and survive resets, so that known_hosts entries stay valid. */
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile } from 'node:fs/promises'
@@ -11,10 +11,9 @@ export type KeyPair = Readonly<{ secret: string; public: string }>
 
 export const clientKey = (): Promise<KeyPair> => keyPair(labPath('id_ed25519'), 'caravan-lab')
 
-/** What the machine's sshd shows. */
 export const hostKey = (node: Node): Promise<KeyPair> => keyPair(labPath('keys', node.name), `root@${node.name}`)
 
-/** Gives a machine the host key that somebody made for it. */
+/** Stores an externally generated host key for a machine. */
 export const takeHostKey = async (node: Node, { secret, public: shown }: KeyPair): Promise<void> => {
   const path = labPath('keys', node.name)
   await mkdir(dirname(path), { recursive: true })
@@ -22,7 +21,7 @@ export const takeHostKey = async (node: Node, { secret, public: shown }: KeyPair
   await writeWhole(`${path}.pub`, `${shown.trim()}\n`, 0o644)
 }
 
-/** Where the password is that `deploy` types for sudo; only root may read it. */
+/** The file with the sudo password of `deploy`. Only root can read it. */
 export const passwordFile = (): string => labPath('deploy-password')
 
 export const password = async (): Promise<string> => {
@@ -37,5 +36,5 @@ const keyPair = async (path: string, comment: string): Promise<KeyPair> => {
   return { secret, public: shown.trim() }
 }
 
-/** The public key without its comment: type and key, as known hosts and the inventory carry it. */
+/** Keeps only type and key, the format of known_hosts and the inventory. */
 export const withoutComment = (key: string): string => key.split(' ').slice(0, 2).join(' ')

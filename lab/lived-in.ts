@@ -1,4 +1,4 @@
-/** Machines as others leave them: what stands in the way of a cluster on hosts that are not new. */
+/** Simulates previously used hosts, with foreign software that conflicts with a cluster. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { caravanRoot } from '../core/local/project.ts'
@@ -11,7 +11,7 @@ import { ARCH } from './mirror/paths.ts'
 import { PROGRAMS } from './mirror/programs.ts'
 import { ssh } from './ssh.ts'
 
-/** Lets others have used a new machine, and boots it once more, so that all is as it stays. @throws LabError */
+/** Installs foreign software on a new machine, then reboots it to reach a stable state. @throws LabError */
 export const liveIn = async (node: Node): Promise<void> => {
   const { url } = await labMirror()
   const consul = PROGRAMS.find(({ product, use }) => product === 'consul' && use === 'lab')

@@ -1,4 +1,4 @@
-/** One change of the lab at a time: two test files may call `labUp` at once. */
+/** Serializes changes to the lab, because two test files may call `labUp` at once. */
 import { readFileSync } from 'node:fs'
 import { link, mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -27,7 +27,7 @@ const take = async (file: string): Promise<boolean> => {
   const mine = `${file}.${process.pid}`
   await writeFile(mine, String(process.pid))
   try {
-    await link(mine, file) // appears with its owner in it, or not at all
+    await link(mine, file) // atomic, so the lock file always names its owner
     return true
   } catch {
     const pid = owner(file)

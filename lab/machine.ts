@@ -1,4 +1,4 @@
-/** One machine of the lab: its power switch, and whether it answers. */
+/** Power control and readiness checks for a lab machine. */
 import { existsSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ const supervisor = (node: Node) => join('machines', node.name, 'supervisor')
 
 export const isOn = (node: Node): boolean => daemonPid(supervisor(node)) !== undefined
 
-/** Starts a machine without waiting for its boot. @param keys may log in as root, besides the lab's own */
+/** Starts a machine without waiting for its boot. @param keys additional public keys for root */
 export const turnOn = async (node: Node, rootfs: string, keys: readonly string[] = []): Promise<void> => {
   if (isOn(node)) return
   if (!(await rootfsOf(node))) await makeDisk(node, rootfs, keys)
@@ -29,7 +29,7 @@ export const turnOn = async (node: Node, rootfs: string, keys: readonly string[]
   await startDaemon(supervisor(node), ['sh', script, 'run'], await settings(node))
 }
 
-/** Shuts a machine down in order; pulls its plug when that takes longer than 30 s. */
+/** Shuts a machine down cleanly. Cuts its power after 30 s. */
 export const turnOff = async (node: Node): Promise<void> => {
   const pid = daemonPid(supervisor(node))
   if (pid) {
@@ -39,14 +39,14 @@ export const turnOff = async (node: Node): Promise<void> => {
   await pullPlug(node)
 }
 
-/** Ends a machine at once, as a power cut does, and removes what a killed supervisor may have left. */
+/** Cuts a machine's power, and cleans up after a killed supervisor. */
 export const pullPlug = async (node: Node): Promise<void> => {
   const settled = await settings(node)
   await attempt(['env', ...Object.entries(settled).map(([key, value]) => `${key}=${value}`), 'sh', script, 'clean'])
   if (!(await waitFor(() => !isOn(node), 10))) throw failed(node, 'does not stop')
 }
 
-/** Pulls the plug and throws the disk away. */
+/** Cuts the power and deletes the disk. */
 export const scrap = async (node: Node): Promise<void> => {
   await pullPlug(node)
   await rm(machinePath(node), { recursive: true, force: true })
@@ -60,7 +60,7 @@ export const reboot = async (node: Node): Promise<void> => {
   }
   const before = await boots(node)
   process.kill(pid, 'SIGHUP')
-  // systemd itself waits up to 90 s for what ignores SIGTERM.
+  // systemd waits up to 90 s for processes that ignore SIGTERM.
   if (!(await waitFor(async () => (await boots(node)) > before, 120))) {
     throw failed(node, 'did not go down within 120 s')
   }
@@ -79,7 +79,7 @@ export const waitUntilReady = async (node: Node): Promise<void> => {
   }
 }
 
-/** Whether sshd greets on the public address. A machine that boots does not even refuse, so patience is an argument. */
+/** Whether sshd responds on the public address. Needs a timeout, because a booting machine drops connections. */
 export const answers = (node: Node, milliseconds: number): Promise<boolean> => greets(node.address, 22, milliseconds)
 
 const failed = (node: Node, what: string): LabError => {

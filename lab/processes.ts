@@ -1,4 +1,4 @@
-/** Background programs of the lab: each is known by a pid file, and only those are ever signalled. */
+/** The lab's daemons. Each has a pid file, and this module signals no other process. */
 import { spawn } from 'node:child_process'
 import { openSync, readFileSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
@@ -10,13 +10,13 @@ import { labPath } from './config.ts'
 import { LabError } from './errors.ts'
 import { SYSTEM } from './shell.ts'
 
-/** A process as a pid file names it: the start time distinguishes it from a later process with the same pid. */
+/** The content of a pid file. The start time detects a reused pid. */
 type Known = Readonly<{ pid: number; started: string }>
 
 /** When a process started, in clock ticks since boot, or undefined when it is gone. Source: proc(5), stat field 22. */
 export const startTime = (pid: number): string | undefined => processStat(pid)?.started
 
-/** The pid of a daemon of the lab, or undefined when it does not run. */
+/** The pid of a lab daemon, or undefined if it is not running. */
 export const daemonPid = (name: string): number | undefined => {
   try {
     const known: Known = JSON.parse(readFileSync(labPath(`${name}.pid`), 'utf8'))
@@ -49,7 +49,7 @@ export const startDaemon = async (
   if (!daemonPid(name)) throw new LabError(`lab: ${name} ended at once`, { hint: `read ${labPath(`${name}.log`)}` })
 }
 
-/** Ends a daemon and waits until it has; kills it when it takes longer than `seconds`. */
+/** Stops a daemon and waits for its exit. Kills it after `seconds`. */
 export const stopDaemon = async (name: string, seconds = 5): Promise<void> => {
   const pid = daemonPid(name)
   if (pid) {

@@ -1,10 +1,10 @@
 import { createConnection } from 'node:net'
 
-/** Whether a server at that address takes a connection, within so many milliseconds. */
+/** Whether the server accepts a connection in time. */
 export const listens = (host: string, port: number, milliseconds: number): Promise<boolean> =>
   tried(host, port, milliseconds, 'connect')
 
-/** Whether a server there also speaks first, as sshd does. */
+/** Whether the server also sends a greeting, as sshd does. */
 export const greets = (host: string, port: number, milliseconds: number): Promise<boolean> =>
   tried(host, port, milliseconds, 'data')
 

@@ -20,10 +20,10 @@ const PROGRAMS: ReadonlyMap<string, string> = new Map([
   ['tar', 'tar'],
   ['gzip', 'gzip'],
   ['gcc', 'gcc'],
-  ['gencat', 'libc6-dev'], // of libc-dev-bin, which it brings
+  ['gencat', 'libc6-dev'], // from its dependency libc-dev-bin
 ])
 
-/** @throws LabError, which also says what is to be installed, when this is not root's process. */
+/** @throws LabError without root. The error also lists missing packages. */
 export const requireRoot = (): void => {
   if (process.getuid?.() === 0) return
   const missing = missingPackages()
@@ -36,14 +36,14 @@ export const ensureRequirements = async (log: (line: string) => void): Promise<v
   await install(missingPackages(), log)
 }
 
-/** Installs a program that not every lab needs, from the package of its name. @throws LabError when apt-get fails. */
+/** Installs an optional program from the package of the same name. @throws LabError if apt-get fails. */
 export const ensureProgram = (program: string, log: (line: string) => void): Promise<void> =>
   install(isInstalled(program) ? [] : [program], log)
 
 const install = async (missing: readonly string[], log: (line: string) => void): Promise<void> => {
   if (missing.length === 0) return
   log(`installing ${missing.join(', ')} with apt-get`)
-  // another lab may be installing the same
+  // another lab may be running apt-get too
   const words = withoutQuestions(
     'apt-get',
     '-oDPkg::Lock::Timeout=300',

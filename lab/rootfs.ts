@@ -1,4 +1,4 @@
-/** The root filesystems, which machines of one system share, read-only: built once per recipe and kept in the cache. */
+/** The shared read-only root filesystems, one per system. Each recipe is built once and cached. */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises'
@@ -13,7 +13,7 @@ import type { AptSource, System } from './systems.ts'
 
 const image = join(caravanRoot, 'lab/image')
 
-/** What Hetzner's images have and a minimal system has not. netplan.io brings python3 with it. */
+/** Packages that Hetzner's images add to a minimal system. netplan.io also installs python3. */
 const PACKAGES = [
   'systemd systemd-sysv systemd-timesyncd libpam-systemd dbus udev',
   'openssh-server sudo netplan.io iproute2 iputils-ping netbase nftables',
@@ -28,7 +28,7 @@ const APT_OPTIONS = [
   'Acquire::Languages "none"',
 ]
 
-/** Where a system's root filesystem is, or would be: the name has a hash of everything that shapes it. */
+/** The path of a system's root filesystem. The name contains a hash of all build inputs. */
 const rootfsPath = async (system: System, sources: readonly AptSource[]): Promise<string> => {
   const hash = createHash('sha256')
   hash.update(JSON.stringify([PACKAGES, system.packages, APT_OPTIONS, sourceLines(sources)]))
@@ -46,7 +46,7 @@ export const buildRootfs = async (system: System, log: (line: string) => void): 
   })
 }
 
-/** The command line that makes it; its apt sources come by stdin. */
+/** The build command. It reads the apt sources from stdin. */
 export const debstrap = (system: System, target: string): readonly string[] => [
   // Its mounts end with it, even when it is killed.
   'unshare',
@@ -67,13 +67,13 @@ export const debstrap = (system: System, target: string): readonly string[] => [
 // Days; other labs of this computer may use other recipes.
 const KEPT = 7
 
-/** Removes the root filesystems that no lab has used for a week; `used` are in use now. */
+/** Removes the root filesystems that no lab has used for a week. `used` are in use now. */
 export const pruneRootfs = async (used: readonly string[]): Promise<void> => {
   const now = new Date()
   await Promise.all(used.filter((path) => existsSync(path)).map((path) => utimes(path, now, now)))
   const names = (await readdir(cacheDirectory())).filter((name) => name.startsWith('rootfs-'))
   for (const path of names.map((name) => join(cacheDirectory(), name))) {
-    // another lab may be building it: then its date of change is new, while others may come from a package
+    // uses ctime, which is recent while another lab is building. Other timestamps may come from a package.
     const { ctimeMs } = await stat(path).catch(() => ({ ctimeMs: now.getTime() }))
     if (now.getTime() - ctimeMs > KEPT * 86_400_000) await rm(path, { recursive: true, force: true })
   }

@@ -1,4 +1,4 @@
-/** The network between the machines: a namespace that routes as Hetzner does, and lets nothing out of the lab. */
+/** The machines' network: a namespace that routes like Hetzner and lets no traffic out of the lab. */
 import { existsSync, readFileSync } from 'node:fs'
 import { readdir, rmdir, writeFile } from 'node:fs/promises'
 import { checkClashes } from './clashes.ts'
@@ -10,7 +10,7 @@ import { attempt, run } from './shell.ts'
 
 export const routerExists = (): boolean => existsSync(`/run/netns/${ROUTER}`)
 
-/** The `labDir()` of the checkout whose lab this computer runs, as there can be one only; undefined for none. */
+/** The `labDir()` of the checkout that owns the router, if any. Only one checkout can own it. */
 export const routerOwner = (): string | undefined => {
   try {
     return readFileSync(`/sys/class/net/${CONTROLLER_LINK}/ifalias`, 'utf8').trim() || undefined
@@ -19,17 +19,17 @@ export const routerOwner = (): string | undefined => {
   }
 }
 
-/** Builds the router, its firewall and its DHCP and DNS server. The machines plug themselves in when they boot. */
+/** Creates the router, its firewall and its DHCP and DNS server. The machines connect to it when they boot. */
 export const routerUp = async (): Promise<void> => {
   if (!routerExists() || !routerOwner()) {
-    await routerDown() // what a run that was cut off half-way built
+    await routerDown() // cleans up after an interrupted run
     await checkClashes()
     await run(['ip', 'netns', 'add', ROUTER])
     await inRouter(['nft', '-f', '-'], FIREWALL)
     await run(['ip', '-batch', '-'], CONTROLLER_SIDE)
     await run(['ip', '-n', ROUTER, '-batch', '-'], ROUTER_SIDE)
     await inRouter(['sysctl', '-qw', 'net.ipv4.ip_forward=1'])
-    // Last, as it says that the network is whole.
+    // Set last, because it marks the network as complete.
     await run(['ip', 'link', 'set', CONTROLLER_LINK, 'alias', labDir()])
   }
   await startDnsmasq(dnsmasqConfig())
@@ -53,7 +53,7 @@ export const routerDown = async (): Promise<void> => {
   await removeNamespaceDirectory()
 }
 
-/** `ip netns add` mounts this directory on itself; the last one to leave takes the mount away. */
+/** `ip netns add` mounts this directory on itself. Unmounts it once the last namespace is gone. */
 const removeNamespaceDirectory = async (): Promise<void> => {
   const names = await readdir('/run/netns').catch(() => ['absent'])
   if (names.length > 0) return

@@ -3,19 +3,19 @@ import { LabError } from './errors.ts'
 
 export type Ran = Readonly<{ code: number; stdout: string; stderr: string }>
 
-/** The system's programs, not PATH: below `npx` a dependency's own `nft` comes first. */
+/** Replaces PATH, because under `npx` a dependency's `nft` would shadow the system's. */
 export const SYSTEM = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** Runs a program, with `input` on its stdin, and says how it ended. Never throws for an exit code. */
+/** Runs a program with `input` on stdin. Never throws for an exit code. */
 export const attempt = async (argv: readonly string[], input = ''): Promise<Ran> => {
-  // loaded on demand: a lab that is up runs no program
+  // imported lazily, because a running lab needs no programs
   const { $ } = await import('zx')
   const env = { ...process.env, PATH: SYSTEM }
   const ran = await $({ quiet: true, nothrow: true, input, env })`${argv}`
   return { code: ran.exitCode ?? 1, stdout: ran.stdout, stderr: ran.stderr }
 }
 
-// Lines of a failed program: the last one may only say that it failed.
+// Output lines shown for a failed program. The last line alone often lacks the reason.
 const LINES = 5
 
 /** Runs a program and returns its stdout. @throws LabError with the last lines of stderr */

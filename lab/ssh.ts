@@ -1,4 +1,4 @@
-/** The lab's own way into its machines: no agent, no configuration of the user's, host keys checked. */
+/** Runs a command on a machine. Checks host keys, and ignores the user's ssh agent and configuration. */
 import { writeFile } from 'node:fs/promises'
 import { labPath, type Node } from './config.ts'
 import { hostKey, withoutComment } from './keys.ts'
@@ -24,7 +24,7 @@ export const sshOptions = (): string[] => {
   return ['-F', 'none', ...options.flatMap((option) => ['-o', option])]
 }
 
-/** Writes which machine shows which key, for `sshOptions`. */
+/** Writes the known_hosts file that `sshOptions` uses. */
 export const writeKnownHosts = async (nodes: readonly Node[]): Promise<void> => {
   const lines = await Promise.all(
     nodes.map(async (node) => `${node.address} ${withoutComment((await hostKey(node)).public)}\n`),

@@ -1,4 +1,4 @@
-/** What the machines need around them before they can boot: a network, a way to apt, a root filesystem. */
+/** The prerequisites for booting machines: a network, an apt proxy and a root filesystem. */
 import { join } from 'node:path'
 import { cacheDirectory } from '../core/local/directories.ts'
 import { aptSources } from './apt-sources.ts'
@@ -27,7 +27,7 @@ export const prepare = async (system: System, log: Log): Promise<string> => {
   return rootfs
 }
 
-/** Ends the lab of another checkout, as there is one network for both: its machines lose power, their disks stay. */
+/** Stops another checkout's lab, because both use the same network. Its machines lose power but keep their disks. */
 const takeOver = async (owner: string, log: Log): Promise<void> => {
   log(`ending the lab of ${owner}, whose addresses this one needs`)
   await routerDown()
@@ -35,7 +35,7 @@ const takeOver = async (owner: string, log: Log): Promise<void> => {
 }
 
 const startProxy = async (): Promise<void> => {
-  if (daemonPid('apt-proxy')) return // asking apt for its sources takes longer than all else here
+  if (daemonPid('apt-proxy')) return // skips the apt query, which is the slowest step here
   const program = labProgram('apt-proxy')
   const listen = [PUBLIC.controller, String(PROXY_PORT)]
   const sources = await Promise.all(SYSTEMS.map(aptSources))

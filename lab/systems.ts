@@ -1,4 +1,4 @@
-/** The systems that the lab's machines can have. One recipe makes them all; what differs is here. */
+/** The operating systems for lab machines. All share one recipe, and this file lists the differences. */
 import { join } from 'node:path'
 import { caravanRoot } from '../core/local/project.ts'
 import { didYouMean } from '../core/text/nearest.ts'
@@ -7,15 +7,15 @@ import { LabError } from './errors.ts'
 export type AptSource = Readonly<{ url: string; suite: string; components: readonly string[] }>
 
 export type System = Readonly<{
-  /** Its first suite, by which it is chosen. */
+  /** The main suite, also the value for `--system`. */
   name: string
-  /** For people. */
+  /** The display name. */
   title: string
-  /** The publisher's archives, for a computer whose own apt has none for this system. */
+  /** The publisher's archives, used if this computer's apt has none for this system. */
   sources: readonly AptSource[]
-  /** Where the keys are that sign them, if apt here may not have them. */
+  /** The path of their signing keys, if this computer's apt may lack them. */
   keyring?: string
-  /** What its cloud image has besides the packages that all have. */
+  /** Extra packages of this system's cloud image. */
   packages: readonly string[]
 }>
 
@@ -45,15 +45,14 @@ const ubuntu = (name: string, title: string, packages: readonly string[]): Syste
 export const SYSTEMS: readonly System[] = [
   debian('bookworm', 'Debian 12'),
   debian('trixie', 'Debian 13'),
-  // there systemd-resolved is part of systemd
+  // here systemd-resolved is part of systemd
   ubuntu('jammy', 'Ubuntu 22.04', []),
   ubuntu('noble', 'Ubuntu 24.04', ['systemd-resolved']),
 ]
 
-/** What machines have unless somebody says otherwise. */
 export const DEFAULT_SYSTEM = 'bookworm'
 
-/** @throws LabError naming the nearest one. */
+/** @throws LabError that suggests the closest name. */
 export const systemNamed = (name: string = DEFAULT_SYSTEM): System => {
   const system = SYSTEMS.find((one) => one.name === name)
   if (system) return system

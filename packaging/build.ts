@@ -1,6 +1,7 @@
 /**
- * npm run build: makes the package `caravan` in dist/: bundled JavaScript, since Node strips no types below node_modules,
- * and types, templates and docs in the same places as here. `npm pack ./dist` makes its archive.
+ * npm run build: builds the package `caravan` in dist/. `npm pack ./dist` creates its archive.
+ * The code is bundled JavaScript, because Node does not strip types below node_modules.
+ * Types, templates and docs keep their paths.
  */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,7 +16,8 @@ execFileSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '
   stdio: 'inherit',
 })
 
-// playbooks name the package as a project does, so they are the same there; plays.mjs was compiled, and tables are made here alone
+// Playbooks import the package by name, so they are copied unchanged.
+// plays.mjs is compiled instead, and docs/tables is used only in the repository.
 const copied = (path: string): boolean => !/\.ts$|playbooks\/plays\.mjs$|docs\/tables/.test(path)
 for (const path of ['lab', 'playbooks', 'docs'])
   cpSync(join(root, path), join(dist, path), { recursive: true, filter: copied })
@@ -46,7 +48,7 @@ const made = {
     ...Object.fromEntries(Object.entries<string>(own.exports).map(([name, path]) => [name, built(path)])),
     './package.json': './package.json',
   },
-  // what `caravan init` writes into a project; npm installs none of it with the package
+  // `caravan init` copies these into a project. npm does not install them with the package.
   devDependencies: { ava, ...optionalDependencies },
 }
 writeFileSync(join(dist, 'package.json'), `${JSON.stringify(made, null, 2)}\n`)

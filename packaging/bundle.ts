@@ -7,7 +7,7 @@ const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'smol-tom
 /** The lab starts them as processes. */
 const PROGRAMS = ['lab/apt-proxy.ts', 'lab/mirror/server.ts']
 
-/** A bundler follows only the global `require`. It keeps the loading lazy. */
+/** The bundler follows only the global `require`, which also keeps the loading lazy. */
 const globalRequire: Plugin = {
   name: 'global require',
   transform: {
@@ -34,10 +34,10 @@ export const bundle = async (
     output: {
       dir: dist,
       entryFileNames: '[name]',
-      // as deep as core/local/project.ts, which finds the package's root from its own place
+      // same depth as core/local/project.ts, which finds the package root relative to itself
       chunkFileNames: 'core/bundle/[name]-[hash].js',
       comments: false,
-      // errors name their source line by the maps (core/text/call-site.ts)
+      // errors use the maps to report their source line (core/text/call-site.ts)
       sourcemap: true,
       sourcemapExcludeSources: true,
       sourcemapPathTransform: (source, map) =>

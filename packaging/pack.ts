@@ -1,6 +1,7 @@
 /**
- * npm runs this before it packs the repository itself, for `npm pack` and for `npm install git+URL`. It builds dist/ and writes
- * a package.json that leads there. `npm pack` puts the original back at its end; npm deletes its clone of a git URL.
+ * npm runs this before it packs the repository, for `npm pack` and `npm install git+URL`.
+ * It builds dist/ and writes a package.json that points there.
+ * `npm pack` restores the original afterwards. For a git URL, npm deletes its clone.
  */
 import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +18,7 @@ copyFileSync(own, original)
 
 const inner = join(root, 'dist/package.json')
 const { exports, ...built } = JSON.parse(readFileSync(inner, 'utf8'))
-// only the outer one counts
+// only the outer package.json defines exports
 writeFileSync(inner, JSON.stringify(built))
 const inDist = (_: string, value: unknown) => (typeof value === 'string' ? value.replace('./', './dist/') : value)
 const packed = {

@@ -37,7 +37,7 @@ export const plays = [
   // before anything listens
   play(firewall),
   play(hetznerFirewall, { on: 'controller', where: (cluster) => cluster.firewall === 'hetzner', guards: true }),
-  // early, so that a broken cluster does not keep a revoked key alive
+  // early, so that keys are revoked even if the cluster is broken
   play(people, { permanent: true }),
   play(ssh, { serial: true, permanent: true }),
   play(updates),
@@ -50,9 +50,9 @@ export const plays = [
   play(consulTokens, { needs: ['consul'] }),
   play(coredns),
   play(resolved),
-  // it may cut a host off: one after the other, and none after one that failed
+  // can cut a host off, so it runs one host at a time and stops at the first failure
   play(netplan, { serial: true }),
-  // before the agents that offer it
+  // before the agents that offer the volumes
   play(storage),
   play(nomadInConsul, { on: 'servers', needs: ['consul'] }),
   play(nomad, { on: 'servers', cluster: nomadCluster, needs: ['consul'] }),
@@ -61,13 +61,13 @@ export const plays = [
   play(haproxy),
   play(nodesOfServers, { on: 'servers', needs: ['nomad'] }),
   play(nomad, { except: 'servers', needs: ['nomad'] }),
-  // before CrateDB, which needs the place of a node that is gone
+  // before CrateDB, which needs the slot of a removed node
   play(noFormerNodes, { on: 'servers', needs: ['nomad'] }),
   play(peopleTokens, { on: 'servers', needs: ['consul', 'nomad'], permanent: true }),
   play(crate, { on: 'servers', needs: ['nomad'] }),
   play(backup, { on: 'servers', needs: ['consul', 'nomad'] }),
   play(monitoring, { needs: ['consul'] }),
-  // a host that was a server knows all secrets of the cluster
+  // a former server still has all secrets of the cluster
   play(noServerOfConsul, { except: 'servers', needs: ['consul'] }),
   play(noServerOfNomad, { except: 'servers', needs: ['nomad'] }),
   play(withoutBackups, { except: 'servers' }),

@@ -1,4 +1,4 @@
-// What tests of roles need: `caravan/testing`. Nothing here reaches a machine; for the lab see lab.ts.
+// `caravan/testing`: helpers for role tests that contact no machine. For lab tests, see lab.ts.
 import { compile } from '../core/converge/compile.ts'
 import type { Facts, Host } from '../core/declare/host.ts'
 import { play } from '../core/declare/play.ts'
@@ -26,22 +26,22 @@ export const host = (name: string, privateIp: string, slot: number, groups: read
 
 export const hosts = [host('node-1', '10.33.0.2', 0), host('node-2', '10.33.0.3', 1)] as const
 
-/** What a role may be given in a test; whatever is left out is what most tests want. */
+/** The input for a role under test. Omitted fields have defaults that suit most tests. */
 export type Given = Partial<
   Pick<RoleInput<unknown>, 'hosts' | 'cluster' | 'secrets' | 'releases' | 'portsOf' | 'image'>
 > &
   Readonly<{
-    /** What the host says of itself. Default: `machines.debian12`. */
+    /** The host's facts. Default: `machines.debian12`. */
     machine?: Facts
     /** Default: the first of `hosts`. */
     host?: Host
-    /** As the inventory would have them. Default: none. */
+    /** The role's vars, as written in the inventory. Default: none. */
     vars?: Readonly<Record<string, unknown>>
   }>
 
 const cluster = { name: 'caravan', datacenter: 'dc1', network: '10.33.0.0/16', expose: 'private' } as const
 
-/** All that a role gets. Its secrets are the same ones in each test. */
+/** Builds the complete input for a role. The secrets are the same in every test. */
 export const inputOf = <Vars>(
   role: Role<Vars>,
   { machine = machines.debian12, host: own = hosts[0], vars = {}, ...more }: Given = {},
@@ -57,10 +57,13 @@ export const inputOf = <Vars>(
   ...more,
 })
 
-/** What a role declares for a host: `resourcesOf(web, { vars: { port: 8081 } })`. @throws as the role does */
+/**
+ * The resources that a role declares for a host: `resourcesOf(web, { vars: { port: 8081 } })`.
+ * @throws the role's errors
+ */
 export const resourcesOf = (role: Role, given: Given = {}): readonly Resource[] => role.resources(inputOf(role, given))
 
-/** Problems of a role on the recorded machines, such as a throw or a health check that cannot fail. */
+/** Lists a role's problems on the recorded machines, such as an exception or a health check that cannot fail. */
 export const problemsOf = (role: Role, vars: Readonly<Record<string, unknown>> = {}): readonly string[] => [
   ...new Set([
     ...Object.entries(machines).flatMap(([name, machine]) => {
@@ -107,7 +110,7 @@ const undescribed = ({ vars }: Role): readonly string[] => {
   )
 }
 
-/** A host as the inventory gives it to these roles: with the vars of others that they read, checked and with defaults. */
+/** Adds the vars that these roles read from other roles to a host, validated and with defaults. */
 export const readFor = (roles: readonly Role[], own: Host): Host => {
   const read = roles
     .flatMap(({ reads }) => reads)
@@ -121,7 +124,7 @@ export const readFor = (roles: readonly Role[], own: Host): Host => {
 const stored = await makeAuthority('Caravan test')
 const authority = { ...asAuthority(stored), trusted: stored.certificate }
 
-/** Secrets of these kinds, the same ones in each test. */
+/** Test secrets of these kinds. They are the same in every test. */
 export const secretsOf = (kinds: Readonly<Record<string, SecretKind>>): Secrets => {
   const value = (name: string): string => {
     const number = Object.keys(kinds).indexOf(name) + 1
@@ -140,7 +143,7 @@ export const secretsOf = (kinds: Readonly<Record<string, SecretKind>>): Secrets 
   }
 }
 
-/** A release of each product in this version. */
+/** Fake releases that have this version for every product. */
 export const releasesOf =
   (version: string): Releases =>
   (product) => ({
@@ -152,18 +155,18 @@ export const releasesOf =
     by: 'host',
   })
 
-/** `type id` of each: `file /etc/motd`. */
+/** Formats each resource as `type id`, such as `file /etc/motd`. */
 export const names = (resources: readonly Resource[]): readonly string[] =>
   resources.map(({ type, id }) => `${type.name} ${id}`)
 
-/** The one of this id. @throws Error that names all */
+/** Finds a resource by its id. @throws Error that lists all resources */
 export const byId = (resources: readonly Resource[], id: string): Resource => {
   const one = resources.find((resource) => resource.id === id)
   if (one === undefined) throw new Error(`no ${id} in ${names(resources).join(', ')}`)
   return one
 }
 
-/** The content of a file, also of a secret one. */
+/** The content of a file resource, even if it is secret. */
 export const textOf = (resources: readonly Resource[], id: string): string => {
   const { content } = byId(resources, id).want
   return content instanceof Secret ? content.reveal() : Buffer.from(content).toString()

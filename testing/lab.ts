@@ -1,4 +1,4 @@
-// What tests of roles in the lab need: `caravan/testing/lab`. They run as root, and one after the other.
+// `caravan/testing/lab`: helpers for role tests in the lab. These tests run as root, one at a time.
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { RunEvent } from '../core/events/schema.ts'
@@ -9,17 +9,20 @@ import { sshOptions } from '../lab/ssh.ts'
 export type Ran = Readonly<{
   exit: number | null
   events: readonly RunEvent[]
-  /** As it was printed. */
+  /** The raw output. */
   stdout: string
   stderr: string
-  /** Error events as people read them: `node-1 › docker › json /etc/docker/daemon.json: …`. */
+  /** The error events as text: `node-1 › docker › json /etc/docker/daemon.json: …`. */
   errors: readonly string[]
   summary: Extract<RunEvent, { event: 'summary' }> | undefined
 }>
 
 export type Watch = (event: RunEvent, child: ChildProcess) => void
 
-/** Runs the project's `site.mjs --json`. `watch` gets each event; `wrapper` runs it; `playbook` replaces it. */
+/**
+ * Runs the project's `site.mjs --json`, or another `playbook`. `watch` receives each event.
+ * `wrapper` is a command prefix.
+ */
 export const site = (
   args: readonly string[],
   watch: Watch = () => {},
@@ -36,7 +39,7 @@ export const site = (
       '--json',
       ...args,
     ]
-    // a group of its own, so that a test can kill ssh together with the controller
+    // a separate process group, so that a test can kill ssh together with the controller
     const child = spawn(program, words, {
       cwd: projectRoot,
       detached: true,
@@ -58,7 +61,7 @@ export const site = (
     child.once('error', reject).once('close', (exit) => resolve(asRan(exit, events, stdout, stderr)))
   })
 
-// A run with an inventory of its own must not bring up the lab: it may be about a machine that is off.
+// A run with its own inventory must not start the lab, because the test may need a machine to stay off.
 const place = (args: readonly string[]): readonly string[] => (args.includes('--inventory') ? [] : ['--lab'])
 
 const asRan = (exit: number | null, events: readonly RunEvent[], stdout: string, stderr: string): Ran => ({
@@ -78,7 +81,7 @@ export type Asserting = Readonly<{
   is: (actual: unknown, expected: unknown, message?: string) => unknown
 }>
 
-/** Brings the lab up and converges it, so that a test begins where it has to, whatever ran before. */
+/** Starts the lab and converges it, so that a test begins in a known state. */
 export const converged = async (t: Asserting, ...args: readonly string[]): Promise<Ran> => {
   await labUp({ log: t.log })
   const ran = await site(['--yes', '--lock-wait', '120', ...args])
@@ -86,7 +89,7 @@ export const converged = async (t: Asserting, ...args: readonly string[]): Promi
   return ran
 }
 
-/** Runs a script as root on a machine, outside of Caravan and without any stdin, and gives its stdout. */
+/** Runs a script as root on a machine, outside Caravan and without stdin. Returns its stdout. */
 export const on = (name: string, script: string): Promise<string> =>
   new Promise((resolve, reject) => {
     const args = [...sshOptions(), '-n', '-o', 'BatchMode=yes', `root@${nodeNamed(name).address}`, `set -e\n${script}`]
@@ -96,13 +99,13 @@ export const on = (name: string, script: string): Promise<string> =>
     })
   })
 
-/** The plan of one host, a line for each resource: `firm service docker.service: restart`. */
+/** The plan of one host, one line per resource: `firm service docker.service: restart`. */
 export const planOf = ({ events }: Ran, host: string): readonly string[] =>
   (plans(events).at(-1)?.hosts[host] ?? []).map(
     ({ kind, resource, changes }) => `${kind} ${resource}: ${changes.map(({ property }) => property).join(', ')}`,
   )
 
-/** What was changed, as `node-1 › package curl`. */
+/** The applied changes, such as `node-1 › package curl`. */
 export const appliedIn = ({ events }: Ran): ReadonlySet<string> =>
   new Set(
     events.flatMap((event) =>
@@ -110,5 +113,5 @@ export const appliedIn = ({ events }: Ran): ReadonlySet<string> =>
     ),
   )
 
-/** The plans of a run, the newest last. */
+/** The plans of a run, newest last. */
 export const plans = (events: readonly RunEvent[]) => events.filter((event) => event.event === 'plan')

@@ -1,6 +1,6 @@
 import type { Facts } from '../core/declare/host.ts'
 
-/** Facts as machines of these kinds reported them: what `host.facts` is in a role. */
+/** Facts recorded from real machines. A role receives them as `host.facts`. */
 export const machines = {
   debian12: {
     arch: 'amd64',
@@ -66,7 +66,7 @@ export const machines = {
     publicInterface: 'eth0',
     ipv6Only: false,
   },
-  /** Hetzner's smallest machine with Ampere's CPUs. */
+  /** Hetzner's smallest machine with Ampere CPUs. */
   cax11: {
     arch: 'arm64',
     os: { id: 'debian', version: '12', codename: 'bookworm' },

@@ -12,19 +12,19 @@ const about = z.strictObject({
   datacenter: z.string(),
   consul: z.string(),
   nomad: z.string(),
-  /** The name of CrateDB's snapshot; '': the cluster had no CrateDB. */
+  /** The name of the CrateDB snapshot. Empty if the cluster had no CrateDB. */
   tables: z.string(),
 })
 
 export type Archive = Readonly<{ name: string; about: z.infer<typeof about>; content: Uint8Array }>
 
-/** The names of the backups there are, the oldest first. */
+/** Lists the backup names, oldest first. */
 export const namesAt = async ({ call }: Keeper): Promise<readonly string[]> =>
   (await call('list')).toString().split('\n').filter(Boolean).map(withoutEnding)
 
 const withoutEnding = (file: string): string => file.replace(/\.age$/, '')
 
-/** Fetches a backup, the newest unless one is named, and opens it here: no host has what it takes. @throws CaravanError */
+/** Fetches a backup (default: the newest) and decrypts it here, because no host has the key. @throws CaravanError */
 export const fetchArchive = async (input: Input, keeper: Keeper, wanted: string | undefined): Promise<Archive> => {
   if (wanted !== undefined && !/^[a-z0-9-]+$/.test(wanted))
     throw new UsageError(`${wanted} is not the name of a backup`)
@@ -42,7 +42,7 @@ export const fetchArchive = async (input: Input, keeper: Keeper, wanted: string 
   return { name, ...(await openArchive(name, content, secretsPlace(input).identity)) }
 }
 
-/** @throws CaravanError where it was changed since it was written, or is for others. */
+/** @throws CaravanError if the archive was modified, or is encrypted to other recipients. */
 export const openArchive = async (
   name: string,
   encrypted: Uint8Array,

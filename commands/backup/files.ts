@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { secretsPlace } from '../opening-secrets.ts'
 import { type Input, type Keeper, UnsupportedVerb } from './program.ts'
 
-/** Saves the inventory, `secrets.age` and `versions.lock` beside the backups: a restore starts with them. */
+/** Saves the inventory, `secrets.age` and `versions.lock` beside the backups, because a restore needs them first. */
 export const keepFiles = async (input: Input, { call }: Keeper): Promise<readonly string[]> => {
   const { file } = input.inventory
   const paths = [file, secretsPlace(input).file, join(dirname(file), 'versions.lock')].filter((path) =>

@@ -10,10 +10,10 @@ export const common = ['inventory', 'limit', 'lab', 'acceptNewHostKeys'] as cons
 
 export type Input = PlaybookInput<Pick<CommonOptions, (typeof common)[number]>>
 
-/** A server with the program of the role `backup`, which knows the place and the products. */
+/** A server that has the program of the role `backup`. That program accesses the backup location and the products. */
 export type Keeper = Readonly<{
   host: Host
-  /** Does what a verb says, with these bytes on stdin. @throws CaravanError with its reason. */
+  /** Runs a subcommand of the program. @throws CaravanError with the program's reason. */
   call: (verb: string, stdin?: Uint8Array) => Promise<Buffer>
 }>
 
@@ -21,12 +21,15 @@ export type Keeper = Readonly<{
 export class UnsupportedVerb extends CaravanError {}
 
 const PROGRAM = '/usr/local/lib/caravan/backup'
-/** Seconds: big tables take long. */
+/** Large tables take a long time. */
 const TIMEOUT_SECONDS = 24 * 3600
-/** Bytes of an archive: more does not fit into this computer's memory. */
+/** Maximum archive size in bytes. The archive must fit into this computer's memory. */
 const LARGEST = 2 ** 30
 
-/** The first server that lets us in. @throws CaravanError, or an AggregateError, where none does or backups are not set up. */
+/**
+ * Returns the first reachable server.
+ * @throws CaravanError or AggregateError if there is none, or backups are not set up.
+ */
 export const findKeeper = async (input: Input): Promise<Keeper> => {
   const errors: CaravanError[] = []
   const failed = ({ name }: Host, error: unknown) => errors.push(asCaravanError(error).with({ host: name }))
@@ -66,7 +69,7 @@ const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
   }
 }
 
-/** Restarts a unit on all hosts: servers one at a time, then the others. @throws AggregateError */
+/** Restarts a unit on the servers one at a time, then on the clients. @throws AggregateError */
 export const restartAll = async (unit: string, input: Input, settle: () => Promise<unknown>): Promise<void> => {
   const { fleet, inventory } = input
   const errors: CaravanError[] = []

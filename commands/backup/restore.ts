@@ -57,7 +57,7 @@ export const putBack = async (input: Input, { host, call }: Keeper, wanted?: str
   }
   if (held.length === 0) await prove()
   else {
-    // what is half restored was backed up before
+    // an interrupted restore has already backed up the previous data
     const keep = phase !== 'replacing' ? [() => keepPresent(input, call, archive.name)] : []
     const agreed = () => agree(held, input).then(() => true)
     await beforeLoss({ losses: held.map((what) => ({ what })), agree: agreed, safety: [prove, ...keep] }, ui.emit)
@@ -75,7 +75,7 @@ export const putBack = async (input: Input, { host, call }: Keeper, wanted?: str
   ui.print(`${commandOf('site', options)} gives hosts what changed since that backup, such as new tokens`)
 }
 
-/** What the cluster has now gets a backup of its own. Only a flag goes on without one. */
+/** Backs up the cluster's current data. A failure stops the restore, unless `--without-backup` is set. */
 const keepPresent = async ({ options, ui }: Input, call: Keeper['call'], spared: string): Promise<void> => {
   const name = await call(`now ${spared}`).catch((thrown) => {
     const error = asCaravanError(thrown)
@@ -107,7 +107,7 @@ const WORDS: Readonly<Record<string, readonly [thing: string, where: string]>> =
   variables: ['variable', 'in Nomad'],
 }
 
-/** `consul 3` → `3 keys in Consul`; what there is none of is left out. */
+/** `consul 3` → `3 keys in Consul`. Omits zero counts. */
 const dataIn = (state: string): readonly string[] =>
   state.split('\n').flatMap((line) => {
     const [what = '', many] = line.split(' ')
@@ -116,7 +116,7 @@ const dataIn = (state: string): readonly string[] =>
     return [many === '?' ? `${thing}s ${where} that cannot be counted` : `${count(Number(many), thing)} ${where}`]
   })
 
-/** @throws UsageError unless somebody typed the name of the cluster. */
+/** @throws UsageError unless the user typed the cluster name. */
 const agree = async (held: readonly string[], { options, ui, inventory }: Input): Promise<void> => {
   const { name } = inventory.cluster
   const what = `the cluster ${name} has data that would be replaced: ${held.join(', ')}`

@@ -1,7 +1,7 @@
 import { UsageError } from '../../core/errors.ts'
 import { runCommand } from '../runner.ts'
 
-// Each asks the program itself, which knows flags, hosts, roles and secrets.
+// Each script calls the program to complete flags, hosts, roles and secrets.
 // Source: bash(1) "Programmable Completion", zshcompsys(1), fish's complete(1)
 const SCRIPTS: Readonly<Record<string, string>> = {
   bash: `_caravan() {

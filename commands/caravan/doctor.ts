@@ -18,7 +18,7 @@ const usage = {
   common: ['inventory'],
 } as const
 
-/** What was looked at: how it is, or what is wrong with it and what to do. */
+/** The result of one check. A `hint` marks it as failed. */
 type Finding = Readonly<{ about: string; is: string; hint?: string }>
 
 export const doctor = {
@@ -32,7 +32,7 @@ export const doctor = {
     }),
 }
 
-// an older one that cannot run Caravan has been refused before this
+// a Node that is too old for Caravan was already rejected at startup
 const node = (): Finding => {
   const own = `${process.platform}-${process.arch}`
   const tested = Object.entries(nodePackages()).find(([name]) => name.endsWith(own))?.[1]
@@ -40,7 +40,7 @@ const node = (): Finding => {
   return { about: 'Node', is: `${process.versions.node}${same ? '' : `; Caravan is tested with ${tested}`}` }
 }
 
-/** Source: openssh.com/releasenotes.html: 7.6 is the first that knows StrictHostKeyChecking=accept-new. */
+/** Source: openssh.com/releasenotes.html: StrictHostKeyChecking=accept-new requires 7.6. */
 const OLDEST_SSH = 7.6
 
 const ssh = (): Finding => {

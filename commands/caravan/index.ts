@@ -15,7 +15,7 @@ import { init } from './init.ts'
 import { report } from './report.ts'
 import { template } from './template.ts'
 
-/** What works without any playbook. */
+/** Commands that need no playbook. */
 const OWN: Readonly<Record<string, Readonly<{ summary: string; run: () => Promise<void> }>>> = {
   init,
   doctor,
@@ -40,7 +40,7 @@ export const caravan = async (): Promise<void> => {
   }
   if (known.includes(name)) {
     process.argv = [program, playbook, ...rest]
-    // what a zx script finds without an import
+    // the globals that zx scripts expect
     await import('zx/globals')
     return import(pathToFileURL(playbook).href)
   }
@@ -57,7 +57,7 @@ const unknown = (name: string, known: readonly string[]): UsageError =>
       })
     : new UsageError(`${projectRoot} has no playbooks`, { hint: 'npx caravan init begins a project here' })
 
-/** The playbooks of the project, each with the comment that it begins with. */
+/** Lists the project's playbooks. The first comment line of each is its summary. */
 const playbooks = (): readonly Readonly<{ name: string; summary: string }>[] =>
   globSync('playbooks/*.mjs', { cwd: projectRoot })
     .sort()

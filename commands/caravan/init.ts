@@ -46,10 +46,10 @@ export const init = {
     }),
 }
 
-/** Where each of them looks for what it does. */
+/** The configuration file of each CI system. */
 const RECIPES = { github: '.github/workflows/site.yaml', gitlab: '.gitlab-ci.yml' } as const
 
-/** What the CI of a project does: its path there, and where it is copied from. @throws UsageError */
+/** Maps the CI file's path in the project to its source. @throws UsageError */
 const recipeFor = (ci: string | undefined): ReadonlyMap<string, string> => {
   if (ci === undefined) return new Map()
   if (ci !== 'github' && ci !== 'gitlab')
@@ -67,13 +67,13 @@ const files = (): ReadonlyMap<string, string> => {
   return new Map([
     ...same.map((path) => [path, join(caravanRoot, path)] as const),
     ...own.map((path) => [path, join(starter, path)] as const),
-    // npm leaves out files with these names of their own
+    // npm does not pack these files under their real names
     ...['gitignore', 'gitattributes'].map((name) => [`.${name}`, join(starter, name)] as const),
   ])
 }
 
 const copyMissing = (project: string, more: ReadonlyMap<string, string>): readonly string[] => {
-  // a project that has roles needs no example of one
+  // a project with its own roles does not need the example role
   const hasRoles = existsSync(join(project, 'roles'))
   return [...files(), ...more].flatMap(([path, from]) => {
     const to = join(project, path)
@@ -92,7 +92,7 @@ type Package = Record<string, unknown> &
     scripts?: object
   }>
 
-/** Adds to package.json what it lacks. Versions are exact, so that a colleague and CI run the same. */
+/** Adds missing entries to package.json. Versions are exact, so that colleagues and CI run the same code. */
 const writePackage = (project: string, caravan: string, node: boolean): readonly string[] => {
   const path = join(project, 'package.json')
   const before = existsSync(path) ? readFileSync(path, 'utf8') : '{}'
@@ -125,7 +125,7 @@ const writePackage = (project: string, caravan: string, node: boolean): readonly
 
 const ownPackage = () => JSON.parse(readFileSync(join(caravanRoot, 'package.json'), 'utf8'))
 
-/** Not the version alone: the package `caravan` in the registry of npm is another project's. */
+/** A version alone is not enough, because `caravan` in the npm registry is another project. */
 const ownSource = (project: string): string => {
   const [user = '', inside] = caravanRoot.split(`${sep}node_modules${sep}`)
   if (inside === undefined) return `file:${relative(project, caravanRoot)}`
@@ -136,7 +136,7 @@ const ownSource = (project: string): string => {
   return source?.startsWith('file:') ? `file:${relative(project, resolve(user, source.slice(5)))}` : source || version()
 }
 
-/** One package for each platform, checked by the lock file. The package `node` downloads Node past that file. */
+/** One Node package per platform, verified by the lock file. The package `node` would bypass the lock file. */
 export const nodePackages = (): Readonly<Record<string, string>> => {
   const { devDependencies, optionalDependencies } = ownPackage()
   const all: Record<string, string> = { ...devDependencies, ...optionalDependencies }

@@ -19,7 +19,7 @@ export const report = {
   summary: usage.summary,
   run: () =>
     runCommand(usage, async ({ inventory, lab, run: wanted }) => {
-      // the program caravan loads this file for each of its commands
+      // imported lazily, because every `caravan` command loads this file
       const [{ readEvents, readRuns }, { pageOfRun }, { timed }] = await Promise.all([
         import('../../core/events/history.ts'),
         import('../page/page.ts'),
@@ -40,11 +40,11 @@ export const report = {
     }),
 }
 
-/** Opens a file in the browser, where there is a desktop. */
+/** Opens a file in the browser, if there is a desktop. */
 const open = (file: string): void => {
   const isMac = process.platform === 'darwin'
   if (!isMac && !process.env.DISPLAY && !process.env.WAYLAND_DISPLAY) return
-  // without such a program the printed path remains
+  // if the program is missing, the user still has the printed path
   spawn(isMac ? 'open' : 'xdg-open', [file], { detached: true, stdio: 'ignore' })
     .on('error', () => {})
     .unref()

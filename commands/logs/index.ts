@@ -24,7 +24,7 @@ export const parseSince = (text: string): number => {
   return since * 1000
 }
 
-/** Lines of one source in one answer. */
+/** Maximum lines per source in one response. */
 const MOST_LINES = 9999
 
 const usage = {
@@ -74,10 +74,10 @@ export const logs = (lab: BootLab): Promise<void> =>
     return failing.size === 0 ? 0 : 1
   })
 
-/** Microseconds that a line may need to reach the journal. */
+/** Maximum microseconds for a line to reach the journal. */
 const LATENCY = 500_000
 
-/** Each call of `read` returns the lines since the call before. A failing host is reported once. */
+/** Each `read` returns the lines since the previous call. A failing host is reported once. */
 const logReader = (name: string, { hosts, fleet, options }: Input) => {
   const printedUntil = new Map<Host, number>()
   const failing = new Set<Host>()
@@ -95,7 +95,7 @@ const logReader = (name: string, { hosts, fleet, options }: Input) => {
       failing.delete(host)
       return { host, since, ...parseLog(stdout.toString()) }
     })
-    // another host may still have a line from before a later one
+    // hold back the newest lines, because another host may still deliver older ones
     const until = options.follow ? Math.min(...answers.map(({ now }) => now)) - LATENCY : Number.POSITIVE_INFINITY
     for (const { host, since } of answers) printedUntil.set(host, Math.max(since, until))
     const lines = answers.flatMap(({ host, since, lines }) =>
@@ -108,7 +108,7 @@ const logReader = (name: string, { hosts, fleet, options }: Input) => {
   return { read, failing }
 }
 
-/** Returns false once nobody reads stdout. */
+/** Returns false once stdout is closed. */
 const print = (lines: readonly Line[], { options, hosts }: Input): Promise<boolean> => {
   const wide = Math.max(...hosts.map(({ name }) => name.length))
   const texts = lines.map(({ host, source, message, time: micro }) => {

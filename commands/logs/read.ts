@@ -4,11 +4,11 @@ import { quote } from '../../core/remote/shell.ts'
 /** `time`: microseconds since the epoch. `source`: a program, or a task with its allocation. */
 export type LogLine = Readonly<{ time: number; source: string; message: string }>
 
-/** `now`: the host's clock before it read. `known`: the host has such a unit or job. */
+/** `now`: the host's time before reading. `known`: the unit or job exists on the host. */
 export type HostLog = Readonly<{ now: number; known: boolean; lines: readonly LogLine[] }>
 
 /**
- * Prints the last lines of a unit, or of the job with that name. Jobs log to the journal with the role `logs`, else to Docker.
+ * Prints the last lines of a unit or job. Jobs log to the journal with the role `logs`, otherwise to Docker.
  * `since`: microseconds. Source: journalctl(1), docker-logs(1); Nomad's "Runtime environment"
  */
 export const logScript = (name: string, since: number, lines: number): string => {
@@ -34,7 +34,7 @@ for id in $(docker ps -aq --filter label=com.hashicorp.nomad.alloc_id); do
 done`
 }
 
-/** `/web-0f3c9a1e-…` → `web-0f3c9a1e`, with the allocation as Nomad shortens it. */
+/** `/web-0f3c9a1e-…` → `web-0f3c9a1e`, Nomad's short allocation ID. */
 const shortened = (source: string): string => source.replace(/^\//, '').replace(/(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, '')
 
 /** The journal prints a field that is not plain text as a list of bytes. */
@@ -47,7 +47,7 @@ const ofJournal = (line: string): LogLine => {
   return { time: Number(entry.__REALTIME_TIMESTAMP), source, message: textOf(entry.MESSAGE) }
 }
 
-/** A line without a time is an error of Docker. It gets the time `now`. */
+/** A line without a timestamp is a Docker error. It gets the time `now`. */
 const ofDocker = (line: string, source: string, now: number): LogLine => {
   const [, second, micro, message = ''] = /^ (\d{4}-[\d-]+T[\d:]+)\.(\d{6})\d*Z (.*)$/s.exec(line) ?? []
   const time = Date.parse(`${second}Z`) * 1000 + Number(micro)

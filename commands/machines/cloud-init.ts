@@ -15,7 +15,7 @@ const usage = {
   common: ['inventory'],
 } as const
 
-/** The playbook `cloud-init`, which reaches no host. */
+/** The playbook `cloud-init`. It does not contact hosts. */
 export const cloudInit = (): Promise<void> =>
   runCommand(usage, async ({ positionals, inventory }) => {
     const [name = '', ...others] = positionals

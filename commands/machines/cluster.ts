@@ -10,15 +10,15 @@ import { clustersNow } from '../members.ts'
 import { whileOff } from '../reboot/while-off.ts'
 import { inventoryPaths, type PlaybookInput, withInventory } from '../runner.ts'
 
-/** What the clusters on the machines have to say before one is turned off or deleted. */
+/** Protects the clusters when a machine is turned off or deleted. */
 export type Clusters = Readonly<{
-  /** Does work while a host is off, once its clusters can do without it. The work turns it on. */
+  /** Turns a host off once its clusters can lose it, then runs `work`. `work` must turn it on again. */
   whileOff: (host: string, work: () => Promise<void>) => Promise<void>
-  /** @throws CaravanError where one of these servers still votes. */
+  /** @throws CaravanError if one of these servers is still a voter. */
   refuseVoters: (servers: readonly Thing<'servers'>[]) => Promise<void>
 }>
 
-/** Those of the site that the project runs: `plays` of its playbooks/plays.mjs. */
+/** The clusters of `plays` in the project's playbooks/plays.mjs. */
 export const clustersOf = (options: Pick<CommonOptions, 'inventory' | 'yes'>, ui: Ui): Clusters => {
   const within = async (work: (plays: readonly Play[], input: PlaybookInput) => Promise<void>): Promise<void> => {
     const { plays } = (await import(pathToFileURL(join(projectRoot, 'playbooks/plays.mjs')).href)) as {
@@ -55,7 +55,7 @@ export const clustersOf = (options: Pick<CommonOptions, 'inventory' | 'yes'>, ui
   }
 }
 
-/** What a run of the site has where the command line says nothing else. */
+/** Default options for a site run. */
 const SITE = {
   ...{ inventory: undefined, limit: [], roles: [], vars: [], forks: 20, lockWait: 0 },
   ...{ check: false, diff: false, json: false, verbose: false, lab: false, acceptNewHostKeys: false },

@@ -83,7 +83,7 @@ const placeOf = (
   return { address: publicAddressOf(server) ?? privateIp, privateIp, slot, ...login }
 }
 
-/** Lets CrateDB's data be on the volume, unless the inventory says where it is. */
+/** Puts CrateDB's data on the volume, unless the inventory configures storage. */
 const storageOn = ({ settings: { vars } }: Machine, volume: Thing<'volumes'> | undefined): object =>
   volume === undefined || vars?.storage !== undefined ? {} : { vars: { ...vars, ...storageVarsOf(volume) } }
 

@@ -23,7 +23,7 @@ import { adminKeys } from './keys.ts'
 export type MachinesOptions = Pick<CommonOptions, 'inventory' | 'yes'> &
   Readonly<{ resize: readonly string[]; delete: readonly string[] }>
 
-/** Creates what the project lacks, in a run with this computer as its only host. @throws CaravanError */
+/** Creates missing Hetzner resources. This computer is the only host of the run. @throws CaravanError */
 export const convergeMachines = async (
   file: MachinesFile,
   check: boolean,
@@ -60,7 +60,7 @@ export const convergeMachines = async (
   })
 }
 
-/** What nobody but a person can put right. */
+/** Problems that need a manual fix. */
 const warningsOf = (
   file: MachinesFile,
   wanted: Wanted,
@@ -82,7 +82,7 @@ const warningsOf = (
     ]),
 ]
 
-/** Volumes stay. */
+/** Volumes are kept. */
 const lossOf = ({ name, created, server_type }: Thing<'servers'>): Loss => ({
   what: `the server ${name} of ${created.slice(0, 10)}, with its disk`,
   bytes: server_type.disk * 1e9,

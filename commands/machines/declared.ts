@@ -19,16 +19,16 @@ import { userData } from './user-data.ts'
 export type Wanted = Readonly<{
   servers: readonly Thing<'servers'>[]
   networks: readonly Thing<'networks'>[]
-  /** Public SSH keys that open new machines. */
+  /** Public SSH keys authorized on new machines. */
   admins: readonly string[]
-  /** Names that were typed: servers that may be turned off to get another type, or that are deleted. */
+  /** Server names from the command line. `resize` allows turning them off to change their type. */
   resize: readonly string[]
   remove: readonly string[]
-  /** Does work while a host of the inventory is off, once its clusters can do without it. The work turns it on. */
+  /** Turns a host off once its clusters can lose it, then runs `work`. `work` must turn it on again. */
   whileOff: (host: string, work: () => Promise<void>) => Promise<void>
 }>
 
-/** What the project should have for these machines. @throws UsageError for names that make no sense; CaravanError */
+/** The Hetzner resources for these machines. @throws UsageError for invalid names; CaravanError */
 export const declaredAtHetzner = (file: MachinesFile, wanted: Wanted): readonly Resource[] => {
   const { inventory, hetzner, machines } = file
   const { name: cluster, network: range } = inventory.cluster
@@ -36,7 +36,7 @@ export const declaredAtHetzner = (file: MachinesFile, wanted: Wanted): readonly 
   const image = hetzner.image ?? imageOf(cluster, wanted) ?? DEFAULT_IMAGE
   refuseNames(file, wanted)
   const own = machines.flatMap((machine) => {
-    // one that is there may be called otherwise at Hetzner
+    // an existing server may have a different name at Hetzner
     const id = isPending(machine) ? machine.name : serverFor(machine, wanted)?.name
     return id === undefined ? [] : [{ id, machine }]
   })
@@ -63,14 +63,14 @@ export const declaredAtHetzner = (file: MachinesFile, wanted: Wanted): readonly 
   ]
 }
 
-/** Its distribution supports it longest. */
+/** The image with the longest remaining support. */
 const DEFAULT_IMAGE = 'debian-13'
 
-/** The system that machines of the cluster were made with: one that joins them gets the same. */
+/** The image of the cluster's existing machines. New machines get the same image. */
 const imageOf = (cluster: string, { servers }: Wanted): string | undefined =>
   servers.find(({ labels, image }) => labels[CLUSTER_LABEL] === cluster && image?.name)?.image?.name ?? undefined
 
-/** That of the cluster's name; else one of its range that belongs to no other cluster. */
+/** Prefers the network named after the cluster, then one with the same range that no other cluster owns. */
 const networkOf = ({ name, network }: Cluster, { networks }: Wanted): string => {
   const free = networks.filter(
     ({ ip_range, labels }) => ip_range === network && [undefined, name].includes(labels[CLUSTER_LABEL]),
@@ -78,7 +78,7 @@ const networkOf = ({ name, network }: Cluster, { networks }: Wanted): string => 
   return networks.some((one) => one.name === name) ? name : (free[0]?.name ?? name)
 }
 
-/** Whether the inventory has no address of it yet. */
+/** Whether the machine has no address in the inventory yet. */
 export const isPending = ({ settings }: Machine): boolean => settings.address === undefined
 
 const serverFor = ({ name, settings }: Machine, { servers }: Pick<Wanted, 'servers'>) =>
@@ -113,7 +113,7 @@ const refuseNames = (file: MachinesFile, wanted: Wanted): void => {
   }
 }
 
-/** Its host key is in the inventory before the machine is there: a run that is cut off in between makes another one. */
+/** Writes a new host key to the inventory before the machine exists. After an interruption, the key is replaced. */
 const newUserData = async (file: string, machine: Machine, admins: readonly string[]): Promise<Secret> => {
   const { name, slot } = machine
   const key = await makeHostKey(name)

@@ -6,10 +6,10 @@ import { scanHostKeys } from '../../core/remote/host-keys.ts'
 import type { Fleet } from '../../core/remote/ssh.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 
-/** Seconds that a new machine has until it answers. */
+/** Time for a new machine to respond. */
 const TIMEOUT_SECONDS = 180
 
-/** Opens the connection to a machine that may still boot. @throws ConnectError; at once where a person is wanted. */
+/** Connects to a machine that may still be booting. @throws ConnectError, immediately if user input is required. */
 export const connectPatiently =
   (connect: Fleet['connect']): Fleet['connect'] =>
   async (host) => {
@@ -27,7 +27,7 @@ export const connectPatiently =
   }
 
 const KEY = '/etc/ssh/ssh_host_ed25519_key'
-// ssh-keygen writes the public half last: without it the other one may be torn
+// ssh-keygen writes the public key last. Without it, the private key may be incomplete.
 const MAKE = `set -eu
 [ -s ${KEY}.next.pub ] || { rm -f ${KEY}.next; ssh-keygen -q -t ed25519 -N '' -C "root@$(hostname)" -f ${KEY}.next; }
 cut -d' ' -f1,2 ${KEY}.next.pub`
@@ -37,8 +37,8 @@ mv -f ${KEY}.next.pub ${KEY}.pub
 systemctl try-reload-or-restart ssh`
 
 /**
- * Replaces the host key from user-data, which every program on the machine can read from Hetzner.
- * @param accept gets all keys before the new one counts, so that an interrupted run can resume.
+ * Replaces the host key from user-data, because every program on the machine can read user-data from Hetzner.
+ * @param accept receives all keys before the new key is activated, so that an interrupted run can resume.
  */
 export const replaceHostKey = async (
   { address, ssh: { port, hostKeys } }: Host,
@@ -53,7 +53,7 @@ export const replaceHostKey = async (
   const next = await succeed(MAKE)
   await accept([...hostKeys, next])
   await succeed(USE)
-  // sshd may need a moment for it
+  // sshd may need a moment to reload
   for (let tries = 0; tries < 10; tries++) {
     const [shown] = await scanHostKeys(address, port).catch(() => [])
     if (`${shown?.type} ${shown?.key}` === next) return next

@@ -37,7 +37,7 @@ const usage = {
   },
 } as const
 
-/** The playbook `machines`. The exit status is that of a run of the site. */
+/** The playbook `machines`. Its exit status has the same meaning as for `site`. */
 export const machines = (): Promise<void> =>
   runCommand(usage, async (options) => {
     const command = commandIn(options.positionals)

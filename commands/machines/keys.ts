@@ -10,7 +10,7 @@ import type { HostKeyPair } from './user-data.ts'
 
 const execute = promisify(execFile)
 
-/** Makes a host key. On this computer its private half is in memory only, once this has returned. */
+/** Generates a host key. After the call, the private key exists only in memory. */
 export const makeHostKey = async (name: string): Promise<HostKeyPair> => {
   const room = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'caravan-'))
   const file = join(room, 'key')
@@ -23,7 +23,7 @@ export const makeHostKey = async (name: string): Promise<HostKeyPair> => {
   }
 }
 
-/** Public keys for new machines: from the file, else those that this person's ssh uses. @throws CaravanError */
+/** Public keys for new machines: from `identityFile`, otherwise the user's SSH keys. @throws CaravanError */
 export const adminKeys = async (identityFile: string | undefined): Promise<readonly string[]> => {
   const files = identityFile === undefined ? await usualFiles() : [identityFile]
   const found = files.flatMap((file) => textOf(`${file}.pub`))
@@ -43,7 +43,7 @@ const textOf = (file: string): readonly string[] => {
   }
 }
 
-/** Where ssh looks for keys, by the person's configuration. */
+/** The identity files from the user's ssh configuration. */
 const usualFiles = async (): Promise<readonly string[]> => {
   const { stdout } = await execute('ssh', ['-G', 'caravan-new-machine'], { timeout: 10_000 }).catch(() => ({
     stdout: '',

@@ -5,10 +5,10 @@ import { html, type Markup } from './html.ts'
 import { page } from './page.ts'
 import { section, table } from './sections.ts'
 
-/** Runs that are shown; the records have the rest. */
+/** Maximum number of runs shown. */
 const MOST = 100
 
-/** The recorded runs as a page, the newest first, each with what it changed. */
+/** Renders the recorded runs and their changes, newest first. */
 export const pageOfHistory = (runs: readonly RecordedRun[], at: number): string => {
   const shown = runs.slice(0, MOST)
   return page(

@@ -1,6 +1,6 @@
 import { safeText } from '../../core/text/safe.ts'
 
-/** Markup that `html` made. Every other text is escaped before it gets into a page. */
+/** Trusted markup from `html`. All other text is escaped. */
 export class Markup {
   readonly text: string
   constructor(text: string) {
@@ -10,7 +10,7 @@ export class Markup {
 
 type Content = Markup | string | number | undefined | readonly Content[]
 
-/** Makes markup of a template. Texts that it is given stay texts, in elements and in quoted attributes. */
+/** Template tag that escapes its values. Safe in elements and in quoted attributes. */
 export const html = (parts: TemplateStringsArray, ...values: readonly Content[]): Markup =>
   new Markup(parts.map((part, index) => part + textOf(values[index])).join(''))
 

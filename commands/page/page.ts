@@ -15,13 +15,13 @@ export type Heading = Readonly<{
   /** Such as `site`. */
   what: string
   headline: string
-  /** What belongs to the headline. */
+  /** Text below the headline. */
   more?: string
   /** Milliseconds since 1970. */
   at: number
 }>
 
-/** A page that needs no other file. */
+/** Renders a self-contained page. */
 export const page = ({ what, headline, more, at }: Heading, ...content: readonly (Markup | undefined)[]): string =>
   html`<!doctype html>
 <html lang="en">
@@ -39,7 +39,7 @@ export const page = ({ what, headline, more, at }: Heading, ...content: readonly
 </html>
 `.text
 
-/** What a run found and did, as a page: the words of the screen, and pictures beside them. */
+/** Renders a run's plan and results, with the terminal's wording plus diagrams. */
 export const pageOfRun = (playbook: string, events: readonly TimedEvent[], at: number): string => {
   const progress = newProgress()
   for (const event of events) follow(progress, event, 0)
@@ -76,7 +76,7 @@ const headlineOf = (progress: Progress): string => {
 const lengthOf = (spans: ReturnType<typeof spansOf>): number =>
   Math.max(...[...spans.values()].flat().map(({ from, seconds }) => from + seconds))
 
-/** Nothing where no server of a cluster was asked. */
+/** Undefined if the run queried no cluster. */
 const machinesSection = (
   events: readonly RunEvent[],
   hosts: readonly string[],

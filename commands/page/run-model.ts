@@ -1,17 +1,16 @@
 import type { PlannedEvent, RunEvent, RunLine } from '../../core/events/schema.ts'
 
-/** An event, and when it came in milliseconds of any clock. */
+/** `at`: milliseconds on any clock. */
 export type TimedEvent = RunEvent & Readonly<{ at: number }>
 
-/** Those of a record. */
 export const timed = (lines: readonly RunLine[]): readonly TimedEvent[] =>
   lines.map((line) => ({ ...line, at: Date.parse(line.time) }))
 
-/** Something that a host was busy with. */
+/** A period of activity on a host. */
 export type Span = Readonly<{
   /** Such as `docker › package docker.io`, or `probe`. */
   name: string
-  /** Undefined: a phase of the run. */
+  /** Undefined for a phase of the run. */
   role: string | undefined
   kind: 'phase' | 'change' | 'wait'
   ok: boolean
@@ -20,7 +19,7 @@ export type Span = Readonly<{
   seconds: number
 }>
 
-/** What happened on each host, in order. */
+/** The spans of each host, in order. */
 export const spansOf = (events: readonly TimedEvent[]): ReadonlyMap<string, readonly Span[]> => {
   const began = events[0]?.at ?? 0
   const spans = events.flatMap((event) => {
@@ -36,10 +35,10 @@ export const spansOf = (events: readonly TimedEvent[]): ReadonlyMap<string, read
   return new Map([...Map.groupBy(spans, ({ host }) => host)])
 }
 
-/** How a role of a host came out of a run: how many changes were planned and made. With `check` none is made. */
+/** The number of changes planned and made for one role on one host. With `check`, none are made. */
 export type Outcome = Readonly<{ planned: number; made: number; failed: boolean; check: boolean }>
 
-/** By host, then by role; a role without anything to do is missing. */
+/** Indexed by host, then role. Omits roles with nothing to do. */
 export const outcomesOf = (
   events: readonly TimedEvent[],
 ): Readonly<Record<string, Readonly<Record<string, Outcome>>>> => {

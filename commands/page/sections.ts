@@ -5,7 +5,7 @@ import type { Cause, Cell, Overview } from '../status-model.ts'
 import { html, type Markup } from './html.ts'
 import type { Outcome, Span } from './run-model.ts'
 
-/** A table that scrolls by itself on a small screen, with the mouse and with the keyboard. */
+/** Lets wide content scroll on a small screen, with mouse or keyboard. */
 const wide = (name: string, content: Markup): Markup =>
   html`<div class="wide" role="region" aria-label="${name}" tabindex="0">${content}</div>`
 
@@ -29,7 +29,7 @@ const MARKS: Readonly<Record<Cell, Mark>> = {
 const markOf = (outcome: Outcome | undefined): Mark => {
   if (outcome?.failed) return { sign: '✖', look: 'bad', meaning: 'failed' }
   if (outcome?.check && outcome.planned > 0) return { sign: `${outcome.planned}`, look: 'wary', meaning: 'to change' }
-  // what was planned may have turned out to be right
+  // a planned change may have turned out to be unnecessary
   return outcome === undefined || outcome.made === 0
     ? { sign: '✔', look: 'well', meaning: 'nothing to change' }
     : { sign: `${outcome.made}`, look: 'well', meaning: 'changed' }
@@ -37,7 +37,7 @@ const markOf = (outcome: Outcome | undefined): Mark => {
 
 type Grid = Readonly<{ hosts: readonly string[]; roles: readonly string[]; mark: (host: string, role: string) => Mark }>
 
-/** Hosts and their roles, and what the signs mean. */
+/** A table of hosts and roles, with a legend. */
 export const matrix = ({ hosts, roles, mark }: Grid): Markup => {
   const rows = hosts.map(
     (host) =>
@@ -68,7 +68,7 @@ export const gridOfRun = (
   mark: (host, role) => (outcomes[host] === undefined ? MARKS.silent : markOf(outcomes[host][role])),
 })
 
-/** The problems of a cluster, with their fixes. */
+/** Renders a problem and its fix. */
 export const cause = ({ hosts, problem, followers, command, hint }: Cause): Markup =>
   html`<div class="problem"><strong>${hostNames(hosts)}: ${problem}</strong>${
     followers.length > 0 ? html`<p class="quiet">fails because of it: ${followers.join(', ')}</p>` : undefined
@@ -81,7 +81,7 @@ export const failure = ({ message, host, role, resource, at, hint, detail }: Err
   }${detail === undefined ? undefined : html`<pre>${detail}</pre>`}${at === undefined ? undefined : html`<p class="quiet">${at}</p>`}</div>`
 }
 
-/** Warnings that several hosts share are one. */
+/** Merges identical warnings from several hosts. */
 export const warnings = (all: readonly Extract<RunEvent, { event: 'warning' }>[]): readonly Markup[] =>
   [...Map.groupBy(all, ({ message, hint }) => JSON.stringify([message, hint])).values()].map((group) => {
     const hosts = [...new Set(group.flatMap(({ host }) => host ?? []))]
@@ -93,14 +93,14 @@ export const warnings = (all: readonly Extract<RunEvent, { event: 'warning' }>[]
 
 export type Machine = Readonly<{
   name: string
-  /** Such as `consul`: what it leads. */
+  /** The clusters that it leads, such as `consul`. */
   leads: readonly string[]
   isServer: boolean
-  /** What it has, each with its look. */
+  /** The labels shown for the machine. `look` is a CSS class. */
   has: readonly Readonly<{ name: string; look?: string }>[]
 }>
 
-/** The machines, with what runs on each, and the way of a query if the cluster has these roles. */
+/** Renders the machines and what runs on them. With HAProxy and CrateDB, it also shows the path of a query. */
 export const machines = (all: readonly Machine[], roles: readonly string[]): Markup =>
   html`${
     ['haproxy', 'crate'].every((role) => roles.includes(role))
@@ -113,7 +113,7 @@ export const machines = (all: readonly Machine[], roles: readonly string[]): Mar
       }</span><ul class="chips">${has.map(({ name, look }) => html`<li class="${look}">${name}</li>`)}</ul></li>`,
   )}</ul>`
 
-/** Lines of a plan as the terminal has them; those of a diff stand out. */
+/** Renders plan lines as in the terminal, with diff lines highlighted. */
 export const planned = (title: string, lines: readonly string[], open: boolean): Markup => {
   const body = lines.map((line) => {
     if (/^ {8}\+/.test(line)) return html`<ins class="well">${line}</ins>\n`
@@ -135,7 +135,6 @@ const KEY = [
   ['failed', 'failed'],
 ] as const
 
-/** When each host was busy, with what. */
 export const timeline = (spans: ReadonlyMap<string, readonly Span[]>, total: number): Markup => {
   const lanes = [...spans].map(
     ([host, own]) =>

@@ -16,7 +16,7 @@ export type StatusPage = Readonly<{
   at: number
 }>
 
-/** How a cluster is, as a page: the overview of the terminal, what runs where, and every check. */
+/** Renders the cluster status: the overview, what runs where, and every check. */
 export const pageOfStatus = ({ overview, found, hosts, at }: StatusPage): string => {
   const { causes, drift, checks, failed } = overview
   return page(
@@ -56,7 +56,7 @@ export const pageOfStatus = ({ overview, found, hosts, at }: StatusPage): string
   )
 }
 
-/** What a host leads, by the addresses that the clusters name; and the allocations that run there. */
+/** Finds the clusters that a host leads, from their leader addresses, and the allocations on the host. */
 const machineOf = (host: Host, found: readonly Health[]): Machine => {
   const answers = (name: string) => found.filter(({ check, well }) => well && check.name.endsWith(name))
   const allocations = answers('ports of allocations')

@@ -1,4 +1,4 @@
-/** The looks of a page: without any file of its own, in light and dark, on paper and on a phone. */
+/** Self-contained CSS for light and dark mode, print and phones. */
 export const STYLE = `
 :root {
   color-scheme: light dark;

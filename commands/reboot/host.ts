@@ -12,13 +12,13 @@ import type { Transport } from '../../core/remote/transport.ts'
 import { revealed, type Secret } from '../../core/secrets/secret.ts'
 import { questionsFor } from '../status-look.ts'
 
-/** Seconds: until a host can be spared, until it is back, and until all that was well on it is well again. */
+/** Seconds to wait until the cluster can lose the host, until the host is back, and until it is healthy again. */
 export type Timeouts = Readonly<{ spared: number; back: number; whole: number }>
 
-/** `off`: hosts are turned off, and not rebooted. `whileOff`: they are off while this is done, which turns them on again. */
+/** `off`: power hosts off instead of rebooting. `whileOff`: runs while they are off, and must turn them on again. */
 export type How = Readonly<{ off: boolean; timeouts: Timeouts; whileOff?: () => Promise<void> }>
 
-/** Waits until the cluster can lose a host. Returns what reboots it and waits until it is healthy again. */
+/** Waits until the cluster can lose a host. Returns a function that reboots it and waits until it is healthy. */
 export const prepareReboot = async (
   hostRun: HostRun,
   leases: Leases,
@@ -65,7 +65,7 @@ const scriptFor = ({ script }: Script, seconds: number): string =>
 /** Seconds that a role may take to hand over. */
 const HANDOVER = 300
 
-/** The host goes all the same: its servers have already left. */
+/** A failure is only a warning, because the host's servers have already left. */
 const handOver = async (
   { host, transport }: HostRun,
   scripts: readonly Script[],
@@ -83,7 +83,7 @@ const handOver = async (
   }
 }
 
-/** Waits until no role needs the host. @throws WaitError with the reason of the first one that does. */
+/** Waits until no role needs the host. @throws WaitError with the reason of the first role that still does. */
 const waitUntilSpared = async (
   { transport }: HostRun,
   objections: readonly Script[],
@@ -104,10 +104,10 @@ const waitUntilSpared = async (
   }
 }
 
-// by a timer, so that the command itself can still end. Source: systemd-run(1)
+// uses a timer, so that the command can return first. Source: systemd-run(1)
 const soon = (command: 'reboot' | 'poweroff'): string => `systemd-run -q --on-active=1 systemctl ${command}`
 
-/** Reboots a host, and waits until it runs from another boot. @throws ApplyError; WaitError */
+/** Reboots a host, and waits until its boot ID changes. @throws ApplyError; WaitError */
 const rebootHost = async ({ transport }: HostRun, within: number): Promise<true> => {
   const before = await bootOf(transport)
   const { code, stderr } = await transport.run(soon('reboot'))
@@ -140,7 +140,7 @@ const comesBack = async (transport: Transport, before: string | undefined, withi
   return true
 }
 
-/** Shuts a host down, and waits until it lets nobody in. @throws ApplyError; WaitError */
+/** Shuts a host down, and waits until SSH fails. @throws ApplyError; WaitError */
 const turnOff = async ({ transport }: HostRun, within: number): Promise<false> => {
   const { code, stderr } = await transport.run(soon('poweroff'))
   if (code !== 0) throw new ApplyError(`the host cannot be shut down: ${stderr.trim()}`)
@@ -154,7 +154,7 @@ const turnOff = async ({ transport }: HostRun, within: number): Promise<false> =
   return false
 }
 
-/** Waits until all that was well on a host is well again. @throws WaitError that names what is not. */
+/** Waits until all checks that passed before pass again. @throws WaitError that names the failing checks. */
 const waitUntilWhole = async (
   { host, transport }: HostRun,
   questions: readonly Question[],

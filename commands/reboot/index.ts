@@ -35,7 +35,7 @@ const usage = {
   common: ['inventory', 'check', 'yes', 'json', 'forks', 'lockWait', 'lab', 'acceptNewHostKeys'],
 } as const
 
-/** The playbook `reboot`. `plays` are those of the site: their roles know what must be well. */
+/** The playbook `reboot`. The roles of the site's `plays` provide the health checks. */
 export const reboot = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ plays: readonly Play[] }>): Promise<void> =>
   runPlaybook(
     { ...usage, ...(lab && { lab }) },
@@ -49,7 +49,7 @@ export const reboot = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ plays:
       ),
   )
 
-/** Which hosts are rebooted: all that were chosen, or of them those that wait for it. `off`: all are turned off instead. */
+/** Reboot `all` selected hosts, or only those where it is `required`. `off` powers them all off instead. */
 type Due = 'all' | 'required' | 'off'
 
 export const dueBy = ({ off, positionals }: Readonly<{ off: boolean; positionals: readonly string[] }>): Due => {
@@ -58,7 +58,7 @@ export const dueBy = ({ off, positionals }: Readonly<{ off: boolean; positionals
   return off ? 'off' : positionals.length > 0 ? 'all' : 'required'
 }
 
-/** Reboots the hosts and groups that are named; without names those that wait for it. */
+/** Reboots the named hosts and groups. Without names, it reboots the hosts that require it. */
 export const rebootHosts = async (
   plays: readonly Play[],
   names: readonly string[],
@@ -68,7 +68,7 @@ export const rebootHosts = async (
 
 export const TIMEOUTS: Timeouts = { spared: 180, back: 600, whole: 600 }
 
-/** A run that reboots its hosts: all of them, or those that wait for it. It reports through events. */
+/** Reboots the run's hosts as `which` selects, and reports through events. */
 export const rebootAll = async (run: RunInput, which: Due, timeouts = TIMEOUTS): Promise<Exit> => {
   const began = Date.now()
   const { emit, check } = run
@@ -93,7 +93,7 @@ export const rebootAll = async (run: RunInput, which: Due, timeouts = TIMEOUTS):
   return exit
 }
 
-/** What `rebootAll` takes, for these hosts. */
+/** Builds the input for `rebootAll`. */
 export const runInput = async (
   plays: readonly Play[],
   hosts: readonly Host[],
@@ -117,7 +117,7 @@ export const runInput = async (
 /** Written by unattended-upgrades and update-notifier-common. */
 const REASONS = '[ ! -e /run/reboot-required ] || { echo required by; sort -u /run/reboot-required.pkgs 2>/dev/null; }'
 
-/** What is planned on each host that answers. */
+/** The plan for each reachable host. */
 const dueAmong = async (
   hostRuns: readonly HostRun[],
   which: Due,
@@ -144,7 +144,7 @@ const planned = (change: PlannedEvent['changes'][number]): PlannedEvent => ({
   changes: [change],
 })
 
-/** False: the person does not want it. */
+/** Returns false if the user declines. */
 const inTheirTurn = async (hostRuns: readonly HostRun[], how: How, run: RunInput): Promise<boolean> => {
   if (!(await run.approve('plan'))) return false
   const leases = await takeLeases(hostRuns, run)

@@ -8,7 +8,7 @@ import type { PlaybookInput } from '../runner.ts'
 import { prepareReboot } from './host.ts'
 import { runInput, TIMEOUTS } from './index.ts'
 
-/** Turns a host off while `work` runs, which turns it on again. @throws CaravanError with the reason */
+/** Keeps a host off while `work` runs. `work` must turn it on again. @throws CaravanError */
 export const whileOff = async (
   plays: readonly Play[],
   host: Host,
@@ -16,7 +16,7 @@ export const whileOff = async (
   work: () => Promise<void>,
 ): Promise<void> => turnedOff(await runInput(plays, [host], input), work)
 
-/** The same in a run that is given. */
+/** Like `whileOff`, for an existing run. */
 export const turnedOff = async (given: RunInput, work: () => Promise<void>, timeouts = TIMEOUTS): Promise<void> => {
   // the caller reports errors
   const run = { ...given, emit: (event: RunEvent) => (event.event === 'error' ? undefined : given.emit(event)) }

@@ -12,10 +12,10 @@ type Name = keyof Questions
 const names = Object.keys(questions) as Name[]
 const table: Readonly<Record<Name, Question>> = questions
 
-/** What a question was answered, as it is used; undefined: it is left to a default. Paths are absolute. */
+/** A parsed answer, with absolute paths. Undefined means the default. */
 type Answer<Each extends Name> = ReturnType<Questions[Each]['read']> | undefined
 
-/** The flags that only the set-up has: one for each of its questions, and those that say how it goes. */
+/** The flags of `setup`: one per question, plus those that control the dialog. */
 export const setupFlags = {
   ...(Object.fromEntries(names.map((name) => [name, questions[name].flag])) as {
     readonly [Each in Name]: Questions[Each]['flag']
@@ -26,7 +26,7 @@ export const setupFlags = {
   overwrite: { type: 'boolean', summary: 'the same, also over an existing inventory, which is kept as *.bak-TIME' },
 } as const satisfies Flags
 
-/** The flags of all playbooks that mean something before there is an inventory. */
+/** The common flags that apply before an inventory exists. */
 export const setupCommon = [
   ...(['inventory', 'roles', 'diff', 'yes', 'forks', 'vars'] as const),
   ...(['lockWait', 'lab', 'acceptNewHostKeys'] as const),
@@ -34,7 +34,7 @@ export const setupCommon = [
 
 export type SetupOptions = Options<typeof setupFlags, (typeof setupCommon)[number]>
 
-/** The answers of the command line. @throws UsageError with everything that is wrong with them. */
+/** The answers given as flags. @throws UsageError that lists all invalid answers. */
 export const textsOf = (options: Values<typeof setupFlags>): Texts => {
   const texts = names.flatMap((name) => {
     const text = [options[name] ?? []].flat().join(' ')
@@ -49,7 +49,7 @@ export const textsOf = (options: Values<typeof setupFlags>): Texts => {
   return Object.fromEntries(texts)
 }
 
-/** @throws UsageError that names the flag of every answer that nobody can be asked for. */
+/** For runs without a terminal. @throws UsageError that lists the missing flags. */
 export const refuseMissing = (texts: Texts, writes: boolean, hasUsers: boolean): void => {
   const machines = texts.hosts === undefined ? undefined : listOf(texts.hosts).length
   const about = {
@@ -68,7 +68,7 @@ export const refuseMissing = (texts: Texts, writes: boolean, hasUsers: boolean):
 
 const NOTHING: Known = { configured: [], machines: [], network: undefined, names: [], sets: [] }
 
-/** The answer to a question of the table, with what is known by now. @throws as `Dialog.ask` does. */
+/** Gets the answer to an entry of `questions`. @throws like `Dialog.ask` */
 export const answer = async <Each extends Name>(
   dialog: Dialog,
   name: Each,
@@ -88,6 +88,6 @@ export const answer = async <Each extends Name>(
   return text === undefined || text === asSsh ? undefined : (read(text) as Answer<Each>)
 }
 
-/** The answer of the command line to what is never asked. */
+/** Gets an answer only if it was already given. Never prompts for a missing one. */
 export const given = async <Each extends Name>(dialog: Dialog, name: Each, about?: Partial<Known>) =>
   dialog.answers.get(name) !== undefined ? answer(dialog, name, about) : undefined

@@ -17,27 +17,27 @@ export type Setup = Readonly<{
   lab: BootLab
 }>
 
-/** What the set-up begins with: what an inventory that is there says, or the lab's. */
+/** The initial values of the set-up, from the existing inventory or the lab's. */
 export type Beginning = Readonly<{
   isLab: boolean
   place: InventoryPaths
-  /** Answers that a person may take by Enter. */
+  /** Default answers, accepted with Enter. */
   proposed: Texts
-  /** What is known of the machines, by their addresses; servers first. */
+  /** Known machines by address, servers first. */
   known: ReadonlyMap<string, KnownMachine>
   /** Host keys that are trusted already, per address. */
   hostKeys: Map<string, readonly string[]>
   cluster: Cluster | undefined
   versions: Inventory['versions'] | undefined
-  /** Where everything is downloaded from; undefined: as by default. */
+  /** Undefined means the default download sources. */
   downloads: Inventory['downloads'] | undefined
-  /** Settings of roles for all hosts. */
+  /** Role vars for all hosts. */
   vars: RoleVars
 }>
 
 const NOTHING = { proposed: {}, cluster: undefined, versions: undefined, downloads: undefined, vars: {} }
 
-/** With `--lab` the lab's own inventory is what is proposed, and it stays as it is: another one is written beside it. */
+/** With `--lab`, the lab's inventory provides the defaults and stays unchanged. The new one is written beside it. */
 export const begin = async ({ lab }: Setup, options: Pick<CommonOptions, 'lab' | 'inventory'>): Promise<Beginning> => {
   const place = await findInventory({ lab }, options)
   const known = { roles: [], roleNames: roleNames() }
@@ -54,7 +54,7 @@ export const begin = async ({ lab }: Setup, options: Pick<CommonOptions, 'lab' |
     if (text !== undefined)
       return { isLab: false, place, ...saidBy(parseInventory(text, place.inventory, known), text) }
   } catch (error) {
-    // an unreadable file proposes nothing, and the set-up reports when it replaces one
+    // an invalid file provides no defaults. The set-up reports it before replacing it.
     if (!(error instanceof InventoryError)) throw error
   }
   return { isLab: false, place, ...NOTHING, known: new Map(), hostKeys: new Map() }
@@ -86,7 +86,7 @@ const saidBy = (
   }
 }
 
-/** Machines as they are proposed, with the user and the key that all of them have. */
+/** Proposes the addresses, plus the user and key if all machines share them. */
 const proposedLogins = (
   logins: readonly Readonly<{ address: string; user: string | undefined; identityFile: string | undefined }>[],
 ): Texts => {

@@ -6,39 +6,39 @@ import { type AnswersInput, createGivenAnswers, type GivenAnswers } from './give
 export type Open = Readonly<{
   ask: string
   note?: readonly string[] | undefined
-  /** What answers it on the command line, such as `--user`. */
+  /** The equivalent flag, such as `--user`. */
   flag: string
-  /** What Enter answers, unless something else is proposed. */
+  /** The default answer, unless another is proposed. */
   initial?: string | undefined
-  /** One of these is the answer; undefined: a text. */
+  /** Undefined means free text. */
   choices?: readonly string[]
-  /** What is wrong with an answer; undefined: nothing. */
+  /** Returns an error message for an invalid answer. */
   problem?: (text: string) => string | undefined
-  /** Whether it may stay open where nobody is asked. Default: it may not. */
+  /** Whether the answer may be missing in a non-interactive run. Default: false. */
   optional?: boolean | undefined
 }>
 
 type DialogInput = AnswersInput &
   Readonly<{
     ui: Ui
-    /** Who answers what is open: the person, the proposals, or nobody. */
+    /** The source of missing answers. */
     by: 'person' | 'proposals' | 'nobody'
   }>
 
-/** Questions and their answers, in an order that can be gone back. */
+/** A sequence of questions in which the user can go back. */
 export type Dialog = Readonly<{
   ui: Ui
   canAsk: boolean
   answers: GivenAnswers
-  /** The answer that there is, as long as it holds; else a new one. Undefined: it stays open. @throws as the ui does. */
+  /** Returns the existing answer if it is valid, otherwise asks. Undefined: unanswered. @throws the errors of `ui` */
   ask: (key: string, open: Open) => Promise<string | undefined>
-  /** Goes through all questions again: these are asked once more, the others have their answers. */
+  /** Restarts the dialog and asks these questions again. Other answers are kept. */
   reopen: (...keys: readonly string[]) => never
 }>
 
 class Again extends Error {}
 
-/** Does work that asks, until all is answered: after a step back it begins anew, with the answers that are left. */
+/** Runs `work`, and restarts it with the remaining answers whenever the user goes back. */
 export const untilAnswered = async <T>({ answers }: Dialog, work: () => Promise<T>): Promise<T> => {
   for (;;) {
     try {
@@ -83,7 +83,7 @@ const proposal = (answers: GivenAnswers, key: string, open: Open): string | unde
     (text) => text !== undefined && text !== '' && problemOf(text, open) === undefined,
   )
 
-/** @param refused what is wrong with the answer that there was. */
+/** @param refused why the previous answer was rejected. */
 const askPerson = async (
   ui: Ui,
   answers: GivenAnswers,

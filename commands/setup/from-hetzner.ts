@@ -14,13 +14,13 @@ import { listOf } from './typed.ts'
 
 type Server = Thing<'servers'>
 
-/** What a provider says of the machines that were chosen. */
+/** The provider's data about the chosen machines. */
 export type Provided = Readonly<{
-  /** By the address at which each is reached, in the order of their names. */
+  /** Indexed by address, sorted by name. */
   machines: ReadonlyMap<string, KnownMachine>
-  /** The private network that all of them are in. */
+  /** The private network that they share. */
   network: string | undefined
-  /** Where all of them are, such as `fsn1`; undefined: in several places. */
+  /** Their location, such as `fsn1`. Undefined if they are in several. */
   location: string | undefined
 }>
 
@@ -28,7 +28,7 @@ export type Project = Readonly<{ choose: (dialog: Dialog) => Promise<Provided> }
 
 type Asked = {
   token: Secret | undefined
-  /** Servers by the label that was asked for; all of them by an empty one. */
+  /** Servers by label selector. The empty selector lists all. */
   lists: Map<string, Promise<readonly Server[]>>
   around: Promise<Around> | undefined
 }
@@ -59,7 +59,7 @@ export const hetznerProject = (): Project => {
   }
 }
 
-/** Seconds for which a person waits until the API has time for us again. */
+/** Maximum wait for a rate-limited API. */
 const TIMEOUT_SECONDS = 60
 
 const chooseServers = async (dialog: Dialog, asked: Asked): Promise<Provided> => {
@@ -112,7 +112,7 @@ const questionAbout = (all: readonly Server[], token: Secret) => ({
   },
 })
 
-/** Names of servers are host names: a label selector has another character, but for the one that is a bare key. */
+/** Server names cannot contain these characters. Every label selector has one, except a bare key. */
 const isLabel = (text: string): boolean => /[=!()]/.test(text)
 
 const labelsOf = (all: readonly Server[]): readonly string[] => [
@@ -136,13 +136,13 @@ const tableOf = (all: readonly Server[]): readonly string[] => {
   return aligned(rows).map((line) => line.trimStart())
 }
 
-/** @throws CaravanError where a server cannot be part of a cluster. */
+/** @throws CaravanError if a server cannot join a cluster. */
 const providedBy = (chosen: readonly Server[], [networks, volumes]: Around): Provided => {
   const network = networks.find(({ id }) => chosen.every((one) => one.private_net.some((net) => net.network === id)))
   if (network === undefined) throw withoutNetwork(chosen, networks)
   const machines = sorted(chosen).map((server) => {
     const privateIp = server.private_net.find((net) => net.network === network.id)?.ip
-    // one that has a file system already is somebody's
+    // a formatted volume may hold someone's data
     const [blank, ...others] = volumes.filter((one) => one.server === server.id && !one.format)
     const vars = blank === undefined || others.length > 0 ? undefined : storageVarsOf(blank)
     return [publicAddressOf(server) ?? privateIp ?? '', { name: server.name.toLowerCase(), privateIp, vars }] as const

@@ -1,17 +1,16 @@
-/** Texts by the key of their question. */
+/** Answers by question key. */
 export type Texts = Readonly<Partial<Record<string, string>>>
 
-/** What a person answered, in its order. */
+/** The user's answers, in order. */
 export type Answered = readonly (readonly [key: string, text: string])[]
 
 export type GivenAnswers = Readonly<{
   get: (key: string) => string | undefined
-  /** Undefined: nothing is. */
   proposed: (key: string) => string | undefined
   put: (key: string, text: string) => void
-  /** From an answer to a proposal. */
+  /** Turns answers back into proposals. */
   withdraw: (...keys: readonly string[]) => void
-  /** Forgets answers that turned out to be wrong: they are not proposed either. */
+  /** Discards wrong answers, without keeping them as proposals. */
   drop: (...keys: readonly string[]) => void
   last: () => string | undefined
   keep: () => void

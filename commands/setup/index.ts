@@ -23,7 +23,7 @@ const usage = {
   common: setupCommon,
 } as const
 
-/** The guided set-up, by the command line of the process. The exit status is that of the run at its end, or 1. */
+/** The guided set-up. Exit status: that of the final site run, or 1. */
 export const setup = (definition: Setup): Promise<void> =>
   runCommand({ ...usage, lab: definition.lab }, (options) => guide(definition, options))
 
@@ -38,7 +38,7 @@ const guide = async (definition: Setup, options: SetupOptions): Promise<number> 
   const roles = plays.map(({ role }) => role)
   const chosen = roles.filter(({ name }) => options.roles.length === 0 || options.roles.includes(name))
   if (!options.lab && chosen.some(({ secrets }) => Object.keys(secrets).length > 0)) await ensureIdentity(ui)
-  // so that the commands which the run names are for this inventory
+  // so that the commands suggested by the run use this inventory
   const isUsual = resolve(place.inventory) === inventoryPaths().inventory
   const same = isUsual ? {} : { inventory: nearPath(resolve(place.inventory)) }
   const whole = { ...options, ...same, limit: [], vars: [], check: false, json: false }
@@ -48,7 +48,7 @@ const guide = async (definition: Setup, options: SetupOptions): Promise<number> 
   return exit
 }
 
-/** Secrets can be made only where there is something that opens them again. */
+/** Creating secrets requires an identity that can decrypt them. */
 const ensureIdentity = async ({ print }: Ui): Promise<void> => {
   const path = identityPath(undefined)
   if ((await readIdentities(path)) !== undefined) return

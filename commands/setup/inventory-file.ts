@@ -4,17 +4,17 @@ import { CaravanError } from '../../core/errors.ts'
 import { writeWholeSync } from '../../core/local/write-whole.ts'
 import { digestOf } from './kept.ts'
 
-/** The sha256 of the inventory that comes with Caravan: what nobody has edited needs no copy. */
+/** The sha256 of the example inventory. The unedited example needs no backup. */
 const EXAMPLE = '4466c3dc1e256973aea185d457acb10c97883ad84fef8f88c6771bbf0f22c069'
 
-/** The inventory at this path that is somebody's work; undefined: there is none, or the example as it came. */
+/** The inventory's text. Undefined if the file is missing or is the unedited example. */
 export const standingWork = (file: string): string | undefined => {
   if (!existsSync(file)) return undefined
   const text = readFileSync(file, 'utf8')
   return digestOf(text) === EXAMPLE ? undefined : text
 }
 
-/** @throws CaravanError when the inventory could not be written there: better before the questions than after them. */
+/** Fails early, before any question is asked. @throws CaravanError */
 export const refuseUnwritable = (file: string): void => {
   try {
     accessSync(dirname(file), constants.W_OK | constants.X_OK)
@@ -28,7 +28,7 @@ export const refuseUnwritable = (file: string): void => {
 export const backupPath = (file: string, now = new Date()): string =>
   `${file}.bak-${now.toISOString().replaceAll(/[-:]/g, '').slice(0, 15)}`
 
-/** Writes the inventory atomically. @param backup where the former one is copied to. @throws CaravanError */
+/** Writes the inventory atomically. @param backup the path for a copy of the old file. @throws CaravanError */
 export const writeInventory = (file: string, text: string, backup?: string): void => {
   try {
     if (backup !== undefined) copyFileSync(file, backup, constants.COPYFILE_EXCL)

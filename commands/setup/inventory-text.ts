@@ -12,12 +12,12 @@ export type Draft = Readonly<{
   cluster: Cluster
   /** Servers first. */
   machines: readonly NamedMachine[]
-  /** The first so many are servers, the others clients. */
+  /** How many of the first machines are servers. The rest are clients. */
   servers: number
   versions?: Inventory['versions'] | undefined
-  /** Where everything is downloaded from; undefined: as by default. */
+  /** Undefined means the default download sources. */
   downloads?: Inventory['downloads'] | undefined
-  /** Settings of roles, where the defaults do not fit the machines. */
+  /** Role vars for which the defaults do not fit the machines. */
   vars?: RoleVars | undefined
 }>
 
@@ -94,7 +94,7 @@ const hostLines = (machine: NamedMachine, isFirst: boolean, { inventory }: Paths
   ]
 }
 
-// Within the inventory's directory a path stays right when both are moved.
+// Paths inside the inventory's directory are relative, so that the directory can be moved.
 const nearPath = (file: string, directory: string): string => {
   const near = relative(directory, file)
   return near.startsWith('..') ? file : near

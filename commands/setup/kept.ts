@@ -11,23 +11,23 @@ const keptSchema = z.strictObject({
   hostKeys: z.record(z.string(), z.array(z.string())),
 })
 
-/** What a person answered before the set-up was left; no password and no token. */
+/** The saved answers of an interrupted set-up. Never includes passwords or tokens. */
 export type Kept = Readonly<{
-  /** When the last answer came. */
+  /** The time of the last answer. */
   at: string
-  /** The digest of the inventory that stood there then; undefined: there was none. */
+  /** The digest of the inventory at that time. Undefined if there was none. */
   inventory?: string | undefined
   answers: readonly (readonly [key: string, text: string])[]
   hostKeys: Readonly<Record<string, readonly string[]>>
 }>
 
-/** Where the answers for this inventory are kept. `dir` is Caravan's own directory. */
+/** The file for this inventory's saved answers. `dir` is Caravan's state directory. */
 export const keptPath = (dir: string, inventory: string): string =>
   join(dir, `setup-${digestOf(inventory).slice(0, 12)}.json`)
 
 export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
 
-/** Undefined where nothing is kept, or nothing that can be read. */
+/** Undefined if the file is missing or invalid. */
 export const readKept = (path: string): Kept | undefined => {
   try {
     return keptSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
@@ -36,7 +36,7 @@ export const readKept = (path: string): Kept | undefined => {
   }
 }
 
-/** Keeps the answers, for their person alone; the former ones go. */
+/** Replaces the saved answers. Only the user can read them. */
 export const writeKept = (path: string, kept: Kept): void => {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   writeWholeSync(path, `${JSON.stringify(kept)}\n`, 0o600)

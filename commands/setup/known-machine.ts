@@ -1,10 +1,10 @@
 import type { RoleVars } from '../../core/inventory/vars.ts'
 
-/** What is known of a machine before it is reached: from the inventory that is there, or from its provider. */
+/** Data about a machine from the existing inventory or its provider, available before connecting. */
 export type KnownMachine = Readonly<{
   name?: string | undefined
   privateIp?: string | undefined
   slot?: number | undefined
-  /** Settings of roles for this machine alone. */
+  /** Role vars for this machine only. */
   vars?: RoleVars | undefined
 }>

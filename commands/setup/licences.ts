@@ -7,7 +7,7 @@ import type { Inventory } from '../../core/inventory/read.ts'
 
 type Versions = Inventory['versions']
 
-/** What there is to say of a set besides its licences and its known vulnerabilities. Source: docs/versions.md */
+/** The support status of each set. Source: docs/versions.md */
 const SUPPORT: Readonly<Record<Versions['set'], string>> = {
   current: 'gets fixes',
   'open-source': 'Nomad and Consul get no more fixes',
@@ -23,7 +23,7 @@ export const setLines = (catalogue: Catalogue, plays: readonly Play[]): readonly
     return `  ${set.padEnd(11)}  ${[...new Set(licences)].join(', ')}; ${known === 0 ? 'no known vulnerabilities' : `${known} known ${known === 1 ? 'vulnerability' : 'vulnerabilities'}`}; ${SUPPORT[set]}; ${proved} of ${used.length} proved in the lab`
   })
 
-/** What the plays install, in which version, under which licence and how unsafe; no lines when that is nothing. */
+/** Lists the installed products with version, licence and vulnerability count. Empty if the plays install none. */
 export const licenceLines = (catalogue: Catalogue, plays: readonly Play[], versions: Versions): readonly string[] => {
   const found = usedBy(catalogue, plays, versions)
   const width = Math.max(0, ...found.map(({ product, version }) => `${product} ${version}`.length))
@@ -38,7 +38,7 @@ export const licenceLines = (catalogue: Catalogue, plays: readonly Play[], versi
     : ['The site installs, under these licences:', ...lines, ...(known === 0 ? [] : [note]), '']
 }
 
-/** What a new inventory says of versions: the set, and the known vulnerabilities that it has. */
+/** The `versions` section of a new inventory: the set, with its known vulnerabilities accepted. */
 export const proposedVersions = (catalogue: Catalogue, plays: readonly Play[], set: Versions['set']): Versions => ({
   set,
   accept: usedBy(catalogue, plays, { set }).flatMap((used) => vulnerabilitiesOf(catalogue, used).map(({ id }) => id)),

@@ -12,7 +12,7 @@ const HETZNER = 'servers of a project at Hetzner'
 const knownOnes = (known: ReadonlyMap<string, KnownMachine>): string =>
   `those that are in the inventory: ${[...known.values()].map(({ name }) => name).join(', ')}`
 
-/** The machines that a provider or the inventory knows. Undefined: the person gives addresses. */
+/** Asks where the machines come from. Undefined if neither Hetzner nor the inventory provides them. */
 export const askProvider = async (
   dialog: Dialog,
   project: Project,

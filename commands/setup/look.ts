@@ -7,7 +7,7 @@ import { type Reached, type Reaching, reachAll } from './reach.ts'
 
 export type Look = Readonly<{
   at: (logins: readonly Login[]) => Promise<Reached>
-  /** Forgets what it saw, and has all questions gone through again. */
+  /** Clears the cached results and restarts the dialog. */
   again: () => never
 }>
 

@@ -4,7 +4,7 @@ import { ProbeError } from '../../core/errors.ts'
 
 export type Login = Readonly<{
   address: string
-  /** Undefined: what the ssh configuration says. */
+  /** Undefined: use the ssh configuration. */
   user: string | undefined
   port: number | undefined
   /** Absolute. */
@@ -21,24 +21,26 @@ export type Machine = Readonly<{
   fingerprint: string
   facts: Facts
   hostname: string
-  /** Our address, as the machine sees it; undefined: it does not say. */
+  /** This computer's address as the machine sees it, if reported. */
   client?: string | undefined
-  /** What could hold a private address: no loopback, no bridge, nothing that a container runtime made. */
+  /** Candidates for the private address. Excludes loopback, bridges and container interfaces. */
   interfaces: readonly Interface[]
 }>
 
 export type Interface = Readonly<{ name: string; address: string; networks: readonly string[] }>
 
-/** Prints what the set-up wants to know of a machine. Source: ip-route(8). */
+/** Prints the facts that the set-up needs. Source: ip-route(8). */
 export const machineFragment = `${factsFragment}
 read -r name </proc/sys/kernel/hostname; printf 'hostname %s\\n' "$name"
 for d in /sys/class/net/*/bridge; do [ ! -d "$d" ] || { d=\${d%/bridge}; printf 'bridge %s\\n' "\${d##*/}"; }; done
 ip -4 route show | while read -r route; do printf 'route %s\\n' "$route"; done`
 
-// Docker, Podman, CNI plugins, Nomad, libvirt, LXC, Kubernetes' overlays: addresses that mean nothing elsewhere.
+// Interfaces of Docker, Podman, CNI plugins, Nomad, libvirt, LXC and Kubernetes. Their addresses are only local.
 const ofContainers = /^(docker|podman|br-|veth|cni|nomad|virbr|lxc|lxd|flannel|cali|tunl|cilium|kube)/
 
-/** Understands what `machineFragment` printed. @throws ProbeError when something is missing, or it is not a Debian. */
+/**
+ * Parses the output of `machineFragment`. @throws ProbeError if it is incomplete, or the OS is not Debian or Ubuntu.
+ */
 export const parseMachine = (
   output: string,
   host: Host,

@@ -1,6 +1,6 @@
 import { isName } from './typed.ts'
 
-/** The names that machines have already; for the others their own host names where all can be used, else node-1, node-2, … */
+/** Keeps existing names. Other machines get their host names if all are usable, otherwise node-1, node-2, … */
 export const proposedNames = (
   machines: readonly Readonly<{ hostname: string; name?: string | undefined }>[],
 ): readonly string[] => {

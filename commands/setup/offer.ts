@@ -8,7 +8,7 @@ import { nearPath } from './near-path.ts'
 
 export type Agreed = Readonly<{ write: boolean; overwrite: boolean }>
 
-/** @throws UsageError where nobody can be asked and somebody's inventory would be changed. */
+/** For non-interactive runs. @throws UsageError if an edited inventory would be changed. */
 export const refuseReplacing = (file: string, { overwrite }: Agreed): void => {
   if (overwrite || standingWork(file) === undefined) return
   throw new UsageError(`${nearPath(file)} is there already`, {
@@ -16,7 +16,7 @@ export const refuseReplacing = (file: string, { overwrite }: Agreed): void => {
   })
 }
 
-/** Shows the inventory or its changes, and writes it after a yes. @param old what `text` was made from */
+/** Shows the inventory or its diff, and writes it after confirmation. @param old the text that `text` updates */
 export const offer = async (
   dialog: Dialog,
   file: string,

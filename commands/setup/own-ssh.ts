@@ -11,10 +11,10 @@ const execute = promisify(execFile)
 
 const ownConfig = (): string => join(homedir(), '.ssh', 'config')
 
-/** Host aliases of the person's ssh configuration. Patterns and unreadable files are ignored. */
+/** Host aliases from the user's ssh configuration. Ignores patterns and unreadable files. */
 export const sshAliases = (file: string = ownConfig()): readonly string[] => [...new Set(aliasesIn(file, 0))]
 
-// Source: ssh_config(5), Include: relative files are those of ~/.ssh. ssh itself follows 16 levels.
+// Source: ssh_config(5), Include: paths are relative to ~/.ssh, and ssh follows 16 levels.
 const aliasesIn = (file: string, depth: number): readonly string[] => {
   try {
     return depth > 16 ? [] : [...SSHConfig.parse(readFileSync(file, 'utf8'))].flatMap((line) => aliasesOf(line, depth))
@@ -42,12 +42,12 @@ const included = (pattern: string, depth: number): readonly string[] => {
   return files.flatMap((file) => aliasesIn(file, depth + 1))
 }
 
-/** The user that the person's ssh configuration gives for a machine. */
+/** The `User` that the ssh configuration sets for a machine. */
 export const configuredUser = async (
   address: string,
   own: readonly string[] = OWN_CONFIG,
 ): Promise<string | undefined> => {
-  // ssh -G always names a user. The first value wins, so this one is left only where nobody gave another.
+  // ssh -G always prints a user. The first value wins, so this placeholder appears only if no user is configured.
   const nobody = 'caravan-nobody'
   const ask = (config: string) => execute('ssh', ['-G', '-F', config, '--', address], { timeout: 10_000 })
   try {

@@ -28,11 +28,11 @@ import { type Found, walk } from './walk.ts'
 
 type Room = Readonly<{ setup: Setup; options: SetupOptions; texts: Texts; beginning: Beginning; ui: Ui }>
 
-/** All the way to a written inventory. False: it is not to be; what a person answered is kept for the next time. */
+/** Runs the dialog and writes the inventory. Returns false if cancelled. The answers are then saved for next time. */
 export const prepare = async (room: Room): Promise<boolean> => {
   const { ui, beginning } = room
   const kept = keptPath(beginning.place.dir, resolve(beginning.place.inventory))
-  // our own questions take Ctrl-C for themselves; this one comes while ssh is at work, or asks
+  // prompts handle Ctrl-C themselves. This handler covers the time while ssh runs or prompts.
   const stop = new AbortController()
   const onInterrupt = () => stop.abort()
   process.once('SIGINT', onInterrupt)
@@ -85,13 +85,13 @@ const openDialog = async ({ options, texts, beginning, ui }: Room, path: string)
   return createDialog({ ...shared, by: 'person', answered: resumed?.answers ?? [], keep })
 }
 
-/** @throws UsageError where an answer is missing that nobody can be asked for. */
+/** @throws UsageError if a non-interactive run lacks an answer. */
 const refuseOpen = async (texts: Texts, { write, overwrite }: SetupOptions): Promise<void> => {
   const users = await Promise.all(listOf(texts.hosts ?? '').map((address) => configuredUser(address)))
   refuseMissing(texts, write || overwrite, users.length > 0 && !users.includes(undefined))
 }
 
-/** Goes through all questions, up to the one whether the inventory may be written. */
+/** Asks all questions, ending with the confirmation to write the inventory. */
 const questionsOf = (
   { setup: { plays }, options, beginning, ui }: Room,
   dialog: Dialog,
@@ -113,14 +113,14 @@ const questionsOf = (
     const draft = { ...found, cluster: await askCluster(dialog, beginning, found), versions, downloads, vars }
     const fresh = inventoryText(draft, { inventory: file, schema: join(projectRoot, 'inventory.schema.json') })
     const text = old === undefined ? fresh : updatedText(old, fresh)
-    // what the site would refuse is not written either
+    // never write an inventory that the site would reject
     parseInventory(text, file, { roles, roleNames: roleNames() })
     ui.printWrapped(...licenceLines(catalogue, plays, versions))
     return offer(dialog, file, { old, text }, options)
   }
 }
 
-/** Those that are there already stay, unless another set is wanted. The lab has no other ones. */
+/** Keeps the existing versions unless the user chooses another set. The lab has only its own versions. */
 const chooseVersions = async (
   dialog: Dialog,
   { versions, isLab }: Beginning,

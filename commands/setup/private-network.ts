@@ -3,7 +3,7 @@ import { CaravanError } from '../../core/errors.ts'
 import { PRIVATE_NETWORKS } from '../../core/inventory/network.ts'
 import type { Interface, Machine } from './machine.ts'
 
-/** The network of the example, and of most who follow it. */
+/** The example's network, which most users keep. */
 const USUAL = '10.33.0.0/16'
 
 export const privateInterfaces = ({ interfaces }: Pick<Machine, 'interfaces'>): readonly Interface[] =>
@@ -11,7 +11,7 @@ export const privateInterfaces = ({ interfaces }: Pick<Machine, 'interfaces'>): 
 
 type Seen = Pick<Machine, 'interfaces' | 'facts'>
 
-/** The private network of most machines; then the usual one, one without the default route, the widest. */
+/** The private network of most machines. Ties prefer `USUAL`, then one without the default route, then the widest. */
 export const likeliestNetwork = (machines: readonly Seen[]): string | undefined => {
   const networks = new Set([USUAL, ...machines.flatMap((machine) => privateInterfaces(machine).flatMap(networksOf))])
   const ranked = [...networks].map((network) => ({ network, order: orderOf(network, machines) }))
@@ -37,7 +37,7 @@ const orderOf = (network: string, machines: readonly Seen[]): readonly number[] 
 export const addressesIn = (machine: Pick<Machine, 'interfaces'>, network: string): readonly Interface[] =>
   privateInterfaces(machine).filter(({ address }) => isWithin(address, [network]))
 
-/** What is wrong with private addresses, one for each machine; undefined stands for one that has none. */
+/** Validates one private address per machine. Undefined marks a machine that has none. */
 export const privateProblems = (
   machines: readonly Machine[],
   addresses: readonly (string | undefined)[],

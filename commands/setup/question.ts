@@ -2,29 +2,29 @@ import type { Flag } from '../../core/terminal/flags.ts'
 import type { Machine } from './machine.ts'
 
 export type Known = Readonly<{
-  /** The user that the ssh configuration gives for each machine. */
+  /** The configured ssh user of each machine. */
   configured: readonly (string | undefined)[]
   machines: readonly Machine[]
   network: string | undefined
-  /** The names that they have already; undefined: none. */
+  /** The existing name of each machine, if any. */
   names: readonly (string | undefined)[]
   sets: readonly string[]
 }>
 
-/** One question of the set-up. Its flag answers it before it is asked. */
+/** A set-up question. It is skipped if its flag is given. */
 export type Question = Readonly<{
   flag: Flag
-  /** Undefined: there is only the flag, or it is asked in a way of its own. */
+  /** Undefined if there is only a flag, or a custom prompt. */
   ask?: string
   note?: (known: Known) => readonly string[]
-  /** What Enter answers, unless something else is proposed. */
+  /** The default answer, unless another is proposed. */
   initial?: (known: Known) => string | undefined
-  /** The answer that leaves it to ssh. */
+  /** The answer that means "use the ssh configuration". */
   asSsh?: string
-  /** What is wrong with an answer; undefined: nothing. `machines` is their number, where it is known. */
+  /** Returns an error message for an invalid answer. `machines` is the machine count, if known. */
   problem: (text: string, machines?: number) => string | undefined
   read: (text: string) => unknown
-  /** Whether it may stay open where nobody is asked. Default: it may not. */
+  /** Whether the answer may be missing in a non-interactive run. Default: false. */
   optional?: (
     about: Readonly<{ machines: number | undefined; hasUsers: boolean; isExposed: boolean; isProvided: boolean }>,
   ) => boolean

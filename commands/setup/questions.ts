@@ -29,7 +29,7 @@ const AS_CONFIGURED = 'as your ssh configuration says'
 const OWN_KEY = 'the default of ssh'
 const always = () => true
 
-/** All questions, in their order. What the set-up asks, its flags and its help follow from them. */
+/** All questions, in order. They define the prompts, flags and help text. */
 export const questions = {
   hosts: {
     flag: {

@@ -9,18 +9,16 @@ import { aligned } from '../../core/text/layout.ts'
 import type { Dialog } from './dialog.ts'
 import { type Login, type Machine, machineFragment, parseMachine } from './machine.ts'
 
-/** What it takes to reach machines. */
 export type Reaching = Readonly<{
   dialog: Dialog
   dir: string
   acceptNewHostKeys: boolean
-  /** Host keys that are trusted already, such as the lab's, per address. What a person accepts is added. */
+  /** Trusted host keys by address, such as the lab's. Keys that the user accepts are added. */
   known: Map<string, readonly string[]>
-  /** Aborted by Ctrl-C while no question of ours is asked. */
+  /** Aborted by Ctrl-C outside Caravan's own prompts. */
   signal: AbortSignal
 }>
 
-/** The machines that let us in, and why the others did not. */
 export type Reached = Readonly<{ machines: readonly Machine[]; failures: readonly CaravanError[] }>
 
 /** Checks host keys, connects and inspects all machines at once. Questions come one at a time. @throws NoAnswer */
@@ -41,7 +39,7 @@ export const reachAll = async (logins: readonly Login[], reaching: Reaching): Pr
 type Settled<T> = Readonly<{ done: readonly T[]; failures: readonly CaravanError[] }>
 type SeenKey = Readonly<{ login: Login; host: Host; key: HostKey; known: boolean }>
 
-/** Works on all at once; who fails is named by address. */
+/** Runs `work` on all machines in parallel. Failures name the machine's address. */
 const settled = async <One extends { login: Login }, T>(
   all: readonly One[],
   work: (one: One) => Promise<T | undefined>,
@@ -73,7 +71,7 @@ const seeKey = async (login: Login, { known }: Reaching): Promise<SeenKey> => {
 
 const asLine = ({ type, key }: HostKey): string => `${type} ${key}`
 
-/** Shows the keys and has those accepted that nobody vouches for. */
+/** Shows the host keys and asks the user to accept unknown ones. */
 const acceptKeys = async (seen: readonly SeenKey[], reaching: Reaching): Promise<Settled<SeenKey>> => {
   const { acceptNewHostKeys, known: trusted } = reaching
   const { ui, canAsk, answers } = reaching.dialog
@@ -124,7 +122,7 @@ const enterAll = async (seen: readonly SeenKey[], { dir, dialog: { ui } }: Reach
   }
 }
 
-/** @throws NoAnswer once the person pressed Ctrl-C while ssh was at work. */
+/** @throws NoAnswer if the user pressed Ctrl-C while ssh was running. */
 const refuseInterrupted = ({ signal }: Reaching): void => {
   if (signal.aborted) throw new NoAnswer('interrupted')
 }
@@ -134,8 +132,8 @@ const inspect = async ({ login, key, host }: SeenKey, fleet: Fleet): Promise<Mac
   return { login, hostKey: asLine(key), fingerprint: key.fingerprint, ...parseMachine(String(stdout), host) }
 }
 
-// The name is for the ssh configuration only; messages name the address. The order of the settings is the inventory's:
-// the site then finds the connections open.
+// The name is only for the ssh configuration. Messages use the address.
+// The settings have the same order as in the inventory, so that the site reuses the open connections.
 const asHost = ({ address, user, port, identityFile, sudoPasswordFile }: Login, key: HostKey): Host => ({
   name: /^[A-Za-z0-9][\w.-]*$/.test(address) ? address : `machine-${address.replaceAll(/[^\w]/g, '-')}`,
   address,

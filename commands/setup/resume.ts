@@ -7,9 +7,9 @@ const GO_ON = 'continue from there'
 const ANEW = 'begin anew'
 
 /**
- * Shows what was answered when the set-up was left, and asks whether it still counts. Undefined: it does not.
- * @param inventory the digest of the inventory that is there now.
- * @throws as the ui does
+ * Shows the saved answers and asks whether to resume. Returns undefined if the user starts again.
+ * @param inventory the digest of the current inventory.
+ * @throws the errors of `ui`
  */
 export const resume = async (
   ui: Ui,

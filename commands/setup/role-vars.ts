@@ -3,7 +3,7 @@ import { type Role, rolesByName } from '../../core/declare/role.ts'
 import type { RoleVars, VarOverride } from '../../core/inventory/vars.ts'
 import type { Dialog } from './dialog.ts'
 
-/** The vars that the inventory needs: given ones, then its own, then those that fit the machines. */
+/** The vars for the inventory. Precedence: command line, existing inventory, proposals for these machines. */
 export const askVars = async (
   dialog: Dialog,
   roles: readonly Role[],
@@ -22,7 +22,7 @@ export const askVars = async (
   return found.size === 0 ? undefined : Object.fromEntries(found)
 }
 
-/** Undefined: the role has none, it is known already, or the machines have no room for it. */
+/** Undefined if the role has no size setting, it is already set, or the machines are too small. */
 const sizeOf = async (
   dialog: Dialog,
   role: Role,

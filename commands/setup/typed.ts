@@ -52,7 +52,7 @@ const nameProblem = (name: string): string | undefined => {
 
 const LABEL = 'is not a DNS label: lower case letters, digits and dashes, at most 63, no dash at an end'
 
-// The groups that are written, and the words of plays and of --limit.
+// The generated group names, and the keywords of plays and --limit.
 const taken: readonly string[] = ['servers', 'clients', 'all', CONTROLLER]
 
 export const isName = (name: string): boolean => nameProblem(name) === undefined
@@ -92,7 +92,7 @@ export const serversProblem = (text: string, machines = Number.POSITIVE_INFINITY
   return number > machines ? `there ${machines === 1 ? 'is 1 machine' : `are ${machines} machines`}` : undefined
 }
 
-/** How many servers make sense: 1, 3, 5 … at most so many. More than 7 only slow each other down. */
+/** Odd server counts up to the number of machines. More than 7 servers only slow each other down. */
 export const serverChoices = (machines: number): readonly number[] => [1, 3, 5, 7].filter((one) => one <= machines)
 
 const first = (all: readonly string[], problem: (one: string) => string | undefined): string | undefined => {

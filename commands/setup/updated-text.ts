@@ -7,7 +7,7 @@ import type { YamlPath } from '../../core/inventory/places.ts'
 export const updatedText = (old: string, fresh: string): string => {
   const [before, after] = [parseDocument(old), parseDocument(fresh)]
   if (before.errors.length > 0 || !isMap(before.contents) || !isMap(after.contents)) return fresh
-  // yaml writes the whole text anew, in a form of its own: of that only what differs counts
+  // yaml reformats the whole text, so only the real changes are merged into the original
   const form = { ...FORM, indent: /^( +)[^\s#-]/m.exec(old)?.[1]?.length ?? 2 }
   const written = before.toString(form)
   update(before, before.contents, after.contents, [])
@@ -37,12 +37,12 @@ const update = (document: Document, old: YAMLMap, fresh: YAMLMap, path: YamlPath
   }
 }
 
-/** What the new inventory lacks, and stays all the same: everything but machines, and how they are reached. */
+/** Whether to keep an entry that the new inventory lacks. Only hosts and their connection settings are removed. */
 const stays = ([section, , key]: YamlPath): boolean => section !== 'hosts' || key === 'vars'
 
 const keyOf = ({ key }: Pair): string => String(isScalar(key) ? key.value : key)
 
-/** Changes a value where it differs; its comment stays, and a list in one line stays in one line. */
+/** Updates a value. Keeps its comment, and keeps a one-line list on one line. */
 const set = (map: YAMLMap, key: string, value: unknown): void => {
   const old = map.get(key, true) as unknown
   if (isNode(old) && isNode(value)) {
@@ -57,7 +57,7 @@ const set = (map: YAMLMap, key: string, value: unknown): void => {
   map.set(key, value)
 }
 
-/** No group names a machine that is gone. */
+/** Removes deleted hosts from all groups. */
 const leaveGroups = (document: Document): void => {
   const { groups = {}, hosts = {} } = document.toJS()
   for (const [group, members] of Object.entries(groups)) {

@@ -14,16 +14,16 @@ export type Way = Readonly<{
   dialog: Dialog
   look: Look
   project: Project
-  /** What is known of machines before they are reached, by their addresses. */
+  /** Data about machines before connecting, by address. */
   known: ReadonlyMap<string, KnownMachine>
 }>
 
-/** The machines of the cluster, in the order in which they were named. The first so many are servers. */
+/** The cluster's machines in the given order. The first `servers` of them are servers. */
 export type Found = Readonly<{
   network: string
   machines: readonly NamedMachine[]
   servers: number
-  /** Where a provider has all of them. */
+  /** The provider's location, if all machines share one. */
   location: string | undefined
 }>
 
@@ -55,7 +55,7 @@ const nameAll = async ({ dialog, known }: Way, machines: readonly Machine[]): Pr
   return (await answer(dialog, 'names', { machines, names })) ?? []
 }
 
-/** Fewer than three machines have no choice. */
+/** With fewer than three machines, there is always one server. */
 const answerServers = async (dialog: Dialog, machines: readonly Machine[]): Promise<number> => {
   const ask = machines.length < 3 ? given : answer
   return (await ask(dialog, 'servers', { machines })) ?? 1
@@ -66,7 +66,7 @@ const CORRECT = 'correct the machines, the user or the key'
 const ELSEWHERE = 'give another network, or other addresses'
 const goOn = (others: number): string => `continue with the other ${others}`
 
-/** All machines that are in; a person may go on without the others. */
+/** Returns the reachable machines. The user may continue without the rest. */
 const letIn = async (way: Way, logins: readonly Login[]): Promise<readonly Machine[]> => {
   const { dialog, look } = way
   const { machines, failures } = await look.at(logins)
@@ -77,7 +77,7 @@ const letIn = async (way: Way, logins: readonly Login[]): Promise<readonly Machi
   return next === AGAIN ? look.again() : without(way, machines)
 }
 
-/** Asks what to do about what is wrong. @throws AggregateError where nobody can be asked. */
+/** Asks how to handle the problems. @throws AggregateError in a non-interactive run. */
 const whatNow = (
   { ui, canAsk }: Dialog,
   problems: readonly CaravanError[],
@@ -90,7 +90,7 @@ const whatNow = (
   return ui.pick('What now?', others === 0 ? choices : [...choices, goOn(others)], asked)
 }
 
-/** From here on these are all machines. */
+/** Reduces the saved answer to these machines. */
 const without = <One extends Machine>({ dialog, known }: Way, machines: readonly One[]): readonly One[] => {
   const addresses = machines.map(({ login }) => login.address)
   const isHetzner = dialog.answers.get('hetzner') !== undefined
@@ -101,7 +101,7 @@ const without = <One extends Machine>({ dialog, known }: Way, machines: readonly
 
 type Placed = Machine & Readonly<{ privateIp: string }>
 
-/** Every machine with its own address in the private network. */
+/** Finds each machine's address in the private network. */
 const place = async (
   way: Way,
   machines: readonly Machine[],
@@ -123,7 +123,7 @@ const place = async (
   return next === AGAIN ? look.again() : { network, placed: without(way, placed) }
 }
 
-/** What was given, or what the machines have there; undefined for one that has none. */
+/** The given addresses, otherwise the detected ones. Undefined marks a machine that has none. */
 const privateAddresses = async (
   { dialog, known }: Way,
   machines: readonly Machine[],
@@ -139,7 +139,7 @@ const privateAddresses = async (
   return addresses
 }
 
-/** Asked for only where the machine has several, and nobody knows which is the one. */
+/** Prompts only if the machine has several addresses and none is known to be the right one. */
 const privateAddress = async (
   dialog: Dialog,
   machine: Machine,

@@ -24,10 +24,10 @@ const usage = {
   },
 } as const
 
-/** What is torn down. `first` ends what roles do not declare, such as the tasks of Nomad. */
+/** `first` stops things that roles do not declare, such as Nomad tasks. */
 export type Teardown = Readonly<{ plays: readonly Play[]; first: readonly Play[]; lab: BootLab }>
 
-/** The playbook `teardown`, for all hosts at once: nothing of the cluster is spared. */
+/** The playbook `teardown`. It runs on all hosts at once and does not keep the cluster available. */
 export const teardown = ({ plays, first, lab }: Teardown): Promise<void> =>
   runPlaybook(
     { ...usage, lab },
@@ -40,7 +40,7 @@ export const teardown = ({ plays, first, lab }: Teardown): Promise<void> =>
       const own = plays.filter(({ on, permanent }) => on !== CONTROLLER && !permanent).toReversed()
       const purges = purge !== undefined
       const steps = [
-        // while the files are there that say whose data it is: one that was cut off can be run again
+        // delete data while its ownership files still exist, so that an interrupted teardown can resume
         ...(purges ? [endedServices, withoutData] : []),
         (resources: readonly Resource[]) => oppositesOf(resources, purges),
         // several roles may have files in one directory

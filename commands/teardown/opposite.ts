@@ -12,23 +12,23 @@ import { netplan } from '../../core/resources/network/netplan.ts'
 import { command } from '../../core/resources/run/command.ts'
 import { type ServiceOptions, service } from '../../core/resources/systemd/service.ts'
 
-/** Undoes a role's resources, but not packages, accounts, mounts and what is behind an API. */
+/** Undoes a role's resources, except packages, accounts, mounts and API resources. */
 export const oppositesOf = (resources: readonly Resource[], purge: boolean): readonly Resource[] => {
   const gone = new Map(resources.toReversed().map((one) => [one, oppositeOf(one, resources, purge)]))
   return [...[...gone.values()].flat(), ...resources.flatMap((one) => goingOn(one, resources, gone))]
 }
 
-/** Ends the services that `oppositesOf` ends: before their data goes, and before the files that say whose it was. */
+/** Stops the same services as `oppositesOf`. Runs before their data and ownership files are deleted. */
 export const endedServices = (resources: readonly Resource[]): readonly Resource[] =>
   resources.toReversed().flatMap((one) => (one.type.name === 'service' ? oppositeOf(one, resources, false) : []))
 
-/** Deletes the data of the cluster: the directories that roles declare for it, with all that is in them. */
+/** Recursively deletes the directories that roles declare as cluster data. */
 export const withoutData = (resources: readonly Resource[]): readonly Resource[] =>
   directoriesIn(resources).flatMap(({ id, at, want }) =>
     want.purge ? [{ ...absent(id, { recursive: true }), at }] : [],
   )
 
-/** Takes directories away where nothing is left in them. */
+/** Removes directories that are empty. */
 export const withoutDirectories = (resources: readonly Resource[]): readonly Resource[] =>
   directoriesIn(resources).map(({ id, at }) => ({ ...absent(id, { unlessFull: true }), at }))
 
@@ -41,7 +41,7 @@ const oppositeOf = (resource: Resource, all: readonly Resource[], purge: boolean
 const withoutFiles = (resource: Resource): readonly Resource[] =>
   writtenBy(resource).flatMap(({ path, becomes }) => (becomes === 'a file' ? [absent(path)] : []))
 
-/** By the name of the type; what is not here has none. */
+/** Indexed by resource type. Other types are not undone. */
 const OPPOSITES: Readonly<
   Record<string, (resource: Resource, all: readonly Resource[], purge: boolean) => readonly Resource[]>
 > = {
@@ -53,7 +53,7 @@ const OPPOSITES: Readonly<
   kernelModule: withoutFiles,
   symlink: withoutFiles,
   sysctl: withoutFiles,
-  // whose it is counts here as well; with its data goes the mark of its cluster
+  // ownership is checked here too. Purging the data also removes the cluster mark.
   agent: (resource, _, purge) => (purge ? [resource, absent(markPath(resource.id))] : [resource]),
   artifact: ({ id }) => [withoutArtifact(id)],
   block: ({ id }) => [withoutBlock(id)],
@@ -76,7 +76,7 @@ const OPPOSITES: Readonly<
 
 const inputsOf = ({ restartOn = [], reloadOn = [] }: ServiceOptions): readonly Resource[] => [...restartOn, ...reloadOn]
 
-/** A service ends with its unit, and HAProxy with its configuration. Others go on with what their package brought. */
+/** Stops services with their own unit, and HAProxy. Other services keep running with their package defaults. */
 const ends = (resource: Resource, all: readonly Resource[]): boolean =>
   hasOwnUnit(resource, all) || inputsOf(resource.want).some(({ type }) => type.name === 'haproxyConfig')
 
@@ -85,7 +85,7 @@ const unitFile = (id: string): string => `/etc/systemd/system/${id}`
 const hasOwnUnit = ({ id }: Resource, all: readonly Resource[]): boolean =>
   all.some((one) => identityOf(one) === pathIdentity(unitFile(id)))
 
-/** Agents end with an error, and systemd keeps a unit that has failed after its file is gone. Source: systemctl(1) */
+/** Agents exit with an error, and systemd keeps a failed unit after its file is deleted. Source: systemctl(1) */
 const forgotten = (id: string): Resource =>
   command(`systemd has forgotten ${id}`, {
     unless: `[ ! -e ${quote(unitFile(id))} ] && [ "$(systemctl show -p NeedDaemonReload --value ${quote(id)})" != yes ]`,
@@ -103,7 +103,7 @@ const goingOn = (
   return restartOn.length === 0 ? [] : [service(resource.id, { keep: resource.want.keep, restartOn })]
 }
 
-/** All files that it has installed, by its stamp. */
+/** Removes all files listed in the artifact's stamp. */
 const withoutArtifact = (name: string): Resource => {
   const stamp = `"${STAMPS}/${name}"`
   return command(`${name} is gone`, {

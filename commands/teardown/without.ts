@@ -3,7 +3,7 @@ import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import { oppositesOf, withoutDirectories } from './opposite.ts'
 
-/** The play with other resources, which take its own ones away. Nothing of the cluster is spared for it. */
+/** Replaces a play's resources with their opposites. The new play does not keep the cluster available. */
 export const withoutIt = (
   { role, ...play }: Play,
   opposite: (resources: readonly Resource[]) => readonly Resource[],
@@ -15,7 +15,7 @@ export const withoutIt = (
   role: { ...role, preflight: () => [], resources: (input) => opposite(role.resources(input)) },
 })
 
-/** Takes all roles that use secrets off one host, with the services that need these. Their data stays. */
+/** Removes all roles that use secrets from one host, including their services. Their data is kept. */
 export const withoutSecrets = (plays: readonly Play[], host: Host): readonly Play[] => {
   const isOwn = (play: Play) => play.on !== CONTROLLER && hostsOfPlay(play, { hosts: [host] }).length > 0
   const own = plays.filter((play) => isOwn(play) && Object.keys(play.role.secrets).length > 0).toReversed()

@@ -6,7 +6,7 @@ import { didYouMean } from '../../core/text/nearest.ts'
 
 export type Goal = Readonly<{ versions: Inventory['versions']; products: readonly Program[] }>
 
-/** In this order: Nomad wants its Consul and its plugins to be at least as new as it is. */
+/** The upgrade order. Nomad requires Consul and its plugins to be upgraded first. */
 const ORDER = [
   'cni-plugins',
   'coredns',

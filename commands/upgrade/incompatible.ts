@@ -5,7 +5,7 @@ import type { PlaybookInput } from '../runner.ts'
 import { secretsInputOf } from '../site.ts'
 import type { Stage } from './stages.ts'
 
-/** Warns of what runs in a cluster and stops working after one of these stages, before the first one begins. */
+/** Warns before the upgrade about workloads that one of these stages would break. */
 export const warnOfIncompatible = async (
   plays: readonly Play[],
   stages: readonly Stage[],
@@ -26,7 +26,7 @@ export const warnOfIncompatible = async (
   }
 }
 
-/** The lines that the first server answers which can. */
+/** The output lines from the first server where the script succeeds. */
 const askFirst = async (
   play: Play,
   script: string,

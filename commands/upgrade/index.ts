@@ -47,7 +47,7 @@ export const upgrade = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ plays
 
 const ALL = { limit: [], roles: [], vars: [] }
 
-// a new release may be worse than the old one: the first client shows it, and the others are left alone then
+// one host at a time, so that a bad release stops at the first client
 const carefully = (play: Play): Play => ({ ...play, serial: true })
 
 const perform = async (plays: readonly Play[], words: readonly string[], input: PlaybookInput): Promise<number> => {
@@ -59,7 +59,7 @@ const perform = async (plays: readonly Play[], words: readonly string[], input: 
   await warnOfIncompatible(plays, stages, input)
   const snapshots: string[] = []
   let isDecided = options.check
-  // from the first change on the inventory says where it goes, so that no other run goes back
+  // write the target versions before the first change, so that no other run downgrades
   const decide = async (): Promise<void> => {
     if (!isDecided) await editVersions(inventory.file, inventory.versions, goal.versions)
     isDecided = true

@@ -6,7 +6,7 @@ import type { CommonOptions } from '../../core/terminal/cli.ts'
 import type { PlaybookInput } from '../runner.ts'
 import type { Installed } from './steps.ts'
 
-/** The releases that hosts have. A host that does not answer is reported and ignored. */
+/** The installed releases. An unreachable host is reported and ignored. */
 export const installedOn = async ({
   hosts,
   fleet,
@@ -29,7 +29,7 @@ export const installedOn = async ({
 }
 
 /**
- * The same of what runs in containers, by what its publisher wrote into the image.
+ * Prints the versions of running containers, from their image labels.
  * Source: github.com/opencontainers/image-spec, annotations.md; github.com/crate/docker-crate, Dockerfile.j2
  */
 const imagesThere = IMAGES.map(

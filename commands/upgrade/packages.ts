@@ -10,7 +10,7 @@ import { rebootHosts } from '../reboot/index.ts'
 import type { PlaybookInput } from '../runner.ts'
 import { runSite } from '../site.ts'
 
-/** What roles hold is theirs to renew, with all that they know of restarts; all else comes last. */
+/** Roles upgrade their held packages themselves and handle the restarts. This play upgrades the rest afterwards. */
 const others = play(defineRole('updates', z.strictObject({}), () => [securityUpdates()]))
 
 /** Upgrades the packages of all roles, then all others, host by host. Reboots the hosts that need it. */

@@ -9,7 +9,7 @@ import type { SecretsFile } from '../../core/secrets/file.ts'
 import type { SecretsOf } from '../../core/secrets/handles.ts'
 import type { PlaybookInput } from '../runner.ts'
 
-/** Snapshots of each cluster that are kept: the newest ones, and the first one of as many days. */
+/** Retention per cluster: this many newest snapshots, plus the first snapshot of this many days. */
 const KEPT = 10
 /** Bytes. */
 const LARGEST = 2 * 1024 ** 3
@@ -43,7 +43,7 @@ const dropOld = (directory: string, cluster: string): void => {
   for (const name of surplus(readdirSync(directory), cluster)) rmSync(join(directory, name), { force: true })
 }
 
-/** Snapshots that may go. The first of a day stays, since repeated upgrades may save a worse cluster. */
+/** Snapshots to delete. The first of a day is kept, because later ones may capture a damaged cluster. */
 export const surplus = (names: readonly string[], cluster: string): readonly string[] => {
   const own = names.filter((name) => name.startsWith(`${cluster}-`) && name.endsWith('.snap.age')).toSorted()
   const firstOfDays = [...Map.groupBy(own, (name) => name.slice(0, cluster.length + 9)).values()].flatMap(
@@ -63,7 +63,7 @@ const takeSnapshot = async (play: Play, secrets: SecretsOf, { inventory, fleet }
       const options = { maxOutput: LARGEST, timeout: 600 }
       const { code, stdout, stderr } = await fleet.transport(host).run(script, options)
       if (code !== 0) throw new CaravanError(stderr.trim().slice(-500) || `exit ${code}`)
-      // its end has the sum of all
+      // the gzip trailer has a checksum of the whole snapshot
       await promisify(gunzip)(stdout).catch(() => {
         throw new CaravanError('the snapshot is incomplete')
       })

@@ -12,18 +12,18 @@ import type { Goal } from './goal.ts'
 import { type Installed, type Step, stepsTo } from './steps.ts'
 
 export type Stage = Readonly<{
-  /** Undefined: every host has it. */
+  /** Undefined if every host is already upgraded. */
   step: Step | undefined
-  /** What restarts by it; undefined: nothing. */
+  /** The service that this stage restarts, if any. */
   service: string | undefined
-  /** With the versions that hold in it. */
+  /** The inventory with this stage's versions. */
   inventory: Inventory
   plays: readonly Play[]
 }>
 
 type Input = Pick<PlaybookInput, 'inventory' | 'hosts'>
 
-/** One run for each release on the way; at least one, to finish an interrupted upgrade. @throws CaravanError */
+/** One run per intermediate release. Always at least one, to finish an interrupted upgrade. @throws CaravanError */
 export const stagesTo = async (
   plays: readonly Play[],
   { versions, products }: Goal,
@@ -31,7 +31,7 @@ export const stagesTo = async (
   { inventory, hosts }: Input,
 ): Promise<readonly Stage[]> => {
   const asked = (some: readonly Play[], own: Inventory) => releasesInput(some, hosts, { inventory: own })
-  // what is not upgraded stays as it is
+  // other products keep their installed versions
   const running = (await withKept(plays, inventory, async () => installed)).kept ?? {}
   const others = KEPT.filter((one) => !products.some((product) => one.startsWith(product)))
   const end = { ...inventory, versions, kept: Object.fromEntries(others.map((one) => [one, running[one]])) }
@@ -45,7 +45,7 @@ export const stagesTo = async (
   const stages = (steps.length === 0 ? [undefined] : steps).map((step, index) => {
     const later = steps.slice(index + 1).filter((one) => one.product !== step?.product)
     const own = wanted.flatMap(({ product }) => (later.some((one) => one.product === product) ? [] : [product]))
-    // what comes later stays as it is, also where a play has to do with both
+    // products of later stages keep their versions, even if one play installs both
     const kept = Object.fromEntries(later.map(({ product, from }) => [product, from]).reverse())
     const now = { ...versions, ...kept }
     const at =
@@ -71,7 +71,7 @@ export const stagesTo = async (
   return stages
 }
 
-/** The same error; of a release that nobody asked for it says why it is needed. */
+/** If an intermediate release caused the error, explains why that release is required. */
 const missingBetween = ({ step }: Stage, steps: readonly Step[], thrown: unknown): unknown => {
   const own = steps.filter((one) => one.product === step?.product)
   const [first, last] = [own.at(0), own.at(-1)]
@@ -86,7 +86,7 @@ const missingBetween = ({ step }: Stage, steps: readonly Step[], thrown: unknown
   )
 }
 
-/** The one version of a program that hosts are to have; none: no role installs it. */
+/** The single target version of a program. Empty if no role installs it. */
 const versionOf = (product: Program, used: readonly Used[], versions: Inventory['versions']): readonly Used[] => {
   const own = used.filter((one) => one.product === product)
   const [first] = own
@@ -95,7 +95,7 @@ const versionOf = (product: Program, used: readonly Used[], versions: Inventory[
   return own
 }
 
-/** What vars of a role say wins over `versions`, so that no other release can come before it. */
+/** Role vars override `versions`, so a pinned product cannot go through intermediate releases. */
 const refusePinned = (step: Step | undefined, used: readonly Used[]): void => {
   if (step !== undefined && used.some(({ product, version }) => product === step.product && version !== step.to))
     throw decidedElsewhere(step.product)

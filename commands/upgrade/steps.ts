@@ -4,7 +4,7 @@ import { wayTo } from '../../core/declare/upgrades.ts'
 import { compareVersions } from '../../core/declare/version.ts'
 import { CaravanError } from '../../core/errors.ts'
 
-/** Host → the version that it has of a product. */
+/** Host → installed version of a product. */
 export type Installed = ReadonlyMap<string, string>
 
 export type Step = Readonly<{ product: Program; from: string; to: string; hosts: readonly string[] }>
@@ -17,7 +17,7 @@ export const stepsTo = (
   to: string,
 ): readonly Step[] => {
   const { upgrades, follows } = programIn(catalogue, product)
-  // hosts with another major version of what it follows have another one of it, too
+  // ignore hosts on another major version, because it is tied to the product that this one follows
   const major = (version: string): string | undefined => version.split('.')[0]
   const installed = new Map([...there].filter(([, one]) => follows === undefined || major(one) === major(to)))
   const [oldest = to] = [...installed.values()].sort(compareVersions)

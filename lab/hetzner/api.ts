@@ -13,7 +13,7 @@ import {
 } from './project.ts'
 import { fits } from './selector.ts'
 
-// biome-ignore lint/suspicious/noExplicitAny: a body, as it came
+// biome-ignore lint/suspicious/noExplicitAny: an unvalidated request body
 type Body = any
 export type Asked = Readonly<{ method: string; path: string; query: URLSearchParams; token: string; body: Body }>
 export type Answer = Readonly<{ status: number; body?: unknown; headers: Readonly<Record<string, string>> }>
@@ -27,7 +27,6 @@ const catalogueOf = ({ options }: Project): Readonly<Record<string, readonly obj
 const singular = (kind: string): string => kind.slice(0, -1)
 const isList = (value: unknown): value is readonly Action[] => Array.isArray(value)
 
-/** What the API answers. */
 export const answerTo = (project: Project, asked: Asked): Answer => {
   const headers = rateOf(project)
   try {
@@ -48,7 +47,7 @@ const rateHeaders = (left: number): Readonly<Record<string, string>> => ({
 })
 const exhausted = () => rateHeaders(0)
 
-/** Counts a request: one more is allowed each second. Undefined: none is left. */
+/** Counts a request against the rate limit, which refills by one per second. Undefined if it is exhausted. */
 const rateOf = ({ rate }: Project): Readonly<Record<string, string>> | undefined => {
   rate.left = Math.min(RATE, rate.left + ((Date.now() - rate.at) / 1000) * (RATE / 3600))
   rate.at = Date.now()

@@ -1,4 +1,4 @@
-/** What Hetzner offers, as far as the lab needs it. Source: GET /locations, /server_types and /images of 2026 */
+/** The part of Hetzner's catalogue that the lab needs. Source: GET /locations, /server_types and /images of 2026 */
 
 const place = (id: number, name: string, city: string, country: string, network_zone: string) => ({
   ...{ id, name, city, country, network_zone, description: `${city} DC Park 1`, latitude: 0, longitude: 0 },
@@ -30,7 +30,8 @@ export const SERVER_TYPES = [
 ]
 
 /**
- * As the API answers now. Source: `available` and `recommended` of hcloud-go's schema.ServerTypeLocation, since April 2026
+ * The current API format.
+ * Source: `available` and `recommended` of hcloud-go's schema.ServerTypeLocation, since April 2026
  */
 export const serverTypes = (soldOut: Readonly<Record<string, readonly string[]>> = {}) =>
   SERVER_TYPES.map((one) => ({

@@ -1,4 +1,4 @@
-/** The kinds of things that a project has, and what can be done with each. */
+/** The object kinds of a project, and their operations. */
 import { LOCATIONS } from './catalogue.ts'
 import { applyTo, firewallView, removeFrom, rulesOf, serversOf } from './firewalls.ts'
 import { type Action, begin, invalid, type Project, Refusal, type Thing, thingOf } from './project.ts'
@@ -13,15 +13,14 @@ import {
   serverView,
 } from './servers.ts'
 
-// biome-ignore lint/suspicious/noExplicitAny: a body, as it came
+// biome-ignore lint/suspicious/noExplicitAny: an unvalidated request body
 type Body = any
-/** How things of a kind are made, shown and changed. */
 export type Collection = Readonly<{
-  /** Completes a new thing, and gives what else is answered. */
+  /** Completes a new object, and returns extra response fields. */
   make: (project: Project, thing: Thing, body: Body) => object
   view?: (project: Project, thing: Thing) => object
   commands?: Readonly<Record<string, (project: Project, thing: Thing, body: Body) => Action | readonly Action[]>>
-  /** @throws Refusal where it must stay. */
+  /** @throws Refusal if it cannot be deleted. */
   remove?: (project: Project, thing: Thing) => Action | undefined
 }>
 
@@ -30,7 +29,7 @@ const subnetOf = (subnet: Body, range: string) => {
   return { ip_range: `${prefix}.0.0/24`, vswitch_id: null, ...subnet, gateway: `${prefix}.0.1` }
 }
 
-/** All kinds that a project can have, by their path. */
+/** Indexed by URL path. */
 export const COLLECTIONS: Readonly<Record<string, Collection>> = {
   servers: {
     make: createServer,

@@ -37,7 +37,7 @@ const isPorts = (text: string): boolean => {
   return /^\d+(-\d+)?$/.test(text) && from >= 1 && from <= to && to <= 65535
 }
 
-/** Addresses of IPv6 come back in their shortest form (RFC 5952). */
+/** Returns IPv6 addresses in their shortest form (RFC 5952). */
 const rangeOf = (text: string, field: string): string => {
   const [address = '', bits = ''] = text.split('/')
   const family = isIP(address) === 6 ? 'ipv6' : 'ipv4'
@@ -70,7 +70,7 @@ const sameTarget = (one: Target, other: Target): boolean =>
   one.server?.id === other.server?.id &&
   one.label_selector?.selector === other.label_selector?.selector
 
-/** Applies a firewall to servers, or to those that a selector finds. @throws Refusal */
+/** Applies a firewall to servers or label selectors. @throws Refusal */
 export const applyTo = (project: Project, firewall: Thing, targets: readonly Target[] = []): readonly Action[] =>
   targets.map((target) => {
     if (target.type === 'server' && !project.things.servers?.some(({ id }) => id === target.server?.id))
@@ -99,7 +99,7 @@ const found = ({ things }: Project, { type, server, label_selector }: Target): r
 export const serversOf = (project: Project, { applied_to }: Thing): readonly Thing[] =>
   applied_to.flatMap((target: Target) => found(project, target))
 
-/** As the API shows it: with the servers that a selector finds now. */
+/** The API view, including the servers that each selector currently matches. */
 export const firewallView = (project: Project, firewall: Thing): object => ({
   ...firewall,
   applied_to: firewall.applied_to.map((target: Target) =>

@@ -1,4 +1,4 @@
-/** The lab's machines behind the servers of a project: it boots those that are made, and knows those that are there. */
+/** Backs a project's servers with lab machines. Boots new servers and lists existing machines. */
 import { parse } from 'yaml'
 import { z } from 'zod'
 import { labNodes, MAX_NODES, PRIVATE } from '../config.ts'
@@ -6,7 +6,7 @@ import { labCreate, labRemove, labStatus } from '../index.ts'
 import { answerTo } from './api.ts'
 import { type Machines, newProject, type Options, type Project } from './project.ts'
 
-// What a machine takes from its user-data. Source: cloud-init, modules "SSH" and "Users and Groups"
+// The user-data fields that a machine uses. Source: cloud-init, modules "SSH" and "Users and Groups"
 const userDataSchema = z.object({
   ssh_keys: z.object({ ed25519_private: z.string(), ed25519_public: z.string() }).optional(),
   ssh_authorized_keys: z.array(z.string()).default([]),
@@ -25,7 +25,7 @@ const machines: Machines = {
   remove: labRemove,
 }
 
-/** A project that has the lab's network and its machines. The lab is up. */
+/** A project with the lab's network and machines. The lab must be up. */
 export const labProject = async (options: Options): Promise<Project> => {
   const project = newProject({ ...options, machines })
   const [token = ''] = Object.keys(options.tokens)

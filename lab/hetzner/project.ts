@@ -1,28 +1,26 @@
-/** The state of a project at Hetzner, in memory. */
+/** The in-memory state of a Hetzner project. */
 
-/** What a test or the lab wants of a project. */
 export type Options = Readonly<{
   tokens: Readonly<Record<string, 'read' | 'write'>>
-  /** How many things of a kind the account may have. Default: any number. */
+  /** The account's limit per object kind. Default: unlimited. */
   limits?: Readonly<Record<string, number>>
   /** Server types that are sold out, by location: `{ nbg1: ['cx33'] }`. Default: none. */
   soldOut?: Readonly<Record<string, readonly string[]>>
   /** Seconds that each action takes. */
   seconds: number
-  /** The machines behind the servers; default: there are none, and addresses are made up. */
+  /** The machines behind the servers. Default: none, with fake addresses. */
   machines?: Machines
 }>
 
-/** What makes servers real. */
 export type Machines = Readonly<{
-  /** The addresses that a server of that name gets; undefined: there is no room for one. */
+  /** The addresses for a server name. Undefined if no machine is available. */
   addresses: (name: string) => Readonly<{ public: string; private: string; mac: string }> | undefined
   /** `keys`: public SSH keys that may log in as root. */
   boot: (name: string, keys: readonly string[], userData: string) => Promise<void>
   remove: (name: string) => Promise<void>
 }>
 
-// biome-ignore lint/suspicious/noExplicitAny: JSON as the API speaks it, which tests hold to the API's own description
+// biome-ignore lint/suspicious/noExplicitAny: API JSON, which tests validate against the API specification
 export type Thing = { id: number; name: string; labels: Record<string, string>; created: string; [key: string]: any }
 export type Ref = Readonly<{ id: number; type: string }>
 export type Action = {
@@ -40,12 +38,12 @@ export type Project = Readonly<{
   options: Options
   things: Readonly<Record<string, Thing[]>>
   actions: Action[]
-  /** Requests that are left, and when that was counted. */
+  /** The remaining requests, and when they were counted. */
   rate: { left: number; at: number }
   next: () => number
 }>
 
-/** Requests an hour. */
+/** Requests per hour. */
 export const RATE = 3600
 
 export const newProject = (options: Options): Project => {
@@ -80,12 +78,11 @@ export const invalid = (name: string, message: string): Refusal =>
 
 const now = (): string => new Date().toISOString()
 
-/** What every new thing begins with. */
 export const newThing = ({ next }: Project, { name, labels = {} }: Pick<Thing, 'name' | 'labels'>): Thing => ({
   ...{ id: next(), name, labels, created: now() },
 })
 
-/** Begins something that takes time: `work` is done at its end, and what that throws makes the action fail. */
+/** Starts an action. `work` runs at its end, and the action fails if `work` throws. */
 export const begin = (
   { options, actions, next }: Project,
   command: string,
@@ -115,7 +112,7 @@ export const begin = (
 const later = (work: () => Promise<void>, seconds: number): void =>
   void setTimeout(() => void work(), seconds * 1000).unref()
 
-/** @throws Refusal while another action works on it. */
+/** @throws Refusal while another action is running on the object. */
 export const refuseLocked = ({ actions }: Project, type: string, { id, name }: Thing): void => {
   const isBusy = actions.some(
     ({ status, resources }) => status === 'running' && resources.some((one) => one.type === type && one.id === id),
@@ -126,7 +123,7 @@ export const refuseLocked = ({ actions }: Project, type: string, { id, name }: T
   throw new Refusal(423, 'locked', `${type} ${name} is locked`)
 }
 
-/** The thing of a kind by its id, or by its name where the API takes that too. @throws Refusal */
+/** Finds an object by ID or name. @throws Refusal */
 export const thingOf = ({ things }: Project, kind: string, key: unknown): Thing => {
   const found = things[kind]?.find(({ id, name }) => id === Number(key) || name === key)
   if (found !== undefined) return found

@@ -1,4 +1,4 @@
-/** Hetzner's API on this computer: a project that keeps its state as long as its process runs. */
+/** A local mock of Hetzner's API. Its state lasts as long as the process. */
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -8,7 +8,7 @@ import type { Project } from './project.ts'
 /** Called with each request and its response. */
 export type Watch = (asked: Asked, answer: Answer) => void
 
-/** Serves a project on the loopback. `url` is what HCLOUD_ENDPOINT wants. */
+/** Serves a project on loopback. `url` is the value for HCLOUD_ENDPOINT. */
 export const serveProject = async (
   project: Project,
   { port = 0, watch = () => {} }: Readonly<{ port?: number; watch?: Watch }> = {},

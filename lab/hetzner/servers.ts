@@ -6,10 +6,10 @@ const refOf = ({ id }: Thing): Ref => ({ id, type: 'server' })
 const isNamed = (key: unknown) => (one: Readonly<{ id: number; name: string }>) =>
   one.name === key || one.id === Number(key)
 
-// biome-ignore lint/suspicious/noExplicitAny: a body, as it came
+// biome-ignore lint/suspicious/noExplicitAny: an unvalidated request body
 type Body = any
 
-/** Type, image and place of a new server. @throws Refusal with the words of the real one. */
+/** The type, image and location of a new server. @throws Refusal with the real API's message. */
 const orderOf = ({ options }: Project, { server_type, image, location }: Body) => {
   const type = SERVER_TYPES.find(isNamed(server_type))
   if (type === undefined) throw new Refusal(422, 'invalid_input', `server type '${server_type}' not found`)
@@ -26,7 +26,7 @@ const orderOf = ({ options }: Project, { server_type, image, location }: Body) =
   return { type, system, place }
 }
 
-/** What `POST /servers` answers. The server boots, and gets its private address, while its actions run. */
+/** Handles `POST /servers`. The server boots and gets its private address while its actions run. */
 export const createServer = (project: Project, thing: Thing, body: Body): object => {
   const { type, system, place } = orderOf(project, body)
   if ((body.user_data ?? '').length > 32_768) throw invalid('user_data', 'is too long')
@@ -106,7 +106,6 @@ export const removeServer = (project: Project, server: Thing): Action => {
   return begin(project, 'delete_server', [refOf(server)], () => project.options.machines?.remove(server.name))
 }
 
-/** As the API shows it. */
 export const serverView = (project: Project, server: Thing): object => {
   const { type, address, placement_group, ...own } = server
   const { volumes = [], firewalls = [], placement_groups = [] } = project.things

@@ -1,4 +1,4 @@
-/** Archives that come out the same each time: sorted, without owners, and of one date. */
+/** Reproducible archives: sorted, without owners, and with a fixed date. */
 import { chmod, lutimes, mkdir, readdir, rename } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { run } from '../shell.ts'
@@ -6,11 +6,11 @@ import { run } from '../shell.ts'
 // Zip does not support times before 1980.
 const DATE = new Date('2000-01-01T00:00:00Z')
 
-/** Packs a directory into a zip or compressed tar, by the archive's name. `below`: its directory in there. */
+/** Packs a directory as zip or compressed tar, depending on the file name. `below`: the directory inside the tar. */
 export const pack = async (directory: string, archive: string, below = ''): Promise<void> => {
   await mkdir(dirname(archive), { recursive: true })
-  const part = join(dirname(archive), `.part.${basename(archive)}`) // zip adds .zip to what has no such ending
-  // -n: no date of its own.
+  const part = join(dirname(archive), `.part.${basename(archive)}`) // zip appends .zip to other names
+  // -n: no timestamp.
   await run(
     archive.endsWith('.zip')
       ? await zip(directory, part)
@@ -29,8 +29,8 @@ const zip = async (directory: string, archive: string): Promise<string[]> => {
     await chmod(path, 0o755)
     await lutimes(path, DATE, DATE)
   }
-  // -X: no owners and no times beside the one, which is in local time. -j: no directories.
-  // -0: compressing takes longer than the lab's network does.
+  // -X: no owners and no extra timestamps. The remaining one is in local time. -j: no directories.
+  // -0: compression takes longer than the transfer in the lab.
   return ['env', 'TZ=UTC', 'zip', '-q', '-0', '-X', '-j', archive, ...paths]
 }
 

@@ -1,4 +1,4 @@
-/** What a person brings along for the machines: `lab.mjs up --programs DIRECTORY`. */
+/** The user's own archives and images: `lab.mjs up --programs DIRECTORY`. */
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -17,34 +17,34 @@ import { pull } from './pull.ts'
 type Log = (line: string) => void
 
 export type Brought = Readonly<{
-  /** Those that the machines get: the newest of each product. */
+  /** The newest version of each product, which the machines install. */
   versions: Readonly<Partial<Record<Product, string>>>
   /** All archives, also older ones, to try upgrades. */
   releases: readonly Published[]
-  /** `NAME:TAG`, as the registry has them. */
+  /** `NAME:TAG` in the registry. */
   images: readonly string[]
 }>
 
 const index = (): string => labPath('brought', 'index.json')
 
-/** What this lab was given last; it ends with the lab. */
+/** The files that the user last supplied. They are deleted when the lab goes down. */
 export const brought = (): Brought =>
   existsSync(index()) ? JSON.parse(readFileSync(index(), 'utf8')) : { versions: {}, releases: [], images: [] }
 
-/** What the mirror serves of it. */
+/** The directory that the mirror serves them from. */
 export const broughtSite = (): string => labPath('brought', 'site')
 
-/** Directory of an image that was brought, in the layout of skopeo's `dir:`. */
+/** The directory of a supplied image, in skopeo's `dir:` layout. */
 export const broughtImage = (name: string): string => labPath('brought', 'images', name.replaceAll(/[/:]/g, '_'))
 
-/** The machines get again what this computer's labs share, whose sums are others. */
+/** Returns to the shared mirror. Also deletes the lock file, because the checksums differ. */
 export const forgetBrought = async (): Promise<void> => {
   if (!existsSync(labPath('brought'))) return
   await rm(labPath('brought'), { recursive: true })
   await rm(labPath('versions.lock'), { force: true })
 }
 
-/** Takes archives and images of a directory, recognised by their publishers' names. @throws LabError for none */
+/** Imports the archives and images of a directory, recognised by their publishers' names. @throws LabError for none */
 export const bring = async (catalogue: Catalogue, directory: string, key: PrivateKey, log: Log): Promise<void> => {
   const files = await filesIn(directory)
   await forgetBrought()
@@ -69,7 +69,7 @@ export const bring = async (catalogue: Catalogue, directory: string, key: Privat
   await writeWhole(index(), JSON.stringify({ versions: newestOf(releases), releases, images }), 0o600)
 }
 
-/** Archives come in the order of their names, so the newest of a program is the last. */
+/** Archives are sorted by name, so the last one of a product is the newest. */
 const newestOf = (releases: readonly Published[]): Brought['versions'] =>
   Object.fromEntries(releases.map(({ product, version }) => [product, version]))
 
@@ -81,7 +81,7 @@ const filesIn = async (directory: string): Promise<readonly string[]> => {
   return files.sort(new Intl.Collator('en', { numeric: true }).compare)
 }
 
-/** Which version of what an archive is, by its name; undefined for other files and architectures. */
+/** Identifies product and version from an archive's name. Undefined for other files and architectures. */
 export const recognise = (catalogue: Catalogue, name: string): Published | undefined => {
   const [version] = /\d+\.\d+\.\d+/.exec(name) ?? []
   if (!version) return undefined
@@ -100,5 +100,5 @@ const imagesOf = async (file: string, log: Log): Promise<readonly string[]> => {
   return names.map(withoutHost)
 }
 
-/** An image's name without the registry that it came from. */
+/** Strips the registry from an image name. */
 const withoutHost = (name: string): string => name.replace(/^([^/]*[.:][^/]*|localhost)\//, '')

@@ -1,4 +1,4 @@
-/** Gets what the cache lacks of the programs, and lays it out as their publishers do. */
+/** Gets the programs that are not cached, and stores them in their publishers' layout. */
 import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -19,10 +19,10 @@ type Log = (line: string) => void
 
 export const catalogue = (): Catalogue => readCatalogue(join(caravanRoot, 'versions.yaml'))
 
-/** The one key of this computer's labs. */
+/** The signing key that all labs on this computer share. */
 export const labKey = async (): Promise<PrivateKey> => readKey(await once(mirrorPath('signing-key.asc'), makeKey))
 
-/** Where the archive of a version, its sums and its signature are, or would be: the publisher's, and one made here. */
+/** The directories for a version's archive, checksums and signature: the publisher's build and the local build. */
 export const sitesOf = (
   published: Published | Program,
   key: PrivateKey,
@@ -39,7 +39,7 @@ export const sitesOf = (
 export const isThere = (published: Published | Program, key: PrivateKey): boolean =>
   Object.values(sitesOf(published, key)).some((site) => existsSync(site))
 
-/** Gets a program from its publisher, conda-forge or its sources. @returns whether the publisher sent it now */
+/** Gets a program from its publisher, conda-forge or its sources. @returns whether this call got the publisher's */
 export const obtain = async (program: Program, fetch: Fetch | undefined, log: Log): Promise<boolean> => {
   const key = await labKey()
   if (isThere(program, key)) return false
@@ -51,7 +51,7 @@ export const obtain = async (program: Program, fetch: Fetch | undefined, log: Lo
   return false
 }
 
-/** Whether the publisher's own archive could be had. */
+/** Downloads the publisher's archive. Returns false on failure. */
 export const take = async (published: Published, fetch: Fetch, key: PrivateKey, log: Log): Promise<boolean> => {
   const name = `${published.product} ${published.version}`
   try {

@@ -1,4 +1,4 @@
-/** Programs of conda-forge, through a client that this computer has. */
+/** Gets programs from conda-forge through an installed client. */
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -8,19 +8,19 @@ import { ARCH } from './paths.ts'
 import { moduleOf, type Packaged } from './programs.ts'
 import { sha256 as sumOf } from './publish.ts'
 
-/** All three take the same command line, the fastest first. */
+/** All three accept the same arguments. Fastest first. */
 const CLIENTS = ['micromamba', 'mamba', 'conda']
 
-// Where their installers put them, for a PATH without it.
+// Default install locations, in case they are not in PATH.
 const PLACES = ['/usr/local/bin', '/opt/conda/bin', join(homedir(), 'miniforge3', 'bin')]
 
-/** The path of the client; undefined where this computer has none. */
+/** The client's path. Undefined if none is installed. */
 export const condaClient = (path = process.env.PATH ?? ''): string | undefined =>
   CLIENTS.flatMap((name) => [...path.split(':'), ...PLACES].map((directory) => join(directory, name))).find(
     isExecutable,
   )
 
-/** Unpacks a program into a new directory. @throws LabError without a client, or for another one than pinned */
+/** Unpacks a program into a new directory. @throws LabError without a client, or if it is not the pinned program */
 export const unpackFromConda = async (
   program: Packaged,
   directory: string,

@@ -1,4 +1,4 @@
-/** Files of Debian's packages without installing them: a package may start a service that nobody asked for. */
+/** Unpacks Debian packages without installing them, because installing may start a service. */
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { DEFAULT_SYSTEM } from '../systems.ts'
 import { once } from './once.ts'
 import { mirrorPath } from './paths.ts'
 
-/** Unpacks a package of Debian 12 into the cache once, and returns its root directory. @throws LabError */
+/** Unpacks a Debian 12 package into the cache once, and returns its root directory. @throws LabError */
 export const debianPackage = (name: string, log: (line: string) => void): Promise<string> =>
   once(mirrorPath('debian', name), async (root) => {
     log(`unpacking Debian's ${name}`)
@@ -24,8 +24,8 @@ export const debianPackage = (name: string, log: (line: string) => void): Promis
   })
 
 const download = async (name: string, directory: string): Promise<void> => {
-  const sandbox = ['-o', 'APT::Sandbox::User=root'] // as the directory is root's
-  // Debian 12's, also where this computer's apt prefers another release.
+  const sandbox = ['-o', 'APT::Sandbox::User=root'] // root owns the directory
+  // Always Debian 12, even if this computer's apt prefers another release.
   const get = ['env', `--chdir=${directory}`, 'apt-get', '-q', ...sandbox, 'download', `${name}/${DEFAULT_SYSTEM}`]
   if ((await attempt(get)).code === 0) return
   await run(['apt-get', 'update', '-q'])

@@ -1,31 +1,31 @@
-/** The `go` client, by its ordinary ways: modules come from its proxy, and their sums are in the repository. */
+/** Builds with the standard `go` client. Modules come from the Go proxy, and their checksums are in the repository. */
 import { join } from 'node:path'
 import { LabError } from '../errors.ts'
 import { attempt, isExecutable, run } from '../shell.ts'
 import { ARCH } from './paths.ts'
 
-/** The newest that a module asks for. */
+/** The highest Go version that any module requires. */
 const LEAST = { major: 1, minor: 25 }
 
-// Where Go's own archive and Debian's packages put it, for a PATH without it.
+// Install locations of Go's archive and Debian's packages, in case they are not in PATH.
 const PLACES = ['/usr/local/go/bin', '/usr/lib/go/bin']
 
 export type GoBuild = Readonly<{
   module: string
   packages: readonly string[]
-  /** Path of the program, or with a slash at its end the directory of several. */
+  /** The program's path. With a trailing slash, a directory for several programs. */
   output: string
   cgo: boolean
   tags: readonly string[]
   ldflags: readonly string[]
 }>
 
-/** @throws LabError with the last lines of the compiler. */
+/** @throws LabError with the last lines of compiler output. */
 export const goBuild = async ({ module, packages, output, cgo, tags, ldflags }: GoBuild): Promise<void> => {
-  // Statically, also with cgo: else it would want this computer's libc, which may be newer than the machines'.
+  // Links statically even with cgo, because this computer's libc may be newer than the machines'.
   const linked = cgo ? [...ldflags, '-linkmode external -extldflags -static'] : ldflags
   const tagged = cgo ? [...tags, 'netgo', 'osusergo'] : tags
-  // with GOGC and without DWARF the compiler has a quarter less to do
+  // a higher GOGC and no DWARF save a quarter of the compiler's work
   const settings = [
     'GOGC=400',
     'GOFLAGS=-mod=readonly',
@@ -40,7 +40,7 @@ export const goBuild = async ({ module, packages, output, cgo, tags, ldflags }: 
       'build',
       '-trimpath',
       '-buildvcs=false',
-      // Inlining is much of the compiler's work. Only the standard library, where the hot loops are, keeps it.
+      // Inlining is slow to compile, so it is enabled only for the standard library, which has the hot loops.
       '-gcflags=all=-dwarf=false -l',
       '-gcflags=std=-dwarf=false',
       '-tags',
@@ -57,7 +57,7 @@ export const goBuild = async ({ module, packages, output, cgo, tags, ldflags }: 
 
 const LINES = 5
 
-/** @throws LabError when this computer has no `go`, or an old one. */
+/** @throws LabError if `go` is missing or too old. */
 export const requireGo = async (): Promise<void> => {
   const said = await run([goProgram(), 'env', 'GOVERSION'])
   const [, major = 0, minor = 0] = /^go(\d+)\.(\d+)/.exec(said) ?? []

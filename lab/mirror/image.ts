@@ -1,4 +1,4 @@
-/** Container images, as a registry has them: one layer, its configuration and a manifest. */
+/** Container images in registry format: one layer, a configuration and a manifest. */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
@@ -9,7 +9,7 @@ const MANIFEST = 'application/vnd.docker.distribution.manifest.v2+json'
 const CONFIG = 'application/vnd.docker.container.image.v1+json'
 const LAYER = 'application/vnd.docker.image.rootfs.diff.tar.gzip'
 
-/** Read only when a registry lacks it: a vendor's image has hundreds of MB. */
+/** Read lazily, only if the registry lacks it, because a vendor's image has hundreds of MB. */
 export type Blob = Readonly<{ digest: string; read: () => Promise<Uint8Array> }>
 export type Image = Readonly<{
   name: string
@@ -20,16 +20,16 @@ export type Image = Readonly<{
 }>
 
 export type ImageSettings = Readonly<{
-  /** Of the registry's URL, without a host: `busybox`. */
+  /** The repository name without a host, such as `busybox`. */
   name: string
   tag: string
-  /** Path of an uncompressed tar that is the whole root directory. */
+  /** The path of an uncompressed tar of the root directory. */
   layer: string
   entrypoint?: readonly string[]
   command?: readonly string[]
 }>
 
-/** An image with the same digests for the same content. */
+/** Builds a reproducible image. */
 export const imageOf = async ({ name, tag, layer, entrypoint, command }: ImageSettings): Promise<Image> => {
   const tar = await readFile(layer)
   const packed = gzipSync(tar)

@@ -1,4 +1,4 @@
-/** The images of the lab: what a group of containers needs, and one to look around from inside a container. */
+/** The lab's images, such as `pause` for container groups and `busybox` for checks inside a container. */
 import { existsSync } from 'node:fs'
 import { chmod, copyFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -20,7 +20,7 @@ type Log = (line: string) => void
 
 const CRATE = `crate:${catalogue().sets.current.crate}`
 
-/** What the lab's registry has of other registries, and its name there. */
+/** Name in the lab's registry → upstream image. */
 const THEIRS: Readonly<Record<string, string>> = {
   'pause:3.9': 'registry.k8s.io/pause:3.9',
   'busybox:lab': 'docker.io/library/busybox:1.37.0',
@@ -29,7 +29,7 @@ const THEIRS: Readonly<Record<string, string>> = {
 
 const theirs = (name: string): string => mirrorPath('images', name.replace(':', '-'))
 
-/** Takes the images of others into the cache. Of what does not come, the lab's own is built. */
+/** Pulls the upstream images into the cache. The lab builds a substitute for any that fails. */
 export const takeImages = async (log: Log): Promise<void> => {
   const reach = reacher()
   for (const [name, source] of Object.entries(THEIRS)) {
@@ -43,11 +43,11 @@ export const takeImages = async (log: Log): Promise<void> => {
   }
 }
 
-/** `NAME:TAG` of a CrateDB that was brought along or taken from its vendor; undefined: there is none. */
+/** `NAME:TAG` of a real CrateDB image, from the user or the vendor. Undefined if there is none. */
 export const crateImage = (): string | undefined =>
   brought().images.findLast((name) => /(^|\/)crate(db)?:/.test(name)) ?? (existsSync(theirs(CRATE)) ? CRATE : undefined)
 
-/** All that the registry is to have. */
+/** All images for the registry. */
 export const labImages = async (log: Log): Promise<readonly Image[]> => {
   const own = { 'pause:3.9': pauseImage, 'busybox:lab': () => busyboxImage(log), [CRATE]: crateStandInImage }
   const lab = Object.entries(own).map(([name, build]) =>
@@ -80,7 +80,7 @@ const busyboxImage = async (log: Log): Promise<Image> => {
   return imageOf({ name: 'busybox', tag: 'lab', layer, command: ['sh'] })
 }
 
-/** What stands in for CrateDB, whose own image only its vendor has; the check of its job calls it `curl`. */
+/** A stand-in for CrateDB, whose real image only the vendor has. The job's check runs it as `curl`. */
 const crateStandInImage = async (): Promise<Image> => {
   const source = join(caravanRoot, 'lab/mirror/images/crate-stand-in')
   const layer = await layerOf(`crate-stand-in-${hashOf(source, ARCH)}`, async (root) => {
@@ -89,7 +89,7 @@ const crateStandInImage = async (): Promise<Image> => {
     await goBuild({ module: source, packages: ['.'], output: join(root, 'bin', 'crate-stand-in'), ...go })
     await symlink('crate-stand-in', join(root, 'bin', 'curl'))
     await symlink('bin/crate-stand-in', join(root, 'docker-entrypoint.sh'))
-    // the shell of its job's scripts
+    // the job's scripts need a shell
     const busybox = await debianPackage('busybox-static', () => {})
     await copyFile(join(busybox, 'bin', 'busybox'), join(root, 'bin', 'sh'))
     for (const name of ['date', 'sleep']) await symlink('sh', join(root, 'bin', name))
@@ -97,7 +97,7 @@ const crateStandInImage = async (): Promise<Image> => {
   return imageOf({ name: 'crate-stand-in', tag: '5', layer, entrypoint: ['/docker-entrypoint.sh'] })
 }
 
-/** A tar in the cache, made once of the directory that `fill` fills. */
+/** Builds a tar once from the directory that `fill` populates, and caches it. */
 const layerOf = (name: string, fill: (root: string) => Promise<void>): Promise<string> =>
   once(mirrorPath('layers', `${name}.tar`), async (layer) => {
     const root = await mkdtemp(join(tmpdir(), 'caravan-layer-'))

@@ -1,6 +1,6 @@
 /**
- * The lab's mirror: release archives under their publishers' names, and container images. Where they come from,
- * docs/decisions/0006-the-lab-mirror.md says.
+ * The lab's mirror: release archives under their publishers' names, and container images.
+ * For their sources, see docs/decisions/0006-the-lab-mirror.md.
  */
 import type { Inventory } from '../../core/inventory/read.ts'
 import { labPath, MIRROR_PORT, PUBLIC } from '../config.ts'
@@ -24,21 +24,21 @@ export type Mirror = Readonly<{
   url: string
   /** For `downloads.keys.hashicorp`. */
   fingerprint: string
-  /** As image names begin, and for Docker's `insecure-registries`: `ADDRESS:PORT`. */
+  /** `ADDRESS:PORT`, for image names and Docker's `insecure-registries`. */
   registry: string
   /** For `versions`. */
   versions: Inventory['versions']
   available: readonly Published[]
   /** Whether it has the Data Plane API, which cannot be built here. */
   dataplaneapi: boolean
-  /** `NAME:TAG` in the registry of a real CrateDB; undefined: there is the stand-in only. */
+  /** `NAME:TAG` of a real CrateDB in the registry. Undefined if there is only the stand-in. */
   crate: string | undefined
 }>
 
-/** Only its publisher has it. */
+/** Available only from its publisher. */
 const dataplaneapi = (): Published => ({ product: 'dataplaneapi', version: catalogue().sets.current.dataplaneapi })
 
-/** What the inventory has to say so that everything comes from here. */
+/** The inventory settings that make all downloads use the mirror. */
 export const labMirror = async (): Promise<Mirror> => {
   const key = await labKey()
   const { versions, releases = [] } = brought()
@@ -57,7 +57,7 @@ export const labMirror = async (): Promise<Mirror> => {
   }
 }
 
-/** Gets missing programs and images. `all`: other versions too. `programs`: a directory of the person's own. */
+/** Gets missing programs and images. `all`: other versions too. `programs`: a directory with the user's own. */
 export const ensureMirror = async (
   log: Log,
   { all = false, programs }: Readonly<{ all?: boolean | 'nomad'; programs?: string | undefined }> = {},
@@ -69,7 +69,7 @@ export const ensureMirror = async (
     ({ use, product }) =>
       (use === 'lab' && !versions[product]) || (use === 'by hand' && (all === true || all === product)),
   )
-  // one compiler at a time, as each takes all cores; downloads beside it
+  // builds run one at a time, because each uses all cores. Downloads run in parallel with them.
   const [downloads, builds] = [true, false].map((quick) => wanted.filter((one) => 'condaBuild' in one === quick))
   const theirs = await Promise.all([downloads, builds].map((some = []) => obtainAll(some, fetch, log)))
   if (!theirs.some(Boolean) || !fetch) return
@@ -91,7 +91,7 @@ const obtainAll = async (programs: readonly Program[], fetch: Fetch | undefined,
   return theirs
 }
 
-/** What the machines get where a program of theirs cannot be had. */
+/** The fallback for a program that is unavailable. */
 const spareOf = ({ use, product }: Program): Program | undefined =>
   use === 'lab' ? PROGRAMS.find((one) => one.use === 'spare' && one.product === product) : undefined
 

@@ -1,8 +1,8 @@
-/** The key that signs the lab's releases, where HashiCorp has its own. Made once for all labs of this computer. */
+/** The key that signs the lab's releases in place of HashiCorp's. All labs on this computer share it. */
 import { readFile, writeFile } from 'node:fs/promises'
 import type { PrivateKey } from 'openpgp'
 
-// Every playbook with --lab reads the lab's code, and few sign anything.
+// Imported lazily, because every --lab playbook loads this file and few sign anything.
 const openpgp = () => import('openpgp')
 
 export const makeKey = async (file: string): Promise<void> => {
@@ -16,10 +16,10 @@ export const readKey = async (file: string): Promise<PrivateKey> => {
   return readPrivateKey({ armoredKey: await readFile(file, 'utf8') })
 }
 
-/** In capitals, as the inventory's `downloads.keys` has it. */
+/** Upper case, as in the inventory's `downloads.keys`. */
 export const fingerprintOf = (key: PrivateKey): string => key.getFingerprint().toUpperCase()
 
-/** A detached signature, in bytes, as HashiCorp's `.sig` files are. */
+/** A detached binary signature, like HashiCorp's `.sig` files. */
 export const signature = async (key: PrivateKey, content: Uint8Array): Promise<Uint8Array> => {
   const { createMessage, sign } = await openpgp()
   const message = await createMessage({ binary: content })

@@ -1,10 +1,9 @@
-/** What the cache holds is made once for all labs of this computer. */
 import { existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { lockedBy } from '../lock.ts'
 
-// A big program on a busy computer.
+// Long enough to build a large program on a busy computer.
 const MINUTES = 60
 
 /** Makes a file or directory once, atomically, for all labs of this computer. @throws LabError after an hour */

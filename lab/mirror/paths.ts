@@ -1,4 +1,4 @@
-/** Where the mirror keeps what it made. All labs of this computer share it. */
+/** The mirror's cache directories. All labs on this computer share them. */
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -6,22 +6,22 @@ import { cacheDirectory } from '../../core/local/directories.ts'
 import { caravanRoot } from '../../core/local/project.ts'
 import { moduleOf, type Program } from './programs.ts'
 
-/** This computer's architecture, and so the machines', as Debian and Go call it. */
+/** The architecture of this computer and the machines, as Debian and Go name it. */
 export const ARCH = process.arch === 'arm64' ? 'arm64' : 'amd64'
 
 export const mirrorPath = (...parts: string[]): string => join(cacheDirectory(), 'mirror', ...parts)
 
-/** Of the module that pins the sources of a program. */
+/** The Go module that pins a program's sources. */
 export const moduleDirectory = (program: Program): string => join(caravanRoot, 'lab/mirror/modules', moduleOf(program))
 
-/** Where the binaries of a program are once they were built or unpacked: another recipe is another directory. */
+/** The directory of a program's built or unpacked binaries. Each recipe has its own. */
 export const binariesOf = (program: Program): string => {
   if ('condaBuild' in program) return mirrorPath('packaged', `${moduleOf(program)}-${program.condaBuild}`)
   const { minutes: _, use: __, ...recipe } = program
   return mirrorPath('built', `${moduleOf(program)}-${hashOf(moduleDirectory(program), JSON.stringify([recipe, ARCH]))}`)
 }
 
-/** Twelve hexadecimal digits that change with the files below a directory, or with `more`. */
+/** A hash of the files below a directory and of `more`, as twelve hex digits. */
 export const hashOf = (directory: string, more = ''): string => {
   const hash = createHash('sha256').update(more)
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true })

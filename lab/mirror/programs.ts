@@ -1,4 +1,4 @@
-/** The programs of the lab's machines, and how each is obtained where its publisher cannot be reached. */
+/** The machines' programs, and how to get each if its publisher is unreachable. */
 import type { Product } from '../../core/declare/products.ts'
 
 type Source = Readonly<{
@@ -11,29 +11,29 @@ type Source = Readonly<{
 /** Built from a module in `modules/`, as its publisher builds it. */
 export type Built = Source &
   Readonly<{
-    /** Go packages, one a program. */
+    /** Go packages, one per program. */
     packages: readonly string[]
-    /** With cgo the program is linked statically: the machines have another libc than this computer may have. */
+    /** With cgo, the program is linked statically, because the machines' libc may differ from this computer's. */
     cgo: boolean
     tags: readonly string[]
-    /** What the linker sets, as the publisher's build does. */
+    /** The same linker flags as in the publisher's build. */
     ldflags: readonly string[]
     /** Roughly how long a first build takes on two idle cores. */
     minutes: number
   }>
 
-/** A build of conda-forge. */
+/** A conda-forge build. */
 export type Packaged = Source &
   Readonly<{
-    /** The build string that conda-forge gave it: a rebuilt package is another one. */
+    /** The conda-forge build string. It changes when the package is rebuilt. */
     condaBuild: string
-    /** Of the program itself, for amd64. */
+    /** The checksum of the amd64 binary. */
     sha256: string
   }>
 
 export type Program = Built | Packaged
 
-/** Directory of the module that pins a program's sources, in `modules/`. */
+/** The name of the directory in `modules/` that pins a program's sources. */
 export const moduleOf = ({ product, version }: Pick<Program, 'product' | 'version'>): string => `${product}-${version}`
 
 const set = (variables: Readonly<Record<string, string>>): readonly string[] =>
@@ -50,8 +50,8 @@ const condaNomad = (version: string, use: Program['use'], condaBuild: string, sh
 })
 
 /**
- * Source: GNUmakefile of Nomad 1.6. Its executor for the exec driver needs cgo. `codegen_generated` and `ui` take the
- * generated files, which are in the module.
+ * Source: GNUmakefile of Nomad 1.6. The exec driver's executor needs cgo.
+ * The tags `codegen_generated` and `ui` use the generated files in the module.
  */
 const nomad = (version: string, use: Program['use'], { commit, date }: Commit): Built => ({
   product: 'nomad',
@@ -94,7 +94,7 @@ const coredns = (version: string, use: Program['use'], commit?: string): Built =
   minutes: 1,
 })
 
-/** What Nomad's bridge networks use. Source: build_linux.sh and the release workflow of the CNI plugins. */
+/** The plugins that Nomad's bridge networks use. Source: build_linux.sh and the release workflow of the CNI plugins. */
 const CNI = ['ipam/host-local', 'main/bridge', 'main/loopback', 'meta/firewall', 'meta/portmap']
 
 const cni = (version: string, use: Program['use']): Built => ({
@@ -108,13 +108,13 @@ const cni = (version: string, use: Program['use']): Built => ({
   minutes: 1,
 })
 
-/** Commits and dates are those of the publishers' tags, as the Go module proxy names them. */
+/** Commits and dates come from the publishers' tags, as the Go module proxy reports them. */
 export const PROGRAMS: readonly Program[] = [
   condaNomad('1.11.3', 'lab', 'h7c397b8_0', '20f25c8fdc36ef53bd761536f77bac71257897ac2c477c7729055032a4ca5764'),
   consul('1.15.4', 'lab', { commit: 'c3f767b1', date: '2023-06-23T23:14:17Z' }),
   cni('1.9.1', 'lab'),
   coredns('1.14.7', 'lab'),
-  // the newest that may be built from its sources
+  // the newest version that may be built from source
   nomad('1.6.2', 'spare', { commit: '73e372ad94033db2ceaf53468b270a31544c23fd', date: '2023-09-13T16:47:25Z' }),
   condaNomad('1.6.3', 'by hand', 'hd590300_0', '0f458fdc9401737a5fe013c780fed7399d07a79315e24d083e64a46910cc4c15'),
   condaNomad('1.7.7', 'by hand', 'h3f72095_0', '12f964496ec8824f7b84e8255690e84dcb54d9624a88c36e099e56f41504740a'),

@@ -1,4 +1,4 @@
-/** Lays programs out as their publishers do: archives, sums and signatures below `HOST/PATH`. */
+/** Stores programs in their publishers' layout: archives, checksums and signatures below `HOST/PATH`. */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -15,10 +15,12 @@ import type { Program } from './programs.ts'
 
 export type Published = Pick<Program, 'product' | 'version'>
 
-/** An archive as it is, or the directory of the programs that belong into one. */
+/** A finished archive, or a directory of binaries to pack. */
 export type Content = Readonly<{ archive: Uint8Array } | { binaries: string }>
 
-/** Writes a version as its publisher does: archive, sum, signature and key, signed by the lab. @throws LabError */
+/**
+ * Writes a version's archive, checksum, signature and key in its publisher's layout. The lab signs. @throws LabError
+ */
 export const publish = async (
   catalogue: Catalogue,
   { product, version }: Published,

@@ -10,14 +10,14 @@ import { LabError } from '../errors.ts'
 import { ARCH } from './paths.ts'
 import type { Published } from './publish.ts'
 
-// Seconds: for an answer, so that a computer without internet does not wait long; and for an archive of 100 MB.
+// Seconds. The timeout is short, so that an offline computer fails fast. The deadline allows for a 100 MB archive.
 const TIMEOUT_SECONDS = 4
 const DEADLINE = 900
 
-/** Fetches the archive of a version. @throws CaravanError that says why it cannot be had. */
+/** Fetches the archive of a version. @throws CaravanError with the reason. */
 export type Fetch = (published: Published) => Promise<Uint8Array>
 
-/** Whether a server answers at all, whatever it says: each is waited for once. @throws LabError when it does not. */
+/** Checks once per host that a server responds, with any status. @throws LabError if it does not. */
 export const reacher = (): ((url: string) => Promise<void>) => {
   const asked = new Map<string, Promise<void>>()
   return (url) => {
@@ -46,7 +46,7 @@ export const publishers = (
 }
 
 const answers = async (url: string): Promise<void> => {
-  // read to its end, since the next request may take the same connection
+  // read the whole body, because the next request may reuse the connection
   const read = get(url, TIMEOUT_SECONDS).then((response) => response.arrayBuffer())
   await read.catch((error: unknown) => {
     const late = error instanceof Error && error.name === 'TimeoutError'

@@ -1,20 +1,20 @@
-/** Pushes images by the registry's HTTP API, as this computer has no Docker. */
+/** Pushes images through the registry's HTTP API, so that this computer needs no Docker. */
 import type { Agent, RequestInit, Response } from 'undici'
 import { MANIFESTS } from '../../core/artifacts/image-digest.ts'
 import { LabError } from '../errors.ts'
 import { type Blob, digestOf, type Image } from './image.ts'
 
-/** `url` without a path; `by` where it is not reached by its URL. */
+/** `url` has no path. `by` is an agent for a registry that is not reachable at its URL. */
 export type Registry = Readonly<{ url: string; by?: Agent }>
 
-/** Whether a registry has exactly this image under its name. @throws LabError with what the registry answered. */
+/** Whether a registry has exactly this image under its name. @throws LabError with the registry's response. */
 export const has = async (registry: Registry, { name, tag, mediaType, manifest }: Image): Promise<boolean> => {
   const asked = { method: 'HEAD', headers: { accept: mediaType } }
   const { headers } = await ask(registry, `/v2/${name}/manifests/${tag}`, asked, [200, 404])
   return headers.get('docker-content-digest') === digestOf(manifest)
 }
 
-/** The digest that a registry has for `NAME:TAG`. @throws LabError with what the registry answered. */
+/** The registry's digest for `NAME:TAG`. @throws LabError with the registry's response. */
 export const digestIn = async (registry: Registry, name: string): Promise<string> => {
   const [path, tag] = name.split(':')
   const asked = { method: 'HEAD', headers: { accept: MANIFESTS } }

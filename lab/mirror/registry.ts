@@ -1,4 +1,4 @@
-/** Debian's registry of container images, on the controller's address. */
+/** Debian's container registry, on the controller's address. */
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -14,17 +14,17 @@ import { labImages } from './images.ts'
 import { mirrorPath } from './paths.ts'
 import { has, push } from './push.ts'
 
-/** As image names begin: `ADDRESS:PORT`. */
+/** The prefix of image names: `ADDRESS:PORT`. */
 export const REGISTRY = `${PUBLIC.controller}:${REGISTRY_PORT}`
 
-/** The daemon that puts images into it, which runs for a moment only. */
+/** The short-lived daemon that writes images to the registry. */
 export const WRITER = 'registry-writer'
 
-/** Starts the registry, unless it runs, and sees to it that it has the lab's images. */
+/** Starts the registry unless it is running, and adds missing images. */
 export const startRegistry = async (log: (line: string) => void): Promise<void> => {
   const program = join(await debianPackage('docker-registry', log), 'usr', 'bin', 'docker-registry')
   await mkdir(mirrorPath('registry'), { recursive: true })
-  // Every user of this computer reaches it, and what is in an image becomes root on the machines: so it only reads.
+  // Read-only, because every local user can reach it and images run as root on the machines.
   await serve(program, 'registry', { addr: REGISTRY }, true)
   if (!(await waitFor(() => listens(PUBLIC.controller, REGISTRY_PORT, 500), 10)))
     throw new LabError('lab: the image registry does not listen', { hint: `read ${labPath('registry.log')}` })
@@ -33,13 +33,13 @@ export const startRegistry = async (log: (line: string) => void): Promise<void> 
   if (missing.length > 0) await fill(program, missing)
 }
 
-/** Puts images into the registry's storage by a second one, on a socket in a directory that only root may enter. */
+/** Writes images through a second registry process, on a socket that only root can access. */
 const fill = async (program: string, images: readonly Image[]): Promise<void> => {
   const directory = await mkdtemp(join(tmpdir(), 'caravan-registry-'))
   const socketPath = join(directory, 'socket')
   const { Agent } = await import('undici')
   const by = new Agent({ connect: { socketPath } })
-  await stopDaemon(WRITER) // of an `up` that was killed
+  await stopDaemon(WRITER) // left over from a killed `up`
   try {
     await serve(program, WRITER, { net: 'unix', addr: socketPath }, false)
     await waitFor(() => existsSync(socketPath), 10)

@@ -20,7 +20,7 @@ const answer = async (sites: readonly string[], req: IncomingMessage, res: Serve
   else await pipeline(createReadStream(found.path), res)
 }
 
-/** The file of the first directory that has it. Nothing in an archive's name has to be decoded. */
+/** Finds the file in the first directory that has it. Archive names need no URL decoding. */
 const find = async (sites: readonly string[], path: string): Promise<{ path: string; size: number } | undefined> => {
   if (!/^(\/[A-Za-z0-9_+-][A-Za-z0-9._+-]*|\/\.well-known)+$/.test(path)) return undefined
   for (const site of sites) {

@@ -1,4 +1,4 @@
-/** Which versions the lab's inventory asks for. */
+/** The versions in the lab's inventory. */
 import { choose } from '../../core/artifacts/choose.ts'
 import { PRODUCTS } from '../../core/declare/products.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
@@ -18,7 +18,7 @@ export const labVersions = (machines: readonly Published[] = PROGRAMS.filter(({ 
   return { set: SET, ...Object.fromEntries(others.map(({ product, version }) => [product, version])), accept }
 }
 
-/** The versions that another inventory asks for, as far as the mirror has them; else those of the lab. */
+/** Uses another inventory's versions where the mirror has them, otherwise the lab's. */
 export const versionsLike = (asked: Versions, lab: Versions, available: readonly Published[]): Versions => {
   const known = catalogue()
   const pins = PRODUCTS.flatMap((product) => {
