@@ -1,20 +1,20 @@
-/** What a person needs to fix a failure; every error that Caravan means to show is one of these. */
+/** The context that a user needs to fix a failure. */
 export type ErrorDetails = {
-  /** Which host, as the inventory names it. */
+  /** The host's name in the inventory. */
   host?: string | undefined
-  /** Which role declared the resource. */
+  /** The role that declared the resource. */
   role?: string | undefined
-  /** Which resource, as `type id`. */
+  /** The resource, as `type id`. */
   resource?: string | undefined
-  /** The source line that asked for it, as `file:line` or `file:line:column`. */
+  /** The source line that declared it, as `file:line` or `file:line:column`. */
   at?: string | undefined
-  /** What to do about it: a command or a sentence. */
+  /** How to fix it: a command or a sentence. */
   hint?: string | undefined
   /** Further lines that explain it, such as the last lines of a log. */
   detail?: string | undefined
 }
 
-/** The base of all errors that are shown to a person. A stack trace is printed only for errors that are not one. */
+/** The base class of all errors that are shown to users. Only other errors get a stack trace. */
 export class CaravanError extends Error {
   readonly details: ErrorDetails
 
@@ -24,7 +24,7 @@ export class CaravanError extends Error {
     this.details = Object.freeze({ ...details })
   }
 
-  /** The same error with details that were not known where it was thrown. Details that it already has win. */
+  /** Returns a copy with more details. Existing details take precedence. */
   with(details: ErrorDetails): CaravanError {
     const Same = this.constructor as new (message: string, details: ErrorDetails) => CaravanError
     return new Same(this.message, { ...details, ...this.details })
@@ -33,30 +33,30 @@ export class CaravanError extends Error {
 
 /** The command line was wrong: an unknown flag, role or host, or a missing `--yes`. */
 export class UsageError extends CaravanError {}
-/** The inventory was wrong. Carries every problem, not the first only. */
+/** The inventory is invalid. Reports all problems, not only the first. */
 export class InventoryError extends CaravanError {}
-/** A role or a playbook declared something that makes no sense, such as a relative path. */
+/** A role or playbook declared something invalid, such as a relative path. */
 export class DeclarationError extends CaravanError {}
 /** Two resources contradict each other on one host. */
 export class ConflictError extends CaravanError {}
-/** A host could not be reached, or would not let us in. */
+/** A host was unreachable or rejected the login. */
 export class ConnectError extends CaravanError {
   /** Whether a person at a terminal could fix it: a host key to accept, a passphrase, a password. */
   get askable(): boolean {
     return false
   }
 }
-/** A host that waits for a person: the same connection can be opened by somebody at a terminal. */
+/** A connection that a user at a terminal can open by answering a prompt. */
 export class AskableError extends ConnectError {
   override get askable(): boolean {
     return true
   }
 }
-/** How a script on a host ended is not known: the connection was lost, or we gave up waiting. It may have run. */
+/** A script's result is unknown, because of a lost connection or a timeout. The script may have run. */
 export class UnfinishedError extends ConnectError {}
-/** What a host answered to a probe could not be understood, or something could not be observed. */
+/** A probe's output was invalid, or a resource could not be observed. */
 export class ProbeError extends CaravanError {}
-/** A foreign set-up stands in the way. It ends the run before anything is changed on any host. */
+/** A foreign set-up blocks the run. The run ends before any host is changed. */
 export class ForeignError extends ProbeError {}
 /** A change could not be made. */
 export class ApplyError extends CaravanError {}
@@ -64,10 +64,10 @@ export class ApplyError extends CaravanError {}
 export class WaitError extends CaravanError {}
 /** After everything was applied, something still differs. */
 export class ConvergenceError extends CaravanError {}
-/** A host is not as it was when the plan was approved. */
+/** A host changed after the plan was approved. */
 export class ChangedSincePlanError extends CaravanError {}
 
-/** Any thrown value as an error that can be shown. Unknown ones keep their message and are marked as ours to fix. */
+/** Converts any thrown value for display. Unexpected errors keep their message and are marked as Caravan bugs. */
 export const asCaravanError = (thrown: unknown): CaravanError => {
   if (thrown instanceof CaravanError) return thrown
   const message = thrown instanceof Error ? thrown.message : String(thrown)

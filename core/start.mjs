@@ -1,4 +1,4 @@
-// Playbooks import this first, statically: on an older Node the TypeScript behind them could not even be read.
+// Playbooks import this first, statically, because an older Node cannot even parse the TypeScript that follows.
 import { existsSync } from 'node:fs'
 import module from 'node:module'
 import { homedir } from 'node:os'
@@ -19,15 +19,15 @@ const problem =
       : undefined
 if (problem !== undefined) {
   console.error(problem)
-  // nothing has begun yet, and the imports that follow could only fail
+  // Nothing has started yet, and the following imports would fail.
   process.exit(1)
 }
 
-// what was stripped and compiled once is read from there: it halves the time until the first line
+// Caching stripped and compiled code halves the time to the first line of output.
 module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'caravan', 'node'))
 
-// For each import Node looks up the real path and the nearest package.json, which is a quarter of a start. Relative imports
-// in these folders need neither. The package is bundled, and has few imports.
+// For each import, Node looks up the real path and the nearest package.json. That takes a quarter of the start-up time.
+// Relative imports in these folders need neither. The package is bundled and has few imports.
 const root = new URL('../', import.meta.url).href
 const FOLDERS = /^(core|commands|hetzner|lab|roles|node_modules\/(zod|age-encryption|@noble))\//
 if (hasSources)

@@ -9,7 +9,7 @@ export const detailsOf = ({ works }: Fragment) => {
   return { role: first?.role, resource, at: first?.resource.at }
 }
 
-// What the kernel says in any program's words. Source: errno(3)
+// Kernel error messages, which read the same in every program. Source: errno(3)
 const remedies: readonly (readonly [RegExp, string])[] = [
   [/No space left on device/, 'df -h and df -i on the host show which file system is full'],
   [/Disk quota exceeded/, 'quota on the host shows whose limit it is'],
@@ -17,7 +17,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
   [/Operation not permitted/, LOCKED.immutable[1]],
 ]
 
-/** The most informative line: the last one, but apt and dpkg name the cause first and sum up last. */
+/** The most useful line: usually the last, but apt and dpkg print the cause first and a summary last. */
 const telling = (lines: readonly string[]): string | undefined => {
   if (!lines.at(-1)?.startsWith('E: ')) return lines.at(-1)
   const broken = lines.findIndex((line) => line.startsWith('dpkg: error'))
@@ -26,9 +26,9 @@ const telling = (lines: readonly string[]): string | undefined => {
     : `${lines[broken]} ${lines[broken + 1]?.trim() ?? ''}`
 }
 
-/** The error of a fragment that failed: its telling line first, and what to do where the kernel's words say it. */
+/** The error of a failed fragment, with a hint for known kernel errors. */
 export const failure = (fragment: Fragment, code: number | undefined, output: string): CaravanError => {
-  // the script sends no more; a host that does has no say in how long our lines get
+  // The script sends no more than this, but the host is not trusted.
   const lines = output
     .slice(-4000)
     .trim()

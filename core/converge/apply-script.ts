@@ -7,10 +7,10 @@ import { ROOT_ALONE } from './root-alone.ts'
 
 export type Fragment = Readonly<{ text: string; works: readonly Planned[] }>
 
-/** Where what is too large for a script waits to be moved into place. */
+/** Staging directory for content that is too large for a script. */
 export const UPLOADS = '/var/lib/caravan/upload'
 
-/** How many logs of applies are kept on a host, until it boots. */
+/** Number of apply logs that a host keeps until it reboots. */
 const LOGS = 20
 
 export const isChange = ({ kind }: Planned): boolean => kind !== 'wait'
@@ -42,10 +42,10 @@ export const applyScript = (
     'finish',
   ].join('\n')
 
-/** The exit status of a resource that is not as it was when its change was approved. */
+/** Exit status for a resource that changed after the plan was approved. */
 export const CHANGED_SINCE = 213
 
-/** Before anything is changed, all that will be changed must still be what the person saw. */
+/** Before the first change, checks that a resource is still in the state that the user approved. */
 const approvedCheck = (index: number, { resource: { type, id }, kind, have }: Planned): string =>
   kind !== 'firm' || type.stillIs === undefined || Unknown.is(have)
     ? ''
@@ -65,7 +65,7 @@ const lockFor = (fragments: readonly Fragment[], index: number, run: string): re
   return [`${isLast ? 'rm -rf $uploads; ' : ''}uploads=; exec 9>&-`]
 }
 
-// each change is logged to the host's journal too, and what a run leaves behind is swept
+// Logs each change to the host's journal, and removes temporary files and old logs.
 const FINISH = `finish() {
   [ ! -s "$made" ] || logger -t caravan --file "$made"
   rm -rf "$out" "$made" $uploads
@@ -76,7 +76,7 @@ const FINISH = `finish() {
 const framed = (index: number, text: string, works: readonly Planned[], run: string): string =>
   [
     `frame ${index} begin`,
-    // POSIX sh forgets `set -e` in a subshell whose status is tested, so the status is read from $? alone
+    // POSIX sh ignores `set -e` in a subshell whose status is tested, so read the status from $?.
     `(\ntrap - PIPE HUP\nset -e\n${text}\n) </dev/null >"$out" 2>&1 9>&-`,
     'status=$?',
     `{ printf '%s\\n' ${quote(`== ${works.map(nameOf).join(', ')}`)}; cat "$out"; } >>"$log"`,
@@ -87,5 +87,5 @@ const framed = (index: number, text: string, works: readonly Planned[], run: str
     `frame ${index} end 0`,
   ].join('\n')
 
-// on one line, for a journal and for a log
+// A single line, for the journal and the log.
 const nameOf = ({ resource }: Planned): string => describe(resource).replaceAll(/[\n\r]/g, ' ')

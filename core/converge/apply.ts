@@ -11,13 +11,13 @@ import { frameReader, newNonce, prelude } from './frames.ts'
 import type { Planned } from './plan.ts'
 import { onlyRoot } from './root-alone.ts'
 
-/** What an apply script does, in order: a planned change, or a wait. */
+/** One step of an apply script: a planned change or a wait. */
 export type Work = Planned
 
-/** Called as an apply goes on: a resource begins, or has ended. */
+/** Called when a resource begins and when it ends. */
 export type Progress = (work: Work, state: 'begin' | 'done' | 'failed', seconds: number) => void
 
-/** A play's changes on one host, and every wait after one: a change may have stopped what was up. */
+/** A play's changes on one host, plus every wait that follows a change: the change may have stopped a service. */
 export const workOf = (play: number, entries: readonly Entry[], planned: readonly Planned[]): readonly Work[] => {
   const byIdentity = new Map(planned.filter((work) => work.play === play).map((work) => [work.identity, work]))
   const works: Work[] = []
@@ -39,7 +39,7 @@ export const apply = async (
 ): Promise<void> => {
   for (const [index, segment] of segmentsOf(works).entries()) {
     const deadMan = segment.find(isChange)?.resource.deadMan
-    // what the first segment changed may have changed what the others are about
+    // Only the first segment is checked against the plan: it may change the resources of later segments.
     const isFirst = index === 0
     if (deadMan === undefined) await applySegment(run, segment, transport, progress, isFirst)
     else
@@ -49,7 +49,7 @@ export const apply = async (
   }
 }
 
-/** Neighbours under the same switch, or under none. */
+/** Groups consecutive works that have the same dead-man switch, or none. */
 const segmentsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
   const segments: Work[][] = []
   for (const work of works) {
@@ -103,7 +103,7 @@ const applySegment = async (
   }
 }
 
-/** What the type of a wait that failed makes of what is there now. */
+/** Probes a failed wait again, so that its type can explain the failure. */
 const explain = async ({ works }: Fragment, transport: Transport): Promise<string | undefined> => {
   const resource = works[0]?.resource
   if (resource?.type.explain === undefined) return undefined
@@ -117,7 +117,6 @@ const explain = async ({ works }: Fragment, transport: Transport): Promise<strin
 
 const armedFirst = ({ text, works }: Fragment, armed: string): Fragment => ({ works, text: `(\n${armed}\n)\n${text}` })
 
-/** Reports the progress of each work as its fragment begins and ends. */
 const reporter = (fragments: readonly Fragment[], progress: Progress) => {
   const started = new Map<number, number>()
   return (index: number, code: number | undefined): void => {
@@ -129,7 +128,7 @@ const reporter = (fragments: readonly Fragment[], progress: Progress) => {
   }
 }
 
-/** Consecutive works of a type that can apply many at once become one fragment. */
+/** Joins consecutive works into one fragment if their type has `applyAll`. */
 const fragmentsOf = async (works: readonly Work[], transport: Transport): Promise<readonly Fragment[]> => {
   const upload = (content: Uint8Array) => uploadContent(transport, content)
   const fragments: Fragment[] = []
@@ -160,7 +159,7 @@ const groupsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
   return groups
 }
 
-// An upload that was cut off ends as if it were whole, maybe while that of the next run is under way.
+// Check the size: an interrupted upload looks complete, and may end during the next run's upload.
 const uploadContent = async (transport: Transport, content: Uint8Array): Promise<string> => {
   const path = `${UPLOADS}/${createHash('sha256').update(content).digest('hex')}`
   const whole = `[ "$(wc -c <${path}.$$)" -eq ${content.length} ]`

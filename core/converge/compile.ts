@@ -33,7 +33,7 @@ export const inputFor = (
   }
 }
 
-/** The resources of one host, one for each identity. Conflicts count over all plays. @throws ConflictError */
+/** A host's resources, one per identity. Conflicts are checked across all plays. @throws ConflictError */
 export const compile = (
   plays: readonly Play[],
   selected: ReadonlySet<number>,
@@ -69,7 +69,7 @@ export const compile = (
   })
 }
 
-// how healthy the host is in its cluster rides in the probe
+// The cluster health check is a resource, so that it runs as part of the probe.
 const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readonly Resource[] => {
   const own = role.resources(input)
   return cluster === undefined ? own : [...own, serverHealth(cluster, input.host, input.secrets)]
@@ -82,7 +82,7 @@ const mergeResources = (one: Resource, other: Resource): Resource | undefined =>
   return want === undefined ? undefined : amended(one, { want })
 }
 
-// Resources inside of wants (restartOn) are compared by what they are, not by the line that names them.
+// Resources nested in wants (restartOn) are compared by identity, not by source line.
 const sameWant = (one: unknown, other: unknown): boolean => isDeepStrictEqual(withoutPlaces(one), withoutPlaces(other))
 
 const withoutPlaces = (value: unknown): unknown => {

@@ -19,7 +19,6 @@ export const countingFetch = (): CountingFetch => {
 
 export type Api = CountingFetch & Reach
 
-/** What roles may know of this computer. */
 export const controllerFacts = (): Facts =>
   Object.freeze({
     arch: { x64: 'amd64', arm64: 'arm64' }[os.arch() as 'x64'] ?? os.arch(),
@@ -38,7 +37,7 @@ export const controllerFacts = (): Facts =>
     ipv6Only: false,
   })
 
-/** Observes what is behind APIs, all types at once. @throws ProbeError; DeclarationError for a resource without an API. */
+/** Observes API resources, all types in parallel. @throws ProbeError; DeclarationError for a resource without an API */
 export const probeApis = async (resources: readonly Resource[], api: Api): Promise<Haves> => {
   const batches = [...Map.groupBy(resources, ({ type }) => type)]
   const found = await Promise.all(
@@ -52,7 +51,7 @@ export const probeApis = async (resources: readonly Resource[], api: Api): Promi
   return new Map(found.flat())
 }
 
-/** Changes what is behind APIs, one after the other; stops at the first that fails. */
+/** Changes API resources in order, and stops at the first failure. */
 export const applyApis = async (works: readonly Work[], api: Api, progress: Progress): Promise<void> => {
   for (const work of works) {
     const { resource, have, changes, role } = work

@@ -6,7 +6,7 @@ import type { Transport } from '../remote/transport.ts'
 
 const directory = '/run/caravan/dead-man'
 
-/** Seconds that the restore itself may take before the host is given up. */
+/** Seconds that the restore may take before the host counts as lost. */
 const RESTORE_SECONDS = 30
 
 const secondsOf = ({ within = 60 }: DeadMan): number => within
@@ -28,7 +28,7 @@ systemd-run --quiet --collect --unit=${unitOf(deadMan)} --on-active=${secondsOf(
 
 const unitOf = ({ name }: DeadMan): string => `caravan-dead-man-${name}`
 
-/** The exit status where the change stays, and will not outlast a reboot. */
+/** Exit status for a change that is active but will not survive a reboot. */
 const NOT_KEPT = 78
 
 const disarm = (deadMan: DeadMan, keep = ':'): string => `
@@ -40,7 +40,7 @@ ${keep}
 )
 [ $? = 0 ] || exit ${NOT_KEPT}`
 
-/** What a probe does first: a switch that is still armed means that the host is about to change back. */
+/** Runs before a probe: an armed switch means that the host is about to roll back. */
 export const waitForDeadMen = `
 tries=0
 while [ -d ${directory} ] && [ -n "$(ls -A ${directory})" ] && [ $tries -lt 90 ]; do sleep 1; tries=$((tries + 1)); done`

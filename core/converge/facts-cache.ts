@@ -23,13 +23,13 @@ const factsSchema = z.strictObject({
   sshPort: z.number().optional(),
 })
 
-/** The facts of the last run. They only save a round trip: each probe reads them anew and a difference discards it. */
+/** Facts from the last run. They only save a round trip: a probe reads them again and replaces them if they differ. */
 export type FactsCache = Readonly<{
   get: (host: Host) => Facts | undefined
   put: (host: Host, facts: Facts) => void
 }>
 
-/** Keeps the facts of each host in a file of its own. What cannot be read or written is as if it were not there. */
+/** Stores each host's facts in its own file. Read and write errors count as a cache miss. */
 export const factsCache = (directory: string): FactsCache => {
   const get = (host: Host): Facts | undefined => {
     try {
@@ -52,7 +52,7 @@ export const factsCache = (directory: string): FactsCache => {
       mkdirSync(directory, { recursive: true, mode: 0o700 })
       writeWholeSync(join(directory, `${host.name}.json`), `${JSON.stringify(facts, null, 2)}\n`, 0o600)
     } catch {
-      // the next run asks the host once more
+      // The next run reads the facts from the host again.
     }
   }
   return { get, put }

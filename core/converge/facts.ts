@@ -5,8 +5,9 @@ import { ProbeError } from '../errors.ts'
 import { LAST_APPLIED } from '../remote/lease.ts'
 
 /**
- * `hosts template` where a boot will write /etc/hosts anew: by cloud-init's own files, by what the provider or the user gave
- * it, or by what it wrote itself. One of them may be overruled: then a template is kept that nobody uses.
+ * Prints `hosts template` if cloud-init will rewrite /etc/hosts at boot. Checks cloud-init's configuration, provider
+ * and user data, and the /etc/hosts that it wrote. If such a setting is overridden elsewhere, Caravan maintains an
+ * unused template.
  * Source: cloud-init, cc_update_etc_hosts, helpers.Paths, templates/hosts.debian.tmpl
  */
 export const hostsTemplateFragment = `
@@ -16,7 +17,7 @@ hosts=kept
     /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d/*.cfg /var/lib/cloud/instance/*cloud-config.txt /etc/hosts || hosts=template
 echo "hosts $hosts"`
 
-/** Prints a host's facts, one a line, the clock first. Source: os-release(5), proc(5), ip-address(8), ssh(1) */
+/** Prints a host's facts, one per line, the clock first. Source: os-release(5), proc(5), ip-address(8), ssh(1) */
 export const factsFragment = `
 date '+time %s.%N'
 . /etc/os-release
@@ -39,21 +40,21 @@ sync=no; [ ! -e /run/systemd/timesync/synchronized ] || sync=yes
 printf 'synchronised %s\\n' "$sync"
 printf 'applied '; ${LAST_APPLIED}`
 
-/** What was read, before it is held against the inventory. */
+/** Facts as read, before they are checked against the inventory. */
 export type ObservedFacts = Readonly<{
   facts: Facts
   addresses: readonly (readonly [string, string])[]
   clock: number
   timeSynchronised: boolean
-  /** What `LAST_APPLIED` said. */
+  /** The output of `LAST_APPLIED`. */
   applied: string
-  /** Our connection as the host sees it: from our address to its own. Without SSH there is none. */
+  /** The SSH connection as the host sees it. Undefined without SSH. */
   connection: Readonly<{ from: string; to: string; port: number }> | undefined
 }>
 
-/** Gives the words after a key: of all its lines, of the one that there must be, or that one's number. */
+/** Looks up the words after a key: in all its lines, in one required line, or as a number. */
 const readerOf = (output: string) => {
-  // whatever a host prints, facts are short
+  // Facts are short, so limit the host's output.
   const lines = output
     .slice(0, 256 * 1024)
     .split('\n')
@@ -72,7 +73,7 @@ const readerOf = (output: string) => {
   return { all, one, number }
 }
 
-/** Understands what `factsFragment` printed. @throws ProbeError when something is missing. */
+/** Parses the output of `factsFragment`. @throws ProbeError if a fact is missing */
 export const parseFacts = (output: string, host: Host): ObservedFacts => {
   const { all, one, number } = readerOf(output)
   const addresses = all('address').map(([name = '', address = '']) => [name, address] as const)
@@ -116,7 +117,7 @@ const incomprehensible = (what: string): ProbeError =>
     hint: 'Caravan needs Debian or Ubuntu with systemd, and iproute2',
   })
 
-/** What holds only now. The clock was read between `sent` and `arrived`: only a larger skew is certain. */
+/** The clock was read between `sent` and `arrived`, so only skew outside that interval is certain. */
 export const vitalsOf = ({ clock, timeSynchronised }: ObservedFacts, sent: number, arrived: number): Vitals => {
   const skew = clock > arrived ? clock - arrived : clock < sent ? clock - sent : 0
   return Object.freeze({ skew, timeSynchronised })

@@ -3,11 +3,11 @@ import { UnfinishedError } from '../errors.ts'
 import { byteStore } from '../remote/byte-store.ts'
 import { lineCutter, NEWLINE } from './line-cutter.ts'
 
-/** Progress of a script. A nonce marks its lines, so that other output is ignored. */
+/** One section of a script's output. A nonce marks the frame lines, so that other output is ignored. */
 export type Frame = Readonly<{
   index: number
   output: string
-  /** Its exit status; undefined where it began and did not end. */
+  /** The exit status. Undefined if the frame began but did not end. */
   code: number | undefined
 }>
 
@@ -16,10 +16,10 @@ export const newNonce = (): string => `caravan-${randomBytes(12).toString('hex')
 /** The shell function that prints frames: `frame INDEX begin`, `frame INDEX end STATUS`, `frame INDEX output`. */
 export const frameFunction = (nonce: string): string => `frame() { printf '\\n%s %s\\n' '${nonce}' "$*"; }`
 
-/** No script of ours prints as many lines; to cut more of them apart would fill our memory. */
+/** Protects memory. No Caravan script prints this many lines. */
 const MOST_LINES = 500_000
 
-/** Reads the frames of a script as they come. @throws UnfinishedError for too many lines */
+/** Reads a script's frames as they arrive. @throws UnfinishedError for too many lines */
 export const frameReader = (
   nonce: string,
   count: number,
@@ -46,13 +46,12 @@ export const frameReader = (
   const cut = lineCutter(nonce, take, (bytes) => current?.add(bytes))
 
   return {
-    /** Takes the next piece of output. */
     push: (piece: Buffer): void => {
       for (let at = piece.indexOf(NEWLINE); at >= 0; at = piece.indexOf(NEWLINE, at + 1)) lines++
       if (lines > MOST_LINES) throw new UnfinishedError(`a script printed more than ${MOST_LINES} lines`)
       cut(piece)
     },
-    /** All frames so far. The line break that `frame` begins with is not the fragment's. */
+    /** All frames so far, without the newline that `frame` prints first. */
     frames: (): ReadonlyMap<number, Frame> =>
       new Map([...frames].map(([index, { output, code }]) => [index, { index, output: text(output.bytes()), code }])),
   }
@@ -61,7 +60,7 @@ export const frameReader = (
 const text = (bytes: Buffer): string =>
   bytes.toString('utf8', 0, bytes.at(-1) === NEWLINE ? bytes.length - 1 : undefined)
 
-/** What every script begins with: known programs, known messages, no job control. */
+/** The start of every script: a fixed PATH, locale and umask, and the `frame` function. */
 export const prelude = (nonce: string): string =>
   [
     'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH',

@@ -10,7 +10,7 @@ export type Health = Readonly<{
   role: string
   check: HealthCheck
   answer: string
-  /** The exit status of the question; 124: it took too long. */
+  /** The check's exit status. 124: timeout. */
   status: number
   well: boolean
 }>
@@ -18,10 +18,10 @@ export type Health = Readonly<{
 export type Question = Readonly<{ role: string; check: HealthCheck }>
 
 const TIMEOUT_SECONDS = 10
-/** Bytes that all answers of a host may have together; each has its share. */
+/** Byte limit for all answers of a host. Each check gets an equal share. */
 const MOST = 8 * 1024 ** 2
 
-/** Seconds that a check has. */
+/** In seconds. */
 export const timeoutOf = ({ within = TIMEOUT_SECONDS }: HealthCheck): number => within
 
 const shellFor = ({ ask }: HealthCheck): string =>
@@ -35,7 +35,7 @@ report`
 
 const scriptOf = (questions: readonly Question[], nonce: string): string => {
   const share = Math.floor(MOST / Math.max(1, questions.length))
-  // a shell cannot hold the byte that ends an answer
+  // NUL ends an answer, because a shell variable cannot contain it.
   const report = `report() { printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
   return [`printf '${nonce}\\0'`, report, ...questions.map(({ check }) => asked(check))].join('\n')
 }
@@ -43,7 +43,7 @@ const scriptOf = (questions: readonly Question[], nonce: string): string => {
 const secondsFor = (questions: readonly Question[]): number =>
   questions.reduce((sum, { check }) => sum + timeoutOf(check), 60)
 
-/** Asks a host all questions in one round trip. @throws ProbeError when its answer makes no sense; ConnectError */
+/** Runs all checks of a host in one round trip. @throws ProbeError for unexpected output; ConnectError */
 export const examine = async (
   host: string,
   transport: Transport,
@@ -55,8 +55,8 @@ export const examine = async (
 }
 
 /**
- * A transport that adds the questions to the first script that it runs, whatever that script does. So a host is probed and
- * asked in one round trip. A probe does not wait for an apply that is at work. `heard` gets the answers; it is not called where there are none.
+ * A transport that appends the checks to its first script, so that the probe and the checks share one round trip. The
+ * probe waits only briefly for a running apply. `heard` receives the answers, if there are any.
  */
 export const examining = (
   host: string,
@@ -108,12 +108,12 @@ export const judged = (check: HealthCheck, text: string, status: number): Pick<H
     const answer = check.read?.(text) ?? text
     return { answer, well: check.judge(answer, status) }
   } catch {
-    // what cannot be read is shown as it came, such as the reason why nothing did
+    // Show unparsable output unchanged: it may be an error message.
     return { answer: text, well: false }
   }
 }
 
-/** A check whose answers must be the same on all hosts is not well where they are not: it is said of every host. */
+/** Fails a `same` check on every host if the answers differ between hosts. */
 export const compared = (all: readonly Health[]): readonly Health[] => {
   const answers = Map.groupBy(
     all.filter(({ check }) => check.same === true),

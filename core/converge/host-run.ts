@@ -18,55 +18,55 @@ import type { Planned } from './plan.ts'
 import type { Haves } from './probe.ts'
 
 export type RunInput = Readonly<{
-  /** The name of the run: what its lease, logs and record are called. */
+  /** The run's name, used for its lease, logs and record. */
   id: string
   playbook: string
   inventory: Inventory
   providers?: Providers
-  /** Called once, when all hosts are leased and before anything is changed on any of them. */
+  /** Called once, after all hosts are leased and before the first change. */
   beforeApply?: () => Promise<void>
   plays: readonly Play[]
-  /** Indices of the plays that `--roles` leaves. */
+  /** Indices of the plays that `--roles` selects. */
   selected: ReadonlySet<number>
   hosts: readonly Host[]
   check: boolean
-  /** Nothing is changed where a host has left the run by then. Default: the others go on. */
+  /** True: change nothing if a host has already left the run. Default: the other hosts continue. */
   together?: boolean
-  /** How many hosts are worked on at once. */
+  /** Maximum number of hosts to work on in parallel. */
   forks: number
   /** Seconds to wait for another run that holds a host. */
   lockWait: number
   fleet: Fleet
   cache: FactsCache
-  /** The file of the secrets that the selected roles use; established servers keep which one it is. */
+  /** The secrets file of the selected roles. Established servers keep a record of it. */
   secretsFile?: SecretsFile | undefined
   emit: Emit
-  /** Set by `run`: from now on, `emit` removes the secrets within this value. */
+  /** Set by `run`. After a call, `emit` redacts the secrets in this value. */
   conceal?: (value: unknown) => void
-  /** Asks whether the plan shall be applied, or a host's changed one. False: no. */
+  /** Asks the user to approve the plan, or a host's changed plan. */
   approve: (question: 'plan' | 'changed since the plan') => Promise<boolean>
-  /** Aborted when the person wants the run to end: what is being applied is finished, and nothing else begins. */
+  /** Aborted when the user stops the run. Running changes finish, and no new ones start. */
   stop: AbortSignal
 }>
 
-/** A host in a run. Only the functions of the run write it. */
+/** A host's state in a run. Only the run's functions modify it. */
 export type HostRun = {
   readonly host: Host
   readonly transport: Transport
-  /** Of the controller only: how it reaches APIs, and the hosts. */
+  /** Only for the controller: its access to APIs and hosts. */
   readonly api: Api | undefined
-  /** What the roles declare for it and was selected. */
+  /** The resources that the selected roles declare for this host. */
   compiled: readonly Entry[]
-  /** That, without the cluster resources that another host owns. */
+  /** `compiled` without the cluster resources that another host owns. */
   entries: readonly Entry[]
   haves: Haves
   unchanged: number
-  /** What the approved plan changes, by identity. */
+  /** The approved changes, by identity. */
   approved: ReadonlyMap<string, Planned>
   /** The index of the last play that began to apply here; -1 before the first. */
   play: number
   touched: boolean
-  /** Whether another run applied something since it was observed. */
+  /** Whether another run applied changes after this host was observed. */
   stale: boolean
   applied: string
   connection: ObservedFacts['connection']
@@ -75,7 +75,7 @@ export type HostRun = {
   readonly seconds: { connect: number; probe: number; apply: number; wait: number }
 }
 
-/** `all`: those of the run, once they are made. */
+/** `all` returns the run's hosts once they are all created. */
 export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun[]): HostRun => ({
   host,
   ...(host.name === CONTROLLER
@@ -96,7 +96,7 @@ export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun
   seconds: { connect: 0, probe: 0, apply: 0, wait: 0 },
 })
 
-/** Seconds that a host has to answer over a new connection. */
+/** Timeout for a host to respond over a new connection. */
 const TIMEOUT_SECONDS = 10
 
 const reachOf = (all: () => readonly HostRun[]): Reach => ({
@@ -119,19 +119,19 @@ export const selectedPlays = ({ selected }: RunInput): readonly number[] => [...
 export const active = (hostRuns: readonly HostRun[]): readonly HostRun[] =>
   hostRuns.filter(({ failures }) => failures.length === 0)
 
-/** A host leaves the run; the others go on. */
+/** Removes a failed host from the run. The other hosts continue. */
 export const leaveRun = (hostRun: HostRun, thrown: unknown, emit: Emit): void => {
   const error = asCaravanError(thrown).with({ host: hostRun.host.name })
   hostRun.failures.push(error)
   emit({ event: 'error', error: { message: error.message, ...error.details } })
 }
 
-/** @throws CaravanError once the person wants the run to end. */
+/** @throws CaravanError if the user has stopped the run */
 export const refuseStopped = ({ stop }: Pick<RunInput, 'stop'>): void => {
   if (stop.aborted) throw new CaravanError('stopped by you', { hint: 'run it again to resume' })
 }
 
-/** Does something with each host that is still in the run, at most `forks` at once; one that throws leaves the run. */
+/** Runs `work` on each active host, at most `forks` at once. A host leaves the run if `work` throws. */
 export const eachActive = async (
   hostRuns: readonly HostRun[],
   input: RunInput,

@@ -7,8 +7,8 @@ import type { HostPlan, Plan, Planned } from './plan.ts'
 type Question = Readonly<{ planned: Planned; script: string }>
 
 /**
- * Lets programs judge what the plan would write, such as `haproxy -c` the merged haproxy.cfg. A host on which one refuses it
- * leaves the run before anything is changed there.
+ * Validates planned content with the program that reads it, such as `haproxy -c` for the merged haproxy.cfg. If
+ * validation fails, the host leaves the run before it is changed.
  */
 export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<void> => {
   const questions = new Map(hostRuns.map((hostRun) => [hostRun, questionsAbout(plan.get(hostRun.host.name))]))
@@ -34,8 +34,8 @@ export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, inp
 }
 
 /**
- * What can be judged now. What an earlier change of the same host creates, installs or puts beside it may be needed for it: then
- * only the apply shows.
+ * The changes that can be validated now. A change is left to the apply if it may need something that an earlier change
+ * creates, installs or writes to the same directory.
  */
 const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
   const questions: Question[] = []
@@ -61,8 +61,8 @@ const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
   return questions
 }
 
-// In a mount namespace of its own: nobody else sees what is written there, and nothing is left. Where the host allows none, the
-// apply decides. Exit 124 to 127: no program judged it. Source: unshare(1), timeout(1), POSIX sh
+// A private mount namespace hides the written files and leaves nothing behind. If the host does not allow one, only the
+// apply validates. Exit 124 to 127: the program gave no verdict. Source: unshare(1), timeout(1), POSIX sh
 const judging = (questions: readonly Question[]): string => `unshare -m sh -s <<'CARAVAN_JUDGE'
 { (
 mount -t tmpfs -o mode=0700 tmpfs /tmp || exit 0

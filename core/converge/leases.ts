@@ -17,7 +17,7 @@ import { active, type HostRun, leaveRun, type RunInput } from './host-run.ts'
 
 export type Leases = Readonly<{
   release: () => Promise<void>
-  /** Ends the lease for work such as a reboot, and takes it again once the host is back. @throws LeaseError */
+  /** Suspends the lease during work such as a reboot, and retakes it when the host is back. @throws LeaseError */
   lapse: (host: Host, work: () => Promise<boolean>) => Promise<boolean>
 }>
 
@@ -44,7 +44,7 @@ export const takeLeases = async (hostRuns: readonly HostRun[], input: RunInput):
           })
         if (hostRun !== undefined && applied !== hostRun.applied) hostRun.stale = true
       } catch (error) {
-        // a foreign lease stops this run; a host that is gone only leaves it
+        // A foreign lease stops the whole run. An unreachable host only leaves the run.
         if (error instanceof LeaseError) throw error
         if (hostRun !== undefined) leaveRun(hostRun, error, input.emit)
       }
@@ -74,7 +74,7 @@ export const takeLeases = async (hostRuns: readonly HostRun[], input: RunInput):
   }
 }
 
-/** The selected hosts that are in the run, and all others of the inventory that let us in without asking. */
+/** The run's active hosts, plus unselected inventory hosts that accept a login without a prompt. */
 const reachableHosts = async (
   hostRuns: readonly HostRun[],
   { inventory, fleet }: RunInput,
@@ -110,7 +110,7 @@ const takeUntil = async (host: Host, claim: Claim, deadline: number, { fleet, em
   return taken
 }
 
-// A lease that cannot be renewed now is noticed by the next apply script, which then changes nothing.
+// If a renewal fails, the next apply script detects a lost lease and changes nothing.
 const renew = async (
   hosts: readonly Host[],
   claim: Claim,
@@ -131,6 +131,6 @@ const renew = async (
 }
 
 const giveBack = async (hosts: readonly Host[], claim: Claim, { fleet }: RunInput): Promise<void> => {
-  // a host that is gone keeps its lease until it expires
+  // An unreachable host keeps its lease until it expires.
   await Promise.all(hosts.map((host) => dropLease(fleet.transport(host), claim).catch(() => {})))
 }

@@ -1,9 +1,9 @@
 export const NEWLINE = 10
 
-/** Bytes of the longest line that can be a frame's. */
+/** Maximum length of a frame line, in bytes. */
 const LONGEST = 64
 
-/** Gives lines that begin with the nonce to `take`, and all else to `pass`. It buffers only the start of a line. */
+/** Sends lines that start with the nonce to `take`, and all other bytes to `pass`. Buffers only a line's start. */
 export const lineCutter = (nonce: string, take: (line: string) => boolean, pass: (bytes: Buffer) => void) => {
   const mark = Buffer.from(nonce)
   const atLineStart = Buffer.from(`\n${nonce}`)
@@ -13,14 +13,14 @@ export const lineCutter = (nonce: string, take: (line: string) => boolean, pass:
     const shown = Math.min(bytes.length, mark.length)
     return bytes.compare(mark, 0, shown, 0, shown) === 0
   }
-  /** How many of these bytes, which stand at the start of a line, are done with; 0: more of them must come first. */
+  /** Handles bytes at the start of a line, and returns how many it consumed. 0: more input is needed. */
   const line = (bytes: Buffer): number => {
     const end = bytes.subarray(0, LONGEST).indexOf(NEWLINE)
     if (mayBegin(bytes) && end < 0 && bytes.length < LONGEST) return 0
     if (mayBegin(bytes) && end >= 0 && take(bytes.toString('latin1', 0, end))) return end + 1
     return rest(bytes)
   }
-  // up to where the next frame may begin
+  // Consumes bytes up to the next possible frame line.
   const rest = (bytes: Buffer): number => {
     const next = bytes.indexOf(atLineStart)
     const last = bytes.lastIndexOf(NEWLINE)

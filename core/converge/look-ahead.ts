@@ -13,7 +13,7 @@ export const lookAhead = async (
   input: RunInput,
 ): Promise<ReadonlySet<number> | undefined> => {
   const isOutdated = ({ touched, stale }: HostRun) => touched || stale
-  // a host that left may have owned cluster resources
+  // A failed host may have owned cluster resources.
   const isComplete = () => active(hostRuns).length === hostRuns.length
   if (!hostRuns.some(isOutdated) || !isComplete()) return undefined
   const busy = new Set([...plan.values()].flatMap(({ planned }) => planned.map(({ play }) => play)))

@@ -8,7 +8,7 @@ import type { Plan } from './plan.ts'
 export type Loss = Readonly<{
   /** Such as `/opt/consul` or `5 tables in CrateDB`. */
   what: string
-  /** The host that has it. Absent: it belongs to the whole cluster. */
+  /** Absent if the data belongs to the whole cluster. */
   host?: string
   bytes?: number
   /** When it was last written, in milliseconds since the epoch. */
@@ -27,16 +27,16 @@ export const reportLosses = (losses: readonly Loss[], emit: Emit, now = Date.now
   }
 }
 
-/** What comes before a command destroys something. */
+/** The steps before a command destroys data. */
 export type Precautions = Readonly<{
   losses: readonly Loss[]
-  /** Asks the person, who has seen the losses by then. False: no. */
+  /** Asks the user for confirmation, after the losses are shown. */
   agree: () => Promise<boolean>
-  /** Steps that ensure a way back, such as a backup. */
+  /** Steps that make recovery possible, such as a backup. */
   safety?: readonly (() => Promise<unknown>)[]
 }>
 
-/** Reports the losses, asks, then takes the safety steps. False: the person said no. @throws CaravanError */
+/** Reports the losses, asks, then runs the safety steps. False: the user declined. @throws CaravanError */
 export const beforeLoss = async ({ losses, agree, safety = [] }: Precautions, emit: Emit): Promise<boolean> => {
   reportLosses(losses, emit)
   if (!(await agree())) return false
@@ -48,7 +48,7 @@ export const beforeLoss = async ({ losses, agree, safety = [] }: Precautions, em
   return true
 }
 
-/** Reports the directories that a plan deletes with all that is in them. A run does so before it asks. */
+/** Reports the directories that a plan deletes recursively. Runs before the approval prompt. */
 export const reportPlannedLosses = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<void> => {
   const pathsOf = ({ host }: HostRun): readonly string[] => [
     ...new Set(
@@ -67,7 +67,7 @@ export const reportPlannedLosses = async (hostRuns: readonly HostRun[], plan: Pl
   reportLosses(losses, input.emit)
 }
 
-/** Seconds for all paths of a host. What takes longer is reported without its size. */
+/** Seconds for all paths of a host. A path that times out is reported without its size. */
 const MEASURING = 30
 
 // Source: find(1): %b blocks of 512 bytes, %T@ last change; timeout(1): 124

@@ -24,7 +24,7 @@ export const observeAll = async (hostRuns: readonly HostRun[], input: RunInput):
     if (runOf(host).api !== undefined) return
     await Promise.all([
       timed(runOf(host), 'connect', input, () => fleet.connect(host)),
-      // while ssh connects
+      // Compile while ssh connects.
       setImmediate().then(() => cached.set(host, prepare(runOf(host), askers, input))),
     ])
   }
@@ -33,15 +33,15 @@ export const observeAll = async (hostRuns: readonly HostRun[], input: RunInput):
   const hosts = hostRuns.flatMap(({ api, host }) => (api === undefined ? [host] : []))
   await openHosts(hosts, opening, (host) => observe(runOf(host), cached.get(host), askers, input))
   await observeUnanswered(hostRuns, askers, input)
-  // what is behind an API may be about how we reach the hosts
+  // API resources may depend on the SSH connections, so the controller comes last.
   const controllers = hostRuns.flatMap(({ api, host }) => (api === undefined ? [] : [host]))
   await openHosts(controllers, opening, (host) => observeController(runOf(host), input))
-  // before anything is planned: a plan made with other secrets is about another cluster
+  // Check before planning: a plan with the wrong secrets would describe another cluster.
   const kept = hostRuns.map(({ host, haves }) => [host.name, keptSecrets(haves)] as const)
   await input.secretsFile?.refuseStale(new Map(kept.filter((one): one is [string, string] => one[1] !== undefined)))
 }
 
-/** A phase of one host, reported as it begins and ends, on the clock of its kind. */
+/** Runs one phase of a host, reports its start and end, and records its duration. */
 const timed = async <T>(
   { host, seconds }: HostRun,
   phase: 'connect' | 'facts' | 'probe' | 'verify',
@@ -67,10 +67,10 @@ const observeController = async (hostRun: HostRun, input: RunInput): Promise<voi
   hostRun.haves = await probeMember(hostRun, hostRun.compiled, 'probe', input)
 }
 
-/** By identity, the host whose probe asks about a cluster resource. */
+/** For each cluster resource identity, the host that probes it. */
 type Askers = Map<string, HostRun>
 
-/** Compiles a host by its cached facts. Hosts come in inventory order, so the first candidate becomes the asker. */
+/** Compiles a host from its cached facts. Hosts come in inventory order, so the first candidate is the asker. */
 const prepare = (hostRun: HostRun, askers: Askers, input: RunInput): Facts | undefined => {
   const cached = input.cache.get(hostRun.host)
   if (cached === undefined) return undefined
@@ -80,7 +80,7 @@ const prepare = (hostRun: HostRun, askers: Askers, input: RunInput): Facts | und
   return cached
 }
 
-/** Facts and all selected resources of a host: one round trip when the cached facts still hold, else two. */
+/** Observes a host's facts and selected resources: one round trip if the cached facts are current, else two. */
 const observe = async (hostRun: HostRun, cached: Facts | undefined, askers: Askers, input: RunInput): Promise<void> => {
   const own = () =>
     hostRun.compiled.filter(({ identity, resource }) => !resource.one || (askers.get(identity) ?? hostRun) === hostRun)
@@ -90,7 +90,7 @@ const observe = async (hostRun: HostRun, cached: Facts | undefined, askers: Aske
   settle(hostRun, await timedProbe(hostRun, own(), 'probe', input), input)
 }
 
-/** The other candidates ask about a cluster resource only if its asker got no answer, or left the run. */
+/** The other candidates probe a cluster resource only if its asker got no answer or left the run. */
 const observeUnanswered = (hostRuns: readonly HostRun[], askers: Askers, input: RunInput): Promise<void> => {
   const unanswered = ({ compiled, haves }: HostRun) =>
     compiled.filter(({ identity }) => {
@@ -103,7 +103,7 @@ const observeUnanswered = (hostRuns: readonly HostRun[], askers: Askers, input: 
   })
 }
 
-/** Observes these resources of a host once more. `play`: before it is applied; without: for the last time. */
+/** `play`: the play that is about to be applied. Omit it for the final verification. */
 export const observeAgain = async (
   hostRun: HostRun,
   entries: readonly Entry[],

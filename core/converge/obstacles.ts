@@ -2,19 +2,19 @@ import { type Change, type Resource, type Written, writtenBy } from '../declare/
 import { ProbeError } from '../errors.ts'
 import { escapeField, words } from '../remote/shell.ts'
 
-/** What is at a path that is written, and above it. */
+/** The state of a path that a resource writes, and of its parents. */
 export type Place = Readonly<{
   kind: 'absent' | 'file' | 'symlink' | 'FIFO' | 'directory' | 'socket' | 'device'
-  /** Why even root cannot change what is there; `-`: it can. See `LOCKED`. */
+  /** Why even root cannot change the path, or `-`. See `LOCKED`. */
   own: Lock | '-'
-  /** The same of the nearest thing above it that exists. */
+  /** The same for the nearest existing parent. */
   above: Lock | '-'
-  /** How many directories are missing between the two. */
+  /** The number of missing directories between that parent and the path. */
   missing: number
 }>
 
-// By the shell itself, but for what cannot be changed: to root `[ -w` is false where a file system is read-only or a thing
-// immutable. Source: access(2) and fs/namei.c of Linux; proc_pid_mountinfo(5)
+// Uses only shell builtins, except for locked paths. For root, `[ -w` is false on a read-only file system or an
+// immutable file. Source: access(2) and fs/namei.c of Linux; proc_pid_mountinfo(5)
 const LOOK = `
 nl='
 '
@@ -44,7 +44,7 @@ const pathsOf = (resources: readonly Resource[]): readonly string[] => [
   ...new Set(resources.flatMap(writtenBy).map(({ path }) => path)),
 ]
 
-/** A read-only fragment that looks at every path that these resources write. */
+/** A read-only fragment that inspects every path that these resources write. */
 export const probePlaces = (resources: readonly Resource[]): string => {
   const paths = pathsOf(resources)
   if (paths.length === 0) return ':'
@@ -54,7 +54,7 @@ export const probePlaces = (resources: readonly Resource[]): string => {
   return [LOOK, mounts, ...paths.map((path) => `look ${words([path, escapeField(path)])}`)].join('\n')
 }
 
-/** Understands what `probePlaces` printed: the places that a resource writes, in their order. @throws ProbeError */
+/** Parses the output of `probePlaces`. Returns a lookup of each resource's places, in order. @throws ProbeError */
 export const parsePlaces = (output: string, resources: readonly Resource[]) => {
   const paths = pathsOf(resources)
   const lines = output.split('\n').filter((line) => line !== '')
@@ -73,12 +73,12 @@ const parsePlace = (line: string): Place => {
   return { kind, own, above, missing: Number(missing) }
 }
 
-/** What comes before a resource in the plan of its host. */
+/** The part of a host's plan that precedes a resource. */
 type Before = Readonly<{
   planned: readonly Readonly<{ resource: Resource }>[]
-  /** What was refused already. */
+  /** Resources that were already rejected. */
   refused: readonly Resource[]
-  /** Whether anything changes before it, on any host. */
+  /** Whether any host has an earlier change. */
   earlier: boolean
 }>
 
@@ -88,7 +88,7 @@ export const refuseObstacles = (
   places: readonly Place[],
   { planned, refused, earlier }: Before,
 ): void => {
-  // what is there once something is mounted, nobody has seen yet; and below what was refused all else is its consequence
+  // Skip paths below a planned mount, whose content is unknown, and below a path that was already rejected.
   const mounts = planned.flatMap((one) => writtenBy(one.resource)).filter(({ becomes }) => becomes === 'a mount')
   const hiding = [...mounts, ...refused.flatMap(writtenBy)]
   for (const [index, written] of writtenBy(resource).entries()) {
@@ -112,7 +112,7 @@ const obstacleTo = (
   const fits = isInside || /directory|mount/.test(becomes) ? ['absent', 'directory'] : REPLACED
   if (becomes !== 'nothing' && !fits.includes(kind)) return [`a ${kind} is in its place, and is not replaced`, AWAY]
   const lock = isInside ? '-' : own
-  // a link is always made anew
+  // A symlink is always recreated.
   if (kind !== 'symlink' && changes.every(({ property }) => OWNERSHIP.includes(property)))
     return lock === '-' || lock === 'busy' ? undefined : locked(path, lock)
   if (becomes === 'a mount' && kind === 'directory') return undefined
@@ -121,12 +121,12 @@ const obstacleTo = (
   return missing > 0 && !parents && !earlier ? notMade(upwards(path, 1)) : undefined
 }
 
-/** What a file takes the place of. */
+/** The kinds that a file may replace. */
 const REPLACED = ['absent', 'file', 'symlink', 'FIFO']
 const OWNERSHIP = ['owner', 'group', 'mode']
 const AWAY = 'move it away by hand'
 
-/** What even root is refused: why, and what to do. Source: errno(3) */
+/** Reasons why even root cannot write, each with a hint. Source: errno(3) */
 export const LOCKED = {
   'read-only': [
     'is on a read-only file system',
@@ -146,6 +146,5 @@ const notMade = (path: string): Obstacle => [
   'declare it, or select the role that does (leave out --roles)',
 ]
 
-/** The path so many directories above. */
 const upwards = (path: string, times: number): string =>
   times === 0 ? path || '/' : upwards(path.slice(0, path.lastIndexOf('/')), times - 1)

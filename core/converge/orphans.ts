@@ -8,17 +8,17 @@ import { ProbeError } from '../errors.ts'
 import type { Inventory } from '../inventory/read.ts'
 import { inputFor } from './compile.ts'
 
-/** What Caravan once put on a host, and no role declares there any more. */
+/** A file that Caravan put on a host, but that no role declares there any more. */
 export type Orphan = Readonly<{
   host: string
-  /** Whose it was; undefined: no role of today knows it. */
+  /** The role that declared it. Undefined if no current role does. */
   role: string | undefined
   path: string
 }>
 
 const END = 'that is all'
 
-/** A filter of `sh` that prints the paths of the files that an artifact's stamp names. */
+/** A shell filter that prints the file paths in an artifact's stamp. */
 export const FILES_OF_STAMP = "sed -nE 's#^[0-9]+ [0-9]+ [0-9.]+ [0-9a-f]{64} (/.*)#\\1#p'"
 
 /** Lists what Caravan left on a host: files with its comment, installed artifacts, and cluster marks. */
@@ -29,7 +29,7 @@ cat /var/lib/caravan/artifacts/* 2>/dev/null | ${FILES_OF_STAMP} |
 ls -d ${markPath('')}* 2>/dev/null
 echo '${END}'`
 
-/** What a host has by the answer to `listMarked`, and none of its plays declares. @throws ProbeError */
+/** The paths in the output of `listMarked` that none of the host's plays declares. @throws ProbeError */
 export const orphansIn = (
   output: string,
   plays: readonly Play[],
@@ -52,7 +52,7 @@ export const orphansIn = (
       ),
   ]
   const declared = new Set(own.flatMap((play) => pathsBy(play, true)))
-  // an archive may be declared by the directory that it fills
+  // An archive may be declared by its target directory.
   const left = lines.slice(0, -2).filter((path) => !declared.has(path) && !declared.has(dirname(path)))
   if (left.length === 0) return []
   const others = plays.filter((play) => play.on !== CONTROLLER && !own.includes(play))

@@ -11,10 +11,10 @@ import { lookAhead } from './look-ahead.ts'
 import { observeAgain } from './observe.ts'
 import { makePlan, type Plan, type Planned } from './plan.ts'
 
-/** All plays, one after the other; one that needs a gate that stayed closed is skipped, and named. */
+/** Runs the plays in order. Skips and reports a play that needs a closed gate. */
 export const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput) => {
   const closed = new Set<string>()
-  // the plays that were seen to be right since the last change
+  // Plays that were observed to need nothing since the last change.
   let right: ReadonlySet<number> | undefined
   const perform = async (index: number): Promise<boolean> => {
     right ??= await lookAhead(index, hostRuns, plan, input)
@@ -38,7 +38,7 @@ export const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: 
   return { isVerified: right?.size === input.selected.size }
 }
 
-/** Runs a play on all active hosts, after it observed changed ones again. Returns whether its gate is open. */
+/** Observes changed hosts again, then runs a play on all active hosts. Returns whether its gate is open. */
 const runPlay = async (
   play: number,
   hostRuns: readonly HostRun[],
@@ -77,14 +77,17 @@ const runPlay = async (
   return rollOut(own, { busy, apply, disrupts }, hostRuns, input)
 }
 
-// What is provisional may turn out to need anything.
+// A provisional change may turn out to be disruptive.
 const isDisruptive = ({ kind, resource, changes }: Planned): boolean =>
   kind !== 'wait' && (kind === 'provisional' || !resource.type.nonDisruptive?.(changes))
 
 const ofPlay = (entries: readonly Entry[], play: number): readonly Entry[] =>
   entries.filter((entry) => entry.play === play)
 
-/** After a change or a failure on any host, all candidates for the play's cluster resources observe it again. Returns them. */
+/**
+ * After a change or failure on any host, all candidate owners of cluster resources observe the play again. Returns
+ * these hosts.
+ */
 const assignOwnersAgain = async (
   play: number,
   hostRuns: readonly HostRun[],
@@ -100,7 +103,7 @@ const assignOwnersAgain = async (
     return new Set()
   await eachActive(candidates, input, (hostRun) => observeAgain(hostRun, ofPlay(hostRun.compiled, play), input, play))
   assignOwners(active(hostRuns))
-  // what one host saw is no longer what the plan was made from
+  // The plan is based on older observations.
   for (const hostRun of candidates) hostRun.stale = true
   return new Set(candidates)
 }
@@ -114,7 +117,7 @@ const replan = (hostRun: HostRun, play: number): readonly Planned[] => {
   return own?.planned ?? []
 }
 
-/** Whether the approval covers this change: a yes is for one change, not for all changes of a thing. */
+/** An approval covers one specific change, not every change to that resource. */
 const covers = (approved: Planned | undefined, { kind, changes, resource }: Planned): boolean =>
   approved !== undefined &&
   (approved.kind === 'provisional' ||

@@ -16,7 +16,7 @@ export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInp
     foreign.length === 0 ? [] : [[host, foreign.map((item) => foreignEvent(item, nameOf(item.play)))]],
   )
   const unchanged = Object.fromEntries([...plan].map(([host, own]) => [host, own.unchanged]))
-  // a gate concerns the whole cluster: the plan shows it with the first host
+  // A gate belongs to the whole cluster. The plan lists it under the first host.
   entries[0]?.[1].push(...closedGates(hostRuns, input))
   const foreign = others.length === 0 ? {} : { foreign: Object.fromEntries(others) }
   input.emit({ event: 'plan', hosts: Object.fromEntries(entries), unchanged, ...foreign })
@@ -39,7 +39,7 @@ const foreignEvent = ({ role, resource, changes }: Foreign, play: string): Forei
 
 const withoutDiff = ({ property, from, to }: Change): Change => ({ property, from, to })
 
-/** The error of a change that the last observation found once more. */
+/** The error for a resource that still differs in the final verification. */
 export const notConverged = ({ role, resource, changes, kind }: Planned): CaravanError => {
   const details = { role, resource: describe(resource), at: resource.at }
   if (kind === 'wait') return new WaitError('passed during apply, fails now', details)

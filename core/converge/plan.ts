@@ -5,31 +5,30 @@ import { refuseObstacles } from './obstacles.ts'
 import { type Haves, placesIn } from './probe.ts'
 import { WHY } from './root-alone.ts'
 
-/** What will be done about one resource. `provisional`: it depends on an earlier change, so it may turn out otherwise. */
+/** The plan for one resource. `provisional`: it depends on an earlier change, so the result may differ. */
 export type Planned = Entry &
   Readonly<{
     kind: 'firm' | 'provisional' | 'wait'
     changes: readonly Change[]
     have: unknown
-    /** It is absent now, and an earlier package may install one with other content. */
+    /** The resource is absent now, but an earlier package may install it with other content. */
     mayAppear?: true
   }>
 
-/** Foreign changes of a resource, which stay. */
+/** Foreign changes to a resource that are kept. */
 export type Foreign = Entry & Readonly<{ changes: readonly Change[] }>
 
-/** One host as the planner knows it. */
 export type HostState = Readonly<{ host: string; entries: readonly Entry[]; haves: Haves }>
 
 export type HostPlan = Readonly<{
-  /** In the order of apply; resources that are right are not in it. */
+  /** In apply order. Omits resources that are up to date. */
   planned: readonly Planned[]
   unchanged: number
-  /** Resources with foreign changes, where that stays; they are counted above all the same. */
+  /** Resources with foreign changes that are kept. They also count in `planned` or `unchanged`. */
   foreign: readonly Foreign[]
-  /** Resources without changes, by the answer of a program that an earlier change replaces. */
+  /** Resources that are up to date according to a program that an earlier change replaces. */
   unconfirmed: readonly Entry[]
-  /** What makes this plan impossible. */
+  /** Errors that make this plan impossible. */
   problems: readonly CaravanError[]
 }>
 
@@ -42,14 +41,17 @@ type Progress = {
   unchanged: number
   foreign: Foreign[]
   unconfirmed: Entry[]
-  /** What was planned to change, by identity, in any play so far. */
+  /** The changes planned so far in all plays, by identity. */
   changed: Map<string, readonly Change[]>
-  /** Whether one of these changes replaces a program, and whether one installs files of its own. */
+  /** Whether any of these changes replaces a program, or installs undeclared files. */
   replaces: boolean
   installs: boolean
 }
 
-/** Plans play by play over all hosts, since later plays may need earlier changes. `earlier`: some are made. */
+/**
+ * Plans each play across all hosts, since later plays may need earlier changes. `earlier`: changes were already
+ * applied.
+ */
 export const makePlan = (states: readonly HostState[], earlier = false): Plan => {
   const plays = [...new Set(states.flatMap(({ entries }) => entries.map(({ play }) => play)))].sort((a, b) => a - b)
   const progress = new Map(states.map(({ host }) => [host, newProgress()]))
@@ -101,7 +103,7 @@ const takePlanned = (planned: Planned, progress: Progress): void => {
   progress.installs ||= resource.type.installsFiles?.(changes) === true
 }
 
-/** A resource without changes now may need some when its turn comes. That alone restarts no service. */
+/** An up-to-date resource may need changes after an earlier install. This alone restarts no service. */
 const takeRight = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
   const { type, want } = entry.resource
   const changes = progress.installs ? (type.ifInstalled?.(want) ?? []) : []
@@ -119,7 +121,7 @@ const planEntry = (
 ): Planned | undefined => {
   const { type, want } = entry.resource
   if (Unknown.is(have)) {
-    // only a change of that very directory helps
+    // An untrusted directory is fixed only by a change to that directory.
     const fixed = have.directory === undefined ? earlier : changed.has(pathIdentity(have.directory))
     if (!fixed) throw cannotObserve(entry, have)
     return notYet(entry, `cannot be observed yet: ${have.why}`, have)
@@ -133,7 +135,7 @@ const planEntry = (
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }
   } catch (error) {
-    // a foreign set-up stays foreign, whichever program is asked
+    // Replacing the program does not resolve a foreign set-up.
     if (!replaced || !(error instanceof ProbeError) || error instanceof ForeignError) throw error
     return notYet(
       entry,

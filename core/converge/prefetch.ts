@@ -2,12 +2,12 @@ import { limiter } from '../remote/limiter.ts'
 import { active, type HostRun, type RunInput } from './host-run.ts'
 import type { Plan } from './plan.ts'
 
-/** Seconds. A fragment has a shorter limit of its own. */
+/** Seconds. Each fragment has its own, shorter timeout. */
 const TIMEOUT = 3600
 
 /**
- * Starts the downloads of an approved plan beside its plays, one at a time on each host. Nothing waits for them here, and
- * failures are ignored: an apply fetches whatever is missing, and reports the error.
+ * Starts an approved plan's downloads in the background, one at a time per host. Failures are ignored: the apply
+ * fetches anything that is missing, and reports the error.
  */
 export const startPrefetch = (hostRuns: readonly HostRun[], plan: Plan, { forks, stop }: RunInput): void => {
   const limit = limiter(forks)

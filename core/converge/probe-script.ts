@@ -11,7 +11,7 @@ export const batchesOf = (resources: readonly Resource[]): readonly Batch[] => {
   return [...byType].map(([type, batch]) => ({ type: type as ResourceType<unknown, unknown>, resources: batch }))
 }
 
-/** An apply that outlived its controller holds the lock: what is observed before it ends would be stale. `patience`: seconds. */
+/** Waits for an apply that outlived its controller, or the probe would be stale. `patience` is in seconds. */
 const waitForApply = `
 if [ -e /run/caravan/lock ]; then
   exec 9</run/caravan/lock
@@ -19,7 +19,7 @@ if [ -e /run/caravan/lock ]; then
   exec 9<&-
 fi`
 
-/** The names of the script's frames. One more frame follows, with their times. */
+/** The names of the script's frames. One extra frame holds their timings. */
 export const frameNames = (batches: readonly Batch[]): readonly string[] => [
   'facts',
   ...batches.map(({ type }) => type.name),
@@ -30,8 +30,8 @@ export const frameNames = (batches: readonly Batch[]): readonly string[] => [
 const laneOf = (batch: Batch | undefined): number => (batch?.type.asksProgram ? 2 : batch?.type.waits ? 1 : 0)
 
 /**
- * One read-only script that prints the facts and observes all resources. Three lanes run at once: the host's own state,
- * checks, and questions to programs. Pipes keep their output in order, so no temporary file is needed.
+ * One read-only script that prints the facts and observes all resources. Three lanes run in parallel: host state,
+ * waits, and queries to programs. Pipes keep their output in order, so no temporary file is needed.
  */
 export const probeScript = (nonce: string, facts: string, batches: readonly Batch[]): string => {
   const all = batches.flatMap(({ resources }) => resources)
@@ -51,7 +51,7 @@ caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} o
   return [prelude(nonce), waitForApply, waitForDeadMen, timers, lanes].join('\n')
 }
 
-/** The seconds of each frame by its name, from the last frame's output. The host's clock has steps of 10 ms. */
+/** Parses the last frame into seconds per frame name. The host's clock has a resolution of 10 ms. */
 export const parseTimes = (output: string, names: readonly string[]): Readonly<Record<string, number>> =>
   Object.fromEntries(
     [...output.matchAll(/^(\d+) (\d{1,12}\.\d\d) (\d{1,12}\.\d\d)$/gm)].flatMap(([, index, from, to]) => {

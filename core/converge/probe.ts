@@ -13,7 +13,6 @@ export type Haves = ReadonlyMap<string, unknown>
 
 const placesIdentity = (identity: string): string => `places of ${identity}`
 
-/** The places that a resource writes, as they were when it was observed. */
 export const placesIn = (haves: Haves, identity: string): readonly Place[] =>
   (haves.get(placesIdentity(identity)) as readonly Place[] | undefined) ?? []
 
@@ -33,7 +32,7 @@ export const probe = async (host: Host, transport: Transport, resources: readonl
   return { observed, vitals: vitalsOf(observed, sent, arrived), parts, haves: havesIn(frames, batches, result) }
 }
 
-/** The same without the facts, which a run reads only at its start. */
+/** Like `probe`, without the facts. A run reads those only at its start. */
 export const probeAgain = async (
   host: Host,
   transport: Transport,
@@ -78,7 +77,7 @@ const send = async (host: Host, transport: Transport, facts: string, batches: re
 
 const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], result: ScriptResult): Haves => {
   const directories = completed(frames.get(batches.length + 1), 'directories', result.stderr)
-  // in the order in which the script asked
+  // Same order as in the script.
   const asked = batches.flatMap(({ resources: batch }) => batch)
   const refused = parseDirectories(directories, asked)
   const placesOf = parsePlaces(completed(frames.get(batches.length + 2), 'paths', result.stderr), asked)
@@ -94,7 +93,7 @@ const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], 
   return haves
 }
 
-/** Seconds without a word after which a probe hangs, once it has begun; before that an apply may be at work, or a switch. */
+/** Timeouts in seconds without output. Before its first output, a probe may wait for an apply or a dead-man switch. */
 const SILENCE = { before: 420, after: 120 }
 
 const watchSilence = () => {

@@ -5,11 +5,12 @@ import { words } from '../remote/shell.ts'
 export const WHY = 'root writes only where nobody else can put a link'
 
 /**
- * Root writes only where nobody else can put a link on the way: who can change a directory decides where the paths below
- * it lead. The shell functions are there for every fragment that is applied.
+ * Root writes only to paths where no other user can insert a link: a user who can change a directory controls the paths
+ * below it. Every apply fragment can use these shell functions.
  *
- * `others DIRECTORY…` prints a line for each: `-`, or the first place on the way that others can change, and who. Every
- * directory counts, and all that links lead through. A sticky one, such as /tmp, is harmless above a directory of root's.
+ * `others DIRECTORY…` prints one line per directory: `-`, or the first path component that another user can change, and
+ * that user. It checks every component, also through links. A sticky directory such as /tmp is safe above a root-owned
+ * one.
  * `only_root DIRECTORY…` fails with that line. Source: namei(1), path_resolution(7), inode(7)
  */
 export const ROOT_ALONE = `
@@ -60,10 +61,10 @@ only_root() (
 const directoriesOf = (resource: Resource): readonly string[] =>
   writtenBy(resource).map(({ path }) => parentOf(path) || '/')
 
-/** Without a final `/`: of `/etc` it is empty. */
+/** Has no trailing `/`, so the parent of `/etc` is ''. */
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))
 
-/** What root would write below a directory that the same run gives to others. */
+/** Conflicts for paths that root would write below a directory that the same run opens to other users. */
 export const misplaced = (
   host: string,
   entries: readonly Readonly<{ resource: Resource }>[],
@@ -84,19 +85,19 @@ const upwards = (path: string): readonly string[] => (path === '' ? [] : [path, 
 
 const allOf = (resources: readonly Resource[]): readonly string[] => [...new Set(resources.flatMap(directoriesOf))]
 
-/** What the fragment of a resource begins with. */
+/** The check at the start of a resource's fragment. */
 export const onlyRoot = (resource: Resource): string => {
   const directories = directoriesOf(resource)
   return directories.length === 0 ? '' : `only_root ${words(directories)}\n`
 }
 
-/** A read-only fragment that looks at the directories of all these resources, in one process. */
+/** A read-only fragment that checks the directories of all these resources in one process. */
 export const probeDirectories = (resources: readonly Resource[]): string => {
   const all = allOf(resources)
   return all.length === 0 ? ':' : `${ROOT_ALONE}\nothers ${words(all)}`
 }
 
-/** Why a resource's path cannot be trusted; undefined: it can. @throws ProbeError */
+/** Returns a lookup of why a resource's path is untrusted (undefined if it is trusted). @throws ProbeError */
 export const parseDirectories = (output: string, resources: readonly Resource[]) => {
   const all = allOf(resources)
   const lines = output.split('\n').filter((line) => line !== '')

@@ -1,8 +1,8 @@
 /**
- * A run, phase by phase. Each works on every host (host-run.ts) and hands its result on in the `HostRun`.
+ * A run, phase by phase. Each phase works on every host (host-run.ts) and stores its result in the `HostRun`.
  *
  * 1. observe: observe.ts connects, compile.ts asks the roles for resources, probe.ts reads them in one round trip.
- * 2. plan:    plan.ts compares, judge.ts asks programs, losses.ts and plan-event.ts report.
+ * 2. plan:    plan.ts compares, judge.ts validates content, losses.ts and plan-event.ts report.
  * 3. ask:     `approve` shows the plan to a person. `--check` ends here.
  * 4. lease:   leases.ts keeps other runs away.
  * 5. apply:   perform.ts runs play by play, cluster/rollout.ts picks the next hosts, apply.ts sends the script.
@@ -30,10 +30,10 @@ import { startPrefetch } from './prefetch.ts'
 /** 0 converged, 1 failed, 2 drift under `--check`. */
 export type Exit = 0 | 1 | 2
 
-/** Never throws for what a host did wrong: events and the exit status report that. */
+/** Never throws for a host's failure: events and the exit status report it. */
 export const run = async (asked: RunInput): Promise<Exit> => {
   const began = Date.now()
-  // the time that a person takes to answer does not count
+  // Time spent at a prompt does not count.
   let thinking = 0
   const approve: RunInput['approve'] = async (question) => {
     const since = Date.now()
@@ -76,14 +76,14 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   const plan = planFor(active(hostRuns))
   for (const hostRun of active(hostRuns)) takePlan(hostRun, plan, input)
   if (!hasChanges(plan)) await Promise.all(clustersOf(active(hostRuns), input).map(awaitElection))
-  // beside the plan, before the question
+  // Shown with the plan, before the approval prompt.
   await reportPlannedLosses(hostRuns, plan, input)
   await judgePlanned(hostRuns, plan, input)
   emitPlan(plan, hostRuns, input)
   const failed = () => active(hostRuns).length < hostRuns.length
   const drift = hasChanges(plan) || hasWaits(plan) || closedGates(hostRuns, input).length > 0
   if (input.check) return failed() ? 1 : drift ? 2 : 0
-  // a person must settle a foreign set-up before anything is changed, also on other hosts
+  // The user must resolve a foreign set-up before any host is changed.
   if (hostRuns.some(({ failures }) => failures.some((error) => error instanceof ForeignError))) return 1
   if (input.together && failed()) return 1
   if (!drift && clustersOf(hostRuns, input).every((cluster) => unmarked(cluster).length === 0)) return failed() ? 1 : 0
@@ -101,7 +101,10 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   return failed() ? 1 : 0
 }
 
-/** What a cluster did since its play, or what was wrong with a server that the play left alone, is waited for at the end. */
+/**
+ * Checks the gates again at the end: a cluster may have changed since its play, or an unchanged server may be
+ * unhealthy.
+ */
 const awaitClusters = async (hostRuns: readonly HostRun[], input: RunInput): Promise<void> => {
   for (const { play } of clustersOf(hostRuns, input)) await waitAtGate(play, hostRuns, input)
 }
@@ -126,7 +129,7 @@ const takePlan = (hostRun: HostRun, plan: Plan, { emit }: RunInput): void => {
   for (const problem of own?.problems ?? []) leaveRun(hostRun, problem, emit)
 }
 
-/** Everything that was selected on the hosts that were touched, once more: nothing may differ. */
+/** Observes all selected resources on the changed hosts again. Nothing may differ. */
 const verify = (hostRuns: readonly HostRun[], input: RunInput): Promise<void> =>
   eachActive(
     hostRuns.filter(({ touched }) => touched),

@@ -2,57 +2,57 @@ import type { Secrets } from '../secrets/handles.ts'
 import type { Secret } from '../secrets/secret.ts'
 import type { Host } from './host.ts'
 
-/** One who belongs to a cluster, or did: a server, and in Consul any agent. */
+/** A current or former cluster member: a server, or in Consul any agent. */
 export type Member = Readonly<{
-  /** As the program reports it, which may add a region. */
+  /** The name that the program reports. It may include a region. */
   name: string
   /** Its private address. */
   address: string
-  /** failed: it is gone, and nobody said that it has left. */
+  /** `failed`: the member is unreachable and has not announced that it left. */
   state: 'alive' | 'failed' | 'left'
 }>
 
-/** What one server says of its part in a cluster. A server that does not answer is neither of the three. */
+/** A server's own report of its cluster state. All three flags are false if the server does not respond. */
 export type ServerHealth = Readonly<{
-  /** It runs, and takes part. */
+  /** The server is running and takes part in the cluster. */
   healthy: boolean
   leader: boolean
   voter: boolean
-  /** The private addresses of all voters, as this server knows them; undefined: it does not say. */
+  /** The private addresses of all voters, according to this server. Undefined if it does not report them. */
   voters?: readonly string[] | undefined
-  /** All whom this server knows; undefined: it does not say. */
+  /** All members, according to this server. Undefined if it does not report them. */
   members?: readonly Member[] | undefined
 }>
 
-/** A cluster that a role forms of the hosts of its play: how healthy its servers are, and how leadership is handed over. */
+/** The cluster that a play's hosts form: how to check its servers' health and how to transfer leadership. */
 export type ClusterRole = Readonly<{
-  /** Names the mark of an established cluster, such as `consul`. */
+  /** The name in the mark of an established cluster, such as `consul`. */
   name: string
-  /** The unit that runs a server. It is stopped before its host goes away. */
+  /** The server's systemd unit. It is stopped before its host goes offline. */
   unit?: string
-  /** A file that only Caravan writes. A server without it and without the mark was set up by others. */
+  /** A file that only Caravan writes. A server that has neither this file nor the mark is foreign. */
   sign?: string
   /** A read-only `sh` fragment that prints the server's health. Slow programs run under `timeout`. */
   observe: (host: Host, secrets: Secrets) => string | Secret
-  /** Understands what it printed; whatever makes no sense is a server that does not answer. */
+  /** Parses the output of `observe`. Invalid output counts as a server that does not respond. */
   parse: (output: string, host: Host) => ServerHealth
-  /** A fragment that makes the leader hand over, run on the leader before it is disrupted. */
+  /** A fragment that transfers the leadership. It runs on the leader before a disruption. */
   handOver?: (host: Host, secrets: Secrets) => string | Secret
-  /** A fragment that prints a snapshot of all that the cluster keeps, as a gzip file. */
+  /** A fragment that prints a gzipped snapshot of the cluster's whole state. */
   snapshot?: (host: Host, secrets: Secrets) => Secret
-  /** What runs in the cluster and stops working with a newer release of it. */
+  /** Things in the cluster that stop working with a newer release. */
   incompatible?: Readonly<{
-    /** A fragment that prints the names, one a line; undefined: everything works after this step. */
+    /** A fragment that prints their names, one per line. Undefined if this upgrade breaks nothing. */
     list: (secrets: Secrets, from: string, to: string) => Secret | undefined
     /** The problem. The names follow it. */
     message: string
-    /** What a person does about it. */
+    /** How to fix the problem. */
     hint: string
   }>
-  /** The command that removes a voter which is gone for good, by its private address. For people. */
+  /** The command that removes a permanently lost voter, by private address. It is shown to the user. */
   removeVoter?: (address: string) => string
-  /** The command that lets the cluster forget a member which has failed, by its name. For people. */
+  /** The command that removes a failed member, by name. It is shown to the user. */
   forgetMember?: (name: string) => string
-  /** Seconds that a gate waits until it gives up. */
+  /** The gate's timeout, in seconds. */
   within: number
 }>

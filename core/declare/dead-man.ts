@@ -1,21 +1,21 @@
 import { DeclarationError } from '../errors.ts'
 import { amended } from './amended.ts'
 
-/** Undoes a change that may lock us out, unless a new connection confirms it in time. */
+/** Undoes a change that may lock Caravan out, unless a new connection confirms it in time. */
 export type DeadMan = Readonly<{
   /** A short name, such as `netplan`; letters, digits and dashes. */
   name: string
-  /** A fragment that keeps what the change will overwrite; its working directory is private, and empty at first. */
+  /** A fragment that saves the state before the change. It starts in a private, empty directory. */
   save: string
-  /** A fragment that puts it back and makes it effective; its working directory is the same. */
+  /** A fragment that restores and activates the saved state. It runs in the same directory. */
   restore: string
-  /** A fragment that lets the change outlast a reboot; it runs once a new connection has confirmed it. Default: none. */
+  /** A fragment that makes the change survive a reboot. It runs after a new connection confirms it. Default: none. */
   keep?: string
   /** Seconds until the change is undone unless a new connection confirms it. Default 60. */
   within?: number
 }>
 
-/** These resources are changed under a dead-man switch, together. @throws DeclarationError */
+/** Changes these resources together under a dead-man switch. @throws DeclarationError */
 export const underDeadMan = <Resource extends object>(
   deadMan: DeadMan,
   ...resources: readonly Resource[]

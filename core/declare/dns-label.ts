@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** One part of a DNS name, as hosts and services are called. Source: RFC 1123, 2.1 */
+/** Schema for one label of a DNS name, as used for hosts and services. Source: RFC 1123, 2.1 */
 export const dnsLabel = z
   .string()
   .regex(

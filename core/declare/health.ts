@@ -4,41 +4,41 @@ import type { Cluster, Host } from './host.ts'
 import type { Port } from './ports.ts'
 import type { ImageOf } from './providers.ts'
 
-/** One question that a host is asked about how it does. It changes nothing there. */
+/** A read-only health check that runs on a host. */
 export type HealthCheck = Readonly<{
   /** Such as `has a leader`. */
   name: string
-  /** For `sh`, as root; what it prints is the answer. A secret one is never shown, but for its name. */
+  /** A `sh` script that runs as root. Its output is the answer. For a secret script, only the check's name is shown. */
   ask: string | Secret
-  /** Extracts what `judge` and people get. When it throws, the check fails. Default: the text itself. */
+  /** Extracts the answer for `judge` and for display. The check fails if it throws. Default: the whole output. */
   read?: (text: string) => string
-  /** Seconds that it has. Default 10. */
+  /** Timeout in seconds. Default 10. */
   within?: number
-  /** What a good answer is, for people: `the address of a server`. */
+  /** Describes a good answer to the user, such as `the address of a server`. */
   expect: string
   /**
-   * What is wrong where the answer is not well, such as `Consul has no leader`. It may be made from the answer. Default: the
-   * names of the role and the check, and the answer.
+   * The message for a failed check, such as `Consul has no leader`, or a function of the answer. Default: the role's
+   * name, the check's name and the answer.
    */
   problem?: string | ((answer: string) => string)
   /**
-   * The playbook that fixes it, with its arguments: `['exec', '--limit', 'HOSTS', 'apt-get clean']`. `HOSTS` stands for the hosts
-   * where the check failed. Default: `site`, where the host is not as declared.
+   * The playbook that fixes the problem, with its arguments: `['exec', '--limit', 'HOSTS', 'apt-get clean']`.
+   * `HOSTS` stands for the hosts where the check failed. Default: `site`, if the host is not as declared.
    */
   remedy?: readonly [playbook: string, ...words: readonly string[]]
-  /** True: it also fails where another host is off or broken. Default false. */
+  /** True: the check also fails if another host is down or broken. Default false. */
   ofOthers?: boolean
   /** True: a failure cuts the host off from the cluster, which explains failures on every host. Default false. */
   isolates?: boolean
-  /** `answer` is without white space at its ends; `status` is the exit status of `ask`. */
+  /** Returns whether the check passes. `answer` is trimmed. `status` is the exit status of `ask`. */
   judge: (answer: string, status: number) => boolean
-  /** The answers of all hosts must be one and the same. Default false. */
+  /** True: all hosts must return the same answer. Default false. */
   same?: boolean
-  /** Takes long, or starts something: only with `--deep`. Default false. */
+  /** True: the check is slow or starts something, so it runs only with `--deep`. Default false. */
   deep?: boolean
 }>
 
-/** What a role's checks are made from. */
+/** The input for a role's health checks. */
 export type HealthInput<Vars> = Readonly<{
   host: Host
   hosts: readonly Host[]
@@ -46,7 +46,7 @@ export type HealthInput<Vars> = Readonly<{
   vars: Vars
   /** The ports of a host, from all roles of the playbook. */
   portsOf: (host: Host) => readonly Port[]
-  /** Of those that the role declared. */
+  /** The secrets that the role declared. */
   secrets: Secrets
   image: ImageOf
 }>

@@ -1,8 +1,8 @@
 import type { People } from './people.ts'
 
-/** What a host says about itself. Facts shape that host's own resources; they never reach another host's. */
+/** Facts that a host reports about itself. They affect only that host's own resources. */
 export type Facts = Readonly<{
-  /** Debian's name of the architecture: `amd64`, `arm64`. */
+  /** Debian's name for the architecture: `amd64`, `arm64`. */
   arch: string
   /** From /etc/os-release: `debian`, `ubuntu`; `12`, `22.04`; `bookworm`, `jammy`. */
   os: Readonly<{ id: string; version: string; codename: string }>
@@ -11,81 +11,83 @@ export type Facts = Readonly<{
   /** The major version of systemd. */
   systemd: number
   cpus: number
-  /** Whether the kernel knows how fast they are; that of virtual arm64 machines does not. */
+  /** Whether the kernel reports the CPU speed. On virtual arm64 machines it does not. */
   cpuSpeed: boolean
   /** MiB of memory. */
   memory: number
-  /** 1 or 2. */
+  /** The cgroup version. */
   cgroup: 1 | 2
   /** Whether systemd-resolved is installed. */
   resolved: boolean
-  /** Whether cloud-init writes /etc/hosts anew at each boot, from its template. */
+  /** Whether cloud-init rewrites /etc/hosts from its template at each boot. */
   hostsTemplate: boolean
-  /** The interface that holds the host's private address, and its MTU in bytes; undefined where no interface has it. */
+  /** The interface with the host's private address, and its MTU in bytes. Undefined if no interface has it. */
   privateInterface: string | undefined
   privateMtu: number | undefined
-  /** The interface of the default route, that of IPv4 where there are two. */
+  /** The interface of the default route. IPv4 takes precedence over IPv6. */
   publicInterface: string | undefined
-  /** Whether its only default route is one of IPv6. */
+  /** Whether the host has a default route only for IPv6. */
   ipv6Only: boolean
-  /** The port on which sshd took our connection; undefined where there is none. */
+  /** The port on which sshd accepted Caravan's connection. Undefined without SSH. */
   sshPort?: number | undefined
 }>
 
-/** One machine of the inventory, without facts: what roles may know of other hosts. */
+/** An inventory host without its facts. Roles see other hosts in this form. */
 export type Host = Readonly<{
   name: string
-  /** The SSH destination: an address, a name, or an alias of the person's ssh configuration. */
+  /** The SSH destination: an address, a name, or an alias from the user's ssh configuration. */
   address: string
   privateIp: string
-  /** The host's place in a stateful job; given once and never renumbered. */
+  /** The host's position in a stateful job. It is assigned once and never changes. */
   slot: number | undefined
   groups: readonly string[]
   ssh: SshSettings
-  /** Vars per role, merged: all < group < host < command line. Those of the playbook's roles are checked, with defaults. */
+  /**
+   * Vars per role, merged: all < group < host < command line. The playbook's roles get validated vars with defaults.
+   */
   vars: Readonly<Record<string, Readonly<Record<string, unknown>>>>
 }>
 
-/** How a host is reached. What is undefined is left to the person's own ssh configuration. */
+/** How to reach a host. Undefined settings come from the user's ssh configuration. */
 export type SshSettings = Readonly<{
   user: string | undefined
   port: number | undefined
-  /** Absolute. */
+  /** An absolute path. */
   identityFile: string | undefined
   /** Public host keys as in a known_hosts line without the names, such as `ssh-ed25519 AAAA…`; empty: not pinned. */
   hostKeys: readonly string[]
-  /** Absolute path of a file (0600) whose first line is the password of sudo, for people without a terminal. */
+  /** Absolute path of a file (0600) whose first line is the sudo password, for runs without a terminal. */
   sudoPasswordFile: string | undefined
 }>
 
 /** A host with its facts, as its own roles see it. */
 export type HostWithFacts = Host & Readonly<{ facts: Facts }>
 
-/** What holds for the whole cluster. */
+/** Settings for the whole cluster. */
 export type Cluster = Readonly<{
   name: string
   /** A DNS label. */
   datacenter: string
   /** The private network, such as `10.33.0.0/16`. */
   network: string
-  /** Where pages and APIs listen: privately, or also publicly for the management addresses of a firewall. */
+  /** Where web UIs and APIs listen: privately, or also publicly for the firewall's management addresses. */
   expose: 'private' | 'management'
-  /** From where people manage the cluster: addresses and networks, as `isNetwork` takes them. */
+  /** The addresses and networks from which people manage the cluster, in the format of `isNetwork`. */
   management?: readonly string[] | undefined
-  /** What guards the public addresses: `external` is a firewall that Caravan leaves alone. */
+  /** The firewall for the public addresses. Caravan does not manage an `external` one. */
   firewall?: 'external' | 'hetzner' | undefined
   /** Names of warnings that are not shown, such as `cgroups`. */
   acceptWarnings?: readonly string[] | undefined
   /** Days after which `status` warns that a secret needs rotation; default 365. */
   rotateAfter?: number | undefined
-  /** The section `people` of the inventory. */
+  /** The inventory's `people` section. */
   people?: People
 }>
 
-/** The name under which plays address this computer: for resources behind a vendor's API. No host may have it. */
+/** The name of this computer in plays, for resources behind a vendor's API. No host may have this name. */
 export const CONTROLLER = 'controller'
 
-/** This computer, as a host that is never connected to. */
+/** This computer as a host. Caravan never connects to it. */
 export const controllerHost: Host = Object.freeze({
   name: CONTROLLER,
   address: 'localhost',

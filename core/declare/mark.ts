@@ -1,2 +1,2 @@
-/** The file that a server carries once its cluster has worked. */
+/** The path of the mark, a file that a server gets once its cluster has been healthy. */
 export const markPath = (cluster: string): string => `/var/lib/caravan/established-${cluster}`

@@ -11,7 +11,7 @@ const bitsOf = (address: string): string => {
 
 const binary = (width: number) => (number: string) => Number(number).toString(2).padStart(width, '0')
 
-// a URL writes IPv6 as RFC 5952 wants it. Source: url.spec.whatwg.org, "IPv6 serializer"
+// URLs format IPv6 addresses according to RFC 5952. Source: url.spec.whatwg.org, "IPv6 serializer"
 const canonical = (address: string): string =>
   isIP(address) === 6 ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address
 
@@ -20,20 +20,20 @@ const parts = (network: string): readonly [address: string, bits: number] => {
   return [address, Number(bits ?? (isIP(address) === 6 ? 128 : 32))]
 }
 
-/** An address or a network in the one form in which they are compared: `203.0.113.4/32`, `2001:db8::/32`. */
+/** The canonical form of an address or network, for comparisons: `203.0.113.4/32`, `2001:db8::/32`. */
 export const networkOf = (text: string): string => {
   const [address, bits] = parts(text)
   return `${canonical(address)}/${bits}`
 }
 
-/** Whether the text is an address, or a network that begins with its own first address. */
+/** Whether the text is an IP address, or a CIDR network with no host bits set. */
 export const isNetwork = (text: string): boolean => {
   if (!/^[\da-fA-F.:]+(\/(0|[1-9]\d{0,2}))?$/.test(text)) return false
   const [address, bits] = parts(text)
   return isIP(address) !== 0 && bits <= bitsOf(address).length && !bitsOf(address).slice(bits).includes('1')
 }
 
-/** Whether one of the networks holds the address. */
+/** Whether any of the networks contains the address. */
 export const isWithin = (address: string, networks: readonly string[]): boolean => {
   const list = new BlockList()
   for (const network of networks) {
@@ -43,7 +43,7 @@ export const isWithin = (address: string, networks: readonly string[]): boolean 
   return list.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')
 }
 
-/** The first address of the IPv4 network of so many bits that holds the address. */
+/** The first address of the IPv4 network that contains `address` and has the prefix length `bits`. */
 export const firstAddress = (address: string, bits: number): string =>
   address
     .split('.')

@@ -4,15 +4,15 @@ import type { Resource } from './resource.ts'
 import { defineRole, type Role, type RoleInput, type RoleOptions } from './role.ts'
 
 /**
- * Whether these vars enable an optional role. A project may have its own role of that name, with its own `enabled`.
- * Only vars that this schema has checked and completed count.
+ * Whether these vars enable an optional role. Only vars that this schema has validated and completed count, because a
+ * project may have its own role with the same name and its own `enabled`.
  */
 export const isEnabled = (schema: z.ZodType, vars: unknown): boolean =>
   (vars as { enabled?: unknown } | undefined)?.enabled === true && isDeepStrictEqual(schema.safeParse(vars).data, vars)
 
 type Options<Vars> = Pick<RoleOptions<Vars>, 'health' | 'ports' | 'propose' | 'builtOn' | 'secrets' | 'reads'> &
   Readonly<{
-    /** Removes what the role left while it was enabled. */
+    /** Removes the things that the role set up while it was enabled. */
     off: (input: Omit<RoleInput<Vars>, 'vars'>) => readonly Resource[]
   }>
 

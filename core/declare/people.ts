@@ -5,7 +5,7 @@ export type Person = Readonly<{
   access: 'admin' | 'reader'
   /** Public SSH keys, as in `id_ed25519.pub`. */
   keys: readonly string[]
-  /** The age recipient, `age1…`. Of admins only. */
+  /** The age recipient, `age1…`. Only for admins. */
   age?: string | undefined
 }>
 
@@ -20,9 +20,9 @@ export const fingerprintOf = (key: string): string => {
   return `SHA256:${createHash('sha256').update(blob).digest('base64').replace(/=+$/, '')}`
 }
 
-/** Tokens with this prefix belong to people of the inventory. */
+/** Tokens with this prefix belong to people in the inventory. */
 export const TOKEN_PREFIX = 'caravan-person '
 
-/** The name changes with the keys: a lost laptop held the tokens too. */
+/** The name changes with the keys, because a lost laptop holds the tokens too. */
 export const tokenNameOf = (name: string, { keys }: Person): string =>
   `${TOKEN_PREFIX}${name} ${createHash('sha256').update(keys.map(bareKey).sort().join()).digest('hex').slice(0, 8)}`

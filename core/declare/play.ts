@@ -8,23 +8,25 @@ export type Play = Readonly<{
   role: Role
   /** A group or host of the inventory, or `controller`; `all` by default. */
   on: string
-  /** A group or host that is left out of `on`; a play that is left without hosts by it has nothing to do. */
+  /** A group or host to exclude from `on`. If no hosts remain, the play does nothing. */
   except: string | undefined
-  /** Changes hosts one at a time where a program may end. An established cluster always does. */
+  /** True: applies disruptive changes one host at a time. An established cluster always does this. */
   serial: boolean
-  /** The cluster that the hosts of the play form; it has a gate, and its servers are disrupted only while the quorum allows it. */
+  /**
+   * The cluster that the play's hosts form. It has a gate, and servers are disrupted only while the quorum allows it.
+   */
   cluster: ClusterRole | undefined
-  /** Of a play on `controller`: whether this cluster has it. Default: it does. */
+  /** For a play on `controller`: whether the play applies to this cluster. Default: always. */
   where: (cluster: Cluster) => boolean
-  /** True: it lets others reach the public ports of roles. It is selected together with each role that has some. */
+  /** True: the play opens the public ports of roles. It is selected together with any role that has such ports. */
   guards: boolean
-  /** Roles whose failed gate keeps this play from beginning. */
+  /** Roles whose gates must be open before this play starts. */
   needs: readonly string[]
-  /** True: `teardown` leaves it, because people log in with it. */
+  /** True: `teardown` keeps the role, because people need it to log in. */
   permanent?: boolean
 }>
 
-/** What may be said of a play. */
+/** The options of `play`. */
 export type PlayOptions = Partial<
   Pick<Play, 'on' | 'except' | 'serial' | 'cluster' | 'where' | 'guards' | 'needs' | 'permanent'>
 >
@@ -45,26 +47,26 @@ export const play = (role: Role, options: PlayOptions = {}): Play =>
 
 type WithHosts = Readonly<{ hosts: readonly Host[] }>
 
-/** The hosts that a play is for, in inventory order. */
+/** A play's hosts, in inventory order. */
 export const hostsOfPlay = ({ on, except }: Play, inventory: WithHosts): readonly Host[] => {
   const left = except === undefined ? [] : hostsNamed(except, inventory)
   return hostsNamed(on, inventory).filter((host) => !left.includes(host))
 }
 
-/** The plays that include a host. The inventory is searched once, and not for each play. */
+/** The plays that include a host. Searches the inventory once, not once per play. */
 export const playsOfHost = (plays: readonly Play[], host: Host, inventory: WithHosts): readonly Play[] => {
   const isIt = ({ name }: Host) => name === host.name
   const hosts = inventory.hosts.filter(isIt)
   return plays.filter((play) => hostsOfPlay(play, { hosts }).some(isIt))
 }
 
-/** The hosts that a name stands for in a play: those of a group, one host, all, or this computer. */
+/** Resolves a name in a play: a group, a host, `all` or `controller`. */
 export const hostsNamed = (on: string, { hosts }: WithHosts): readonly Host[] =>
   on === CONTROLLER
     ? [controllerHost]
     : hosts.filter(({ name, groups }) => on === 'all' || name === on || groups.includes(on))
 
-/** The ports of a host, from the roles of these plays, whichever of them are selected. */
+/** A host's ports from the roles of all these plays, selected or not. */
 export const portsIn =
   (plays: readonly Play[], inventory: WithHosts & Readonly<{ cluster: Cluster }>) =>
   (host: Host): readonly Port[] => {

@@ -1,11 +1,11 @@
-/** A port on which a role listens for other machines. Roles declare it once, and firewalls are made from it. */
+/** A port on which a role listens for other machines. Firewall rules are generated from these declarations. */
 export type Port = Readonly<{
   /** A number, or a range such as `20000-32000`. */
   port: number | `${number}-${number}`
-  /** True: also by UDP. Default: TCP alone. */
+  /** True: UDP as well. Default: only TCP. */
   udp?: true
-  /** What listens there, for people, such as `gossip of Consul`. */
+  /** A description of the listener, such as `Consul gossip`. */
   what: string
-  /** Who may reach it: the cluster alone, the private network, the management addresses, or everybody. */
+  /** The allowed sources: the cluster, the private network, the management addresses, or everybody. */
   for: 'cluster' | 'network' | 'management' | 'everybody'
 }>

@@ -1,18 +1,18 @@
 import { z } from 'zod'
 import { VERSION } from './version.ts'
 
-/** What roles may install; `versions.yaml` says where each comes from. */
+/** The products that roles can install. `versions.yaml` lists their sources. */
 export const PRODUCTS = ['nomad', 'consul', 'cni-plugins', 'coredns', 'dataplaneapi'] as const
 export type Product = (typeof PRODUCTS)[number]
 
-/** What jobs bring as images, whose tags are versions. */
+/** Programs that jobs run as images, with the version as the tag. */
 export const IMAGES = ['crate'] as const
 
-/** All that has a version in `versions.yaml`. */
+/** All programs that have a version in `versions.yaml`. */
 export const PROGRAMS = [...PRODUCTS, ...IMAGES] as const
 export type Program = (typeof PROGRAMS)[number]
 
-/** The programs whose release no vars of a role name: the inventory or its set decides. */
+/** The programs whose version no role var sets. The inventory or its version set decides. */
 export const undecidedIn = (
   pins: Readonly<Partial<Record<Product, string | undefined>>>,
   images: readonly string[] = [],
@@ -33,19 +33,18 @@ export const dataPlaneApiFor = (haproxy: string): string | undefined =>
   DATA_PLANE_APIS[/^(?:\d+:)?(\d+\.\d+)(?!\d)/.exec(haproxy)?.[1] ?? '']
 
 /**
- * The releases that hosts run where nobody named a version. They stay until somebody asks for newer ones. The Data Plane API
- * of hosts with HAProxy 3 is another one.
+ * Programs without an explicit version keep their release until the user asks for a newer one. Hosts with HAProxy 3
+ * need a separate Data Plane API release.
  */
 export const KEPT = [...PROGRAMS, 'dataplaneapi-3'] as const
 export type Kept = Readonly<Partial<Record<(typeof KEPT)[number], string | undefined>>>
 
-/** The sets of versions of `versions.yaml`. */
+/** The version sets in `versions.yaml`. */
 export const SETS = ['current', 'open-source', 'seed'] as const
 
-/** The set of an inventory that names none. */
 export const DEFAULT_SET: (typeof SETS)[number] = 'current'
 
-/** Who signs products. */
+/** Publishers that sign their products. */
 export const SIGNERS = ['hashicorp'] as const
 
 export const versionSchema = z
@@ -63,12 +62,12 @@ export const fingerprintSchema = z
     'must be the fingerprint of an OpenPGP key: 40 hexadecimal digits; a short key id can be forged',
   )
 
-/** One of them, or several of which each is trusted. */
+/** One fingerprint, or a list in which each is trusted. */
 export const fingerprintsSchema = z.union([fingerprintSchema, z.array(fingerprintSchema).min(1)])
 
 /** The same schema for each of these names. */
 export const forEach = <Name extends string, Schema extends z.ZodType>(names: readonly Name[], schema: Schema) =>
   Object.fromEntries(names.map((name) => [name, schema])) as Record<Name, Schema>
 
-/** Bytes that a download may have, unless something else is said. Nomad and Consul have 50 to 120 MB. */
+/** Default size limit for a download, in bytes. Nomad and Consul are 50 to 120 MB. */
 export const MAX_DOWNLOAD = 1024 ** 3

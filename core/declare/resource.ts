@@ -3,7 +3,7 @@ import { callSiteLater } from '../text/call-site.ts'
 import { amended } from './amended.ts'
 import type { DeadMan } from './dead-man.ts'
 
-/** One property that differs. `from` and `to` are for people; `diff` holds whole texts to show as a unified diff. */
+/** One property that differs. `from` and `to` are for display. `diff` holds the full texts for a unified diff. */
 export type Change = Readonly<{
   property: string
   from: string
@@ -20,19 +20,19 @@ export type Resource<Want = any> = Readonly<{
   want: Want
   /** `file:line`, relative to the project. */
   at: string
-  /** One thing of the whole cluster: of all hosts that declare it, one owns it. See `onOne`. */
+  /** True for a cluster resource: only one of the hosts that declare it owns it. See `onOne`. */
   one?: true
-  /** The switch that undoes the change when it cuts us off. See `underDeadMan`. */
+  /** The switch that undoes the change if it locks Caravan out. See `underDeadMan`. */
   deadMan?: DeadMan
 }>
 
-/** The observer itself is missing or does not answer (no `docker`, an API that is down). Absence is *not* unknown. */
+/** A state that cannot be observed, for example without `docker` or with an API down. Absence is *not* unknown. */
 export class Unknown {
-  /** Why, as it goes on after `cannot be observed: `; it may be the host's own words. */
+  /** The reason, printed after `cannot be observed: `. It may contain host output. */
   readonly why: string
-  /** The path of a directory that users other than root can change, where that is the reason. */
+  /** The directory that non-root users can change, if that is the reason. */
   readonly directory: string | undefined
-  // so that nothing else looks like one
+  // A brand, so that no other object matches this type.
   readonly #unknown = true
 
   constructor(why: string, directory?: string) {
@@ -45,51 +45,51 @@ export class Unknown {
   }
 }
 
-/** What was observed: a have for each resource, in their order. */
+/** The observed state of each resource, in the same order. */
 export type Observed<Have> = readonly (Have | Unknown)[]
 
-/** What the plan of one host says already when a type is asked for a resource's changes. */
+/** The host's plan up to the resource that is being compared. */
 export type PlanSoFar = Readonly<{
-  /** Whether this resource changes, in this play or an earlier one, in more than what its type's `restartIgnores` names. */
+  /** Whether the resource changes in this or an earlier play, ignoring its type's `restartIgnores`. */
   triggersRestart: (resource: Resource) => boolean
-  /** Nothing changes before it in this run: what is missing now will be missing when it is applied. */
+  /** True if the run has no earlier change, so anything missing now will still be missing at apply. */
   nothingBefore?: boolean
 }>
 
-/** A path at which `apply` writes as root, and what is there afterwards. */
+/** A path that `apply` writes as root, and its resulting kind. */
 export type Written = Readonly<{
-  /** With a final `/`: files are put into this directory. */
+  /** A trailing `/` means that files are written into this directory. */
   path: string
-  /** `a mount`: what is there now is hidden. `as it is`: nothing is written, but a link on the way would lead elsewhere. */
+  /** `a mount` hides the current content. `as it is` writes nothing, but a link in the path would redirect it. */
   becomes: 'a file' | 'a directory' | 'a mount' | 'nothing' | 'as it is'
-  /** True: directories that are missing above it are made. */
+  /** True: missing parent directories are created. */
   parents?: boolean
 }>
 
-/** What an apply fragment is made from. */
+/** The input for an apply fragment. */
 export type ApplyInput<Want, Have> = Readonly<{
   id: string
   want: Want
   have: Have | Unknown
-  /** What the plan decided; apply obeys it and does not decide again. Empty for a wait that is evaluated once more. */
+  /** The planned changes. Apply follows them and does not compare again. Empty for a wait that is checked again. */
   changes: readonly Change[]
-  /** Puts content on the host before the script runs; gives the path there. For what is too large for a script. */
+  /** Uploads content that is too large for a script, before the script runs. Returns its path on the host. */
   upload: (content: Uint8Array) => Promise<string>
 }>
 
-/** How this computer reaches the hosts of the run, for what might cut it off. */
+/** The controller's access to the run's hosts, for changes that could cut it off. */
 export type Reach = Readonly<{
-  /** SSH connections as the hosts see them. Undefined: no host takes part in the run. */
+  /** The SSH connections as the hosts see them. Undefined if the run has no hosts. */
   connections: () => readonly Readonly<{ from: string; to: string; port: number }>[] | undefined
   /** The names of hosts that cannot be reached over a new connection any more. */
   unreachable: () => Promise<readonly string[]>
 }>
 
-/** How things behind a vendor's API are observed and changed, on the controller. `fetch` counts the requests. */
+/** Observes and changes resources behind a vendor's API, from the controller. `fetch` counts the requests. */
 export type ApiAccess<Want, Have> = Readonly<{
-  /** Reads only. What does not answer is an `Unknown` that says why, or an error. */
+  /** Read-only. If the API does not respond, it returns an `Unknown` with the reason, or throws. */
   observe: (all: readonly Resource<Want>[], fetch: typeof globalThis.fetch, reach: Reach) => Promise<Observed<Have>>
-  /** Convergent, as `apply` is. @throws ApplyError */
+  /** Convergent, like `apply`. @throws ApplyError */
   change: (input: Omit<ApplyInput<Want, Have>, 'upload'>, fetch: typeof globalThis.fetch, reach: Reach) => Promise<void>
 }>
 
@@ -100,72 +100,74 @@ export type ApiAccess<Want, Have> = Readonly<{
  * it is quoted by `quote` of core/remote/shell.ts. Ids may hold spaces, quotes, newlines and `$()`.
  */
 export type ResourceType<Want, Have> = Readonly<{
-  /** The word that people see, such as `file`. */
+  /** The name shown to users, such as `file`. */
   name: string
-  /** What two resources must not share on one host. Default: `name:id`. For anything at a path: `path:<path>`. */
+  /** A key that is unique per host. Default: `name:id`. Resources at a path use `path:<path>`. */
   identity?: (id: string) => string
-  /** The identity of the whole that this is one part of: parts share it, but a resource that owns the whole is a conflict. */
+  /** The identity of the whole that contains this part. Parts may share it, but conflict with an owner of the whole. */
   partOf?: (id: string) => string
-  /** One read-only fragment for all of them. It must not write or hang: slow programs run under `timeout`. */
+  /** One read-only fragment for all these resources. It must not hang: run slow programs under `timeout`. */
   probe: (all: readonly Resource<Want>[]) => string
-  /** Understands the fragment's stdout. @throws ProbeError when it is not what the fragment prints. */
+  /** Parses the fragment's stdout. @throws ProbeError for unexpected output */
   parse: (output: string, all: readonly Resource<Want>[]) => Observed<Have>
-  /** What differs, in the order in which it is changed. Empty: nothing to do. */
+  /** The differences, in the order in which they are changed. Empty: nothing to do. */
   diff: (want: Want, have: Have, plan: PlanSoFar) => readonly Change[]
   /**
-   * A fragment in which the program that reads the thing judges what `apply` would write. It fails with the reason on its last
-   * line, and writes only below `$CARAVAN_RUN_DIRECTORY`. It runs once the plan is known, before anything is changed.
-   * Undefined: no program judges it.
+   * A fragment that validates the planned content with the program that reads it. It runs after planning, before any
+   * change. It may write only below `$CARAVAN_RUN_DIRECTORY`. On failure, its last line is the reason. Undefined: no
+   * validation.
    */
   judge?: (input: Omit<ApplyInput<Want, Have>, 'upload'>) => string | undefined
   /**
-   * A fragment that fills a cache for `apply`, such as with a download. It runs beside earlier plays once the plan is approved,
-   * so it must change nothing else. `apply` must work without it. Undefined: nothing to fetch.
+   * A fragment that fills a cache for `apply`, such as a download. After approval it runs in parallel with earlier
+   * plays, so it must change nothing else. `apply` must work without it. Undefined: nothing to fetch.
    */
   prefetch?: (input: Pick<ApplyInput<Want, Have>, 'id' | 'want' | 'changes'>) => string | undefined
-  /** Foreign changes that stay: `from` as declared, `to` as it is. It is shown, and is not a change. */
+  /** Foreign changes that are kept: `from` is declared, `to` is actual. They are shown but do not count as changes. */
   foreign?: (want: Want, have: Have) => readonly Change[]
-  /** A convergent fragment under `set -e`: safe when the thing is already right. Shows its output on failure. */
+  /** A convergent fragment under `set -e`, safe to run if nothing differs. Its output is shown on failure. */
   apply: (input: ApplyInput<Want, Have>) => string | Promise<string>
-  /** A read-only fragment that fails where somebody changed the thing since. Default: `apply` may overwrite it. */
+  /** A read-only fragment that fails if the resource changed after the probe. Default: `apply` may overwrite it. */
   stillIs?: (id: string, have: Have) => string
-  /** One fragment for several that follow each other, where that is faster than one each; else `apply` is used. */
+  /** One fragment for several consecutive resources, if that is faster. Default: `apply` for each. */
   applyAll?: (inputs: readonly ApplyInput<Want, Have>[]) => string | Promise<string>
-  /** One want that holds for both, or undefined when they contradict each other. Default: only equal wants merge. */
+  /** Merges two wants, or returns undefined if they conflict. Default: only equal wants merge. */
   merge?: (one: Want, other: Want) => Want | undefined
-  /** What `apply` writes as root. Refused where others control the path. Default: a file at its identity's path. */
+  /**
+   * The paths that `apply` writes as root. Other users must not control them. Default: a file at the identity's path.
+   */
   writes?: (id: string, want: Want) => readonly Written[]
-  /** The path of a directory that users other than root can change once this is applied: root writes nothing below it. */
+  /** A directory that non-root users can change after the apply. Root writes nothing below it. */
   opens?: (id: string, want: Want) => string | undefined
-  /** The paths that it deletes with all that is in them. A run reports them with size and age before it asks. */
+  /** The paths that are deleted recursively. A run reports their size and age before it asks for approval. */
   loses?: (id: string, want: Want) => readonly string[]
-  /** The paths on the host whose content a service restarts or reloads on. Default: it cannot be restarted on. */
+  /** The host paths whose content triggers a service's restart or reload. Default: not usable in `restartOn`. */
   inputs?: (id: string, want: Want) => readonly string[]
-  /** Properties that no service needs a restart for, whatever it lists in `restartOn`. Default: none. */
+  /** Properties whose changes never trigger a restart, even through `restartOn`. Default: none. */
   restartIgnores?: readonly string[]
-  /** Properties of changes whose `from` is a reason and no state: it may read otherwise once earlier changes were made. */
+  /** Properties whose `from` is a reason rather than a state. The text may differ after earlier changes. */
   reasons?: readonly string[]
-  /** Whether these changes end no program, so that they need no server taken out of its cluster. Default: they may. */
+  /** Whether these changes stop no program, so that the server stays in its cluster. Default: false. */
   nonDisruptive?: (changes: readonly Change[]) => boolean
-  /** Whether these changes replace a program that answers questions, such as Nomad with a newer release. Default: no. */
+  /** Whether these changes replace a program that probes query, as a Nomad upgrade does. Default: false. */
   replacesProgram?: (changes: readonly Change[]) => boolean
-  /** True: a program such as Nomad answers. Once a change replaces the program, the answer is provisional. */
+  /** True: the probe queries a program such as Nomad. If a change replaces that program, the result is provisional. */
   asksProgram?: true
-  /** Whether these changes install files and units that no role declares, as a package does. Default: no. */
+  /** Whether these changes install files and units that no role declares, as a package does. Default: false. */
   installsFiles?: (changes: readonly Change[]) => boolean
-  /** The changes to make if an earlier package installs what must be absent or off. Default: none. */
+  /** The changes to make if an earlier package installs something that must be absent or off. Default: none. */
   ifInstalled?: (want: Want) => readonly Change[]
-  /** True: applying it is waiting for it. It is listed as "waits for" and never counts as a change. */
+  /** True: apply only waits for the resource. It is listed as "waits for" and never counts as a change. */
   waits?: true
-  /** Why a wait for it failed, by what is there now; the last line is the reason. Undefined: what the wait printed. */
+  /** Explains a failed wait from the current state. The last line is the reason. Undefined: use the wait's output. */
   explain?: (want: Want, have: Have) => string | undefined
-  /** Where the thing is behind a vendor's API; then it is declared in a play on `controller`, and has no fragments. */
+  /** For resources behind a vendor's API. They are declared in a play on `controller` and have no fragments. */
   api?: ApiAccess<Want, Have>
-  /** True: `want` holds a secret; neither contents nor values are ever shown. */
+  /** True if `want` holds a secret. Contents and values are then never shown. */
   sensitive?: (want: Want) => boolean
 }>
 
-/** A type of things behind a vendor's API. @throws DeclarationError when one is declared for a host. */
+/** Defines a resource type behind a vendor's API. @throws DeclarationError if such a resource is declared for a host */
 export const apiType = <Want, Have>(
   type: Pick<ResourceType<Want, Have>, 'name' | 'diff' | 'foreign' | 'merge' | 'sensitive' | 'waits'> & {
     api: ApiAccess<Want, Have>
@@ -190,20 +192,19 @@ export const declare = <Want, Have>(type: ResourceType<Want, Have>, id: string, 
   })
 }
 
-/** Things of the whole cluster, such as a Nomad job. The first host that can observe them owns them. */
+/** Marks resources as cluster-wide, such as a Nomad job. The first host that can observe them owns them. */
 export const onOne = (...resources: readonly Resource[]): readonly Resource[] =>
   resources.map((resource) => amended(resource, { one: true }))
 
-/** What two resources must not share on one host. */
+/** A resource's unique key on its host. */
 export const identityOf = ({ type, id }: Resource): string => type.identity?.(id) ?? `${type.name}:${id}`
 
-/** `type id`, as people read it. Whatever prints it to a terminal must make it safe first. */
+/** `type id`, for display. Escape it before printing it to a terminal. */
 export const describe = ({ type, id }: Resource): string => `${type.name} ${id}`
 
-/** The identity of anything that lives at a path: one owner per path, whatever the type. */
+/** The identity of any resource at a path. A path has one owner, regardless of type. */
 export const pathIdentity = (path: string): string => `path:${path}`
 
-/** What is written as root to apply a resource. */
 export const writtenBy = (resource: Resource): readonly Written[] => {
   const { type, id, want } = resource
   if (type.writes !== undefined) return type.writes(id, want)

@@ -8,16 +8,16 @@ import type { Port } from './ports.ts'
 import type { ImageOf, Pins, Releases } from './providers.ts'
 import type { Resource } from './resource.ts'
 
-/** What a role declares its resources from. */
+/** The input from which a role declares its resources. */
 export type RoleInput<Vars> = Readonly<{
   /** The host that the resources are for, with its facts. */
   host: HostWithFacts
-  /** The whole inventory, whatever `--limit` says; without facts by type. */
+  /** All inventory hosts, regardless of `--limit`, without their facts. */
   hosts: readonly Host[]
   cluster: Cluster
-  /** Checked by the role's schema, with its defaults. */
+  /** Validated with the role's schema, including defaults. */
   vars: Vars
-  /** The cluster's secrets, of those that the role declared. */
+  /** The secrets that the role declared. */
   secrets: Secrets
   /** The releases of the products that the role declared. */
   releases: Releases
@@ -27,87 +27,91 @@ export type RoleInput<Vars> = Readonly<{
   image: ImageOf
 }>
 
-/** What a host says of itself that is true only for this moment. */
+/** Momentary state that a host reports about itself. */
 export type Vitals = Readonly<{
-  /** Seconds by which the host's clock is ahead of ours at least; negative: behind; 0 where the difference is too small to be sure. */
+  /** Minimum seconds that the host's clock is ahead of the controller's. Negative: behind. 0: too small to measure. */
   skew: number
-  /** Whether something keeps the clock right. */
+  /** Whether a time service synchronises the clock. */
   timeSynchronised: boolean
 }>
 
-/** Something that a role found on a host which no resource can fix. An error keeps the host out of the run. */
+/** A problem on a host that no resource can fix. An error excludes the host from the run. */
 export type Finding = Readonly<{
   level: 'error' | 'warning'
   message: string
   hint: string
-  /** The name by which `acceptWarnings` of the inventory accepts it. Of warnings only; default: none can. */
+  /**
+   * The name to list in the inventory's `acceptWarnings`. Only for warnings. Without it, a warning cannot be accepted.
+   */
   name?: string
 }>
 
-/** A number that a person must choose, such as how much memory a database gets beside other jobs: the set-up asks for it. */
+/** A number that the set-up asks the user for, such as a database's share of memory. */
 export type Sizing = Readonly<{
   /** The var that holds it. */
   name: string
   /** The question, with its unit. */
   ask: string
-  /** Why so much is proposed, in a line. */
+  /** One line that explains the proposed value. */
   note: (machines: readonly Facts[]) => string
-  /** The largest that these machines have room for. */
+  /** The largest value that fits these machines. */
   most: (machines: readonly Facts[]) => number
 }>
 
-/** Something that a person can use once a role is set up. */
+/** Something that people can use once a role is set up. */
 export type Access = Readonly<{
   /** Such as `CrateDB`. */
   topic: string
-  /** What to know of it, such as `user admin, password`. */
+  /** A short note, such as `user admin, password`. */
   note?: string
-  /** The playbook that opens or shows it, with its arguments; `docs` and a page: how to begin. */
+  /** The playbook that opens or shows it, with its arguments. `docs` with a page points to a guide. */
   open: readonly [playbook: string, ...words: readonly string[]]
 }>
 
-/** What a host should have, as a function of the inventory and its facts. */
+/** A host's desired state, as a function of the inventory and the host's facts. */
 // biome-ignore lint/suspicious/noExplicitAny: a list of roles holds roles with different vars
 export type Role<Vars = any> = Readonly<{
   name: string
   vars: z.ZodType<Vars>
   resources: (input: RoleInput<Vars>) => readonly Resource[]
-  /** Looks at what cannot be declared, such as a clock that is wrong, before anything is planned. */
+  /** Checks conditions that cannot be declared, such as a wrong clock. Runs before planning. */
   preflight: (input: RoleInput<Vars> & Readonly<{ vitals: Vitals }>) => readonly Finding[]
   /** Vars that a new inventory of these machines needs. `size`: the answer to `sizing`. */
   propose: (machines: readonly Facts[], size?: number) => Readonly<Record<string, unknown>>
-  /** What the set-up asks about it. */
+  /** The set-up's sizing question for this role. */
   sizing: Sizing | undefined
-  /** What `playbooks/status.mjs` asks its hosts. */
+  /** The checks that `playbooks/status.mjs` runs on the role's hosts. */
   health: (input: HealthInput<Vars>) => readonly HealthCheck[]
-  /** The roles that it cannot work without. Where one of them is broken, `status` blames that one for failed checks of this. */
+  /**
+   * The roles that this role requires. If one is broken, `status` reports it as the cause of this role's failed checks.
+   */
   builtOn: readonly string[]
   /**
-   * A question to a host, which fails with the reason while the role cannot do without that host for some minutes. What
-   * forms a cluster says it there. Default: it always can.
+   * A script that fails, with the reason, while the role cannot lose this host for a few minutes. Roles that form a
+   * cluster use the play's `cluster` instead. Default: the host can always stop.
    */
   spares: (input: HealthInput<Vars>) => HealthCheck['ask'] | undefined
-  /** A script that hands over the host's work before the host goes away. Default: nothing. */
+  /** A script that hands over the host's work before the host goes offline. Default: none. */
   handsOver: (input: HealthInput<Vars>) => HealthCheck['ask'] | undefined
-  /** What a person can use once it is set up: the run that sets it up ends with it. Default: nothing. */
+  /** Things that people can use. The run that sets up the role lists them at its end. Default: none. */
   access: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => readonly Access[]
-  /** The ports that it opens on a host. Default: none. */
+  /** The ports that the role opens on a host. Default: none. */
   ports: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => readonly Port[]
-  /** The secrets that it uses, by name, such as `consul-gossip-key`. Roles that name the same one share it. */
+  /** The role's secrets by name, such as `consul-gossip-key`. Roles that use the same name share the secret. */
   secrets: Readonly<Record<string, SecretKind>>
-  /** The products that it installs, with the versions that it pins by its vars. */
+  /** The products that the role installs, with the versions that its vars pin. */
   products: (vars: Vars) => Pins
-  /** The images of its jobs: their known vulnerabilities are looked for, and their digests are kept. */
+  /** The images of the role's jobs. Caravan checks them for known vulnerabilities and records their digests. */
   images: (vars: Vars) => readonly string[]
-  /** The vars of other roles that it reads by `varsOf`; they are checked with its own. */
+  /** Schemas of other roles' vars that this role reads with `varsOf`. They are validated with its own vars. */
   reads: readonly z.ZodType[]
-  /** True: where a project has its own role of this name, the vars under that name are the project's. */
+  /** True: if a project has its own role with this name, the vars under this name belong to that role. */
   yieldsName?: boolean
-  /** Whether the inventory turns it off. `status` then does not show it as healthy. Default: never. */
+  /** Whether the inventory disables the role. `status` then does not show it as healthy. Default: never. */
   isOff?: ((input: Pick<HealthInput<Vars>, 'cluster' | 'vars'>) => boolean) | undefined
 }>
 
-/** What a role may say of itself besides its resources. */
+/** A role's optional settings. */
 export type RoleOptions<Vars> = Partial<
   Pick<
     Role<Vars>,
@@ -134,7 +138,7 @@ export type RoleOptions<Vars> = Partial<
   }
 >
 
-/** Declares a role: its name, the schema of its vars (a strict object in which every key has a default), its resources. */
+/** Declares a role from a name, a vars schema (a strict object with a default for every key) and its resources. */
 export const defineRole = <Schema extends z.ZodType>(
   name: string,
   vars: Schema,

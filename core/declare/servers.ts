@@ -1,12 +1,12 @@
 import { isIP } from 'node:net'
 import type { Host } from './host.ts'
 
-/** Whether the host keeps the state of Consul and Nomad: whether it is in the group `servers`. */
+/** Whether the host is in the group `servers`, which stores the Consul and Nomad state. */
 export const isServer = ({ groups }: Pick<Host, 'groups'>): boolean => groups.includes('servers')
 
-/** The servers among hosts, in the inventory's order. */
+/** The hosts in the group `servers`, in inventory order. */
 export const serversOf = (hosts: readonly Host[]): readonly Host[] => hosts.filter(isServer)
 
-/** Public names of the host for a browser; none where the address is an ssh alias. */
+/** The host's public names for a browser. Empty if the address is an ssh alias. */
 export const publicNamesOf = ({ address }: Pick<Host, 'address'>): readonly string[] =>
   isIP(address) !== 0 || /^([a-z0-9-]{1,63}\.)+[a-z0-9-]{1,63}$/i.test(address) ? [address] : []

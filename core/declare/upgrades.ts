@@ -1,18 +1,18 @@
 import { compareVersions, seriesOf } from './version.ts'
 
-/** How a publisher lets its product be upgraded. */
+/** The upgrade paths that a publisher supports. */
 export type Upgrades = Readonly<{
   /** The newest release of each series, the oldest first. */
   series: readonly string[]
-  /** How many series further one upgrade may go. */
+  /** The maximum number of series that one upgrade may advance. */
   atOnce: number
-  /** How many series further each step of the publisher's own guides goes. */
+  /** The number of series per step in the publisher's upgrade guides. */
   advised: number
-  /** Whether an older series can take over again. */
+  /** Whether a downgrade to an older series is supported. */
   back: boolean
 }>
 
-/** The releases to install in turn between two versions. Empty: the publisher allows no way. */
+/** The releases to install, in order, to get from one version to another. Empty if there is no supported path. */
 export const wayTo = (upgrades: Upgrades, from: string, to: string): readonly string[] => {
   const { series, atOnce, advised, back } = upgrades
   const [start, end] = [placeOf(series, from), placeOf(series, to)]
@@ -22,7 +22,7 @@ export const wayTo = (upgrades: Upgrades, from: string, to: string): readonly st
   return [next, ...wayTo(upgrades, next, to)]
 }
 
-// A series that is not known yet comes after all that are older.
+// An unknown series sorts after all older ones.
 const placeOf = (series: readonly string[], version: string): number =>
   series.filter((one) => seriesOf(one) !== seriesOf(version) && compareVersions(one, version) < 0).length
 

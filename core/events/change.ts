@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 import type { ChangeEvent } from './schema.ts'
 
-/** A change whose texts are still whole; a `Change` of a resource type is one. */
+/** A change that still has its full texts, such as a resource type's `Change`. */
 type WholeChange = Readonly<{
   property: string
   from: string
@@ -9,22 +9,21 @@ type WholeChange = Readonly<{
   diff?: Readonly<{ from: string; to: string }>
 }>
 
-/** Bytes (of UTF-16) of either text above which a diff is not made. */
+/** The longest text to diff, in UTF-16 code units. */
 const LARGEST = 256 * 1024
-/** Milliseconds that one diff may take. */
 const TIMEOUT_MS = 1000
 
-/** Characters of one value above which it is cut: it may be a host's, which says what it likes. */
+/** Longer values are truncated, because they may be untrusted host output. */
 const LONGEST_VALUE = 4000
 
-/** A change as events have it: with a unified diff in place of the two texts. */
+/** Converts a change for an event: a unified diff replaces the two texts. */
 export const changeEvent = ({ property, from, to, diff }: WholeChange): ChangeEvent =>
   Object.freeze({ property, from: cut(from), to: cut(to), ...(diff && { diff: unifiedDiff(diff.from, diff.to) }) })
 
 const cut = (text: string): string =>
   text.length <= LONGEST_VALUE ? text : `${text.slice(0, LONGEST_VALUE)}… (${text.length} characters)`
 
-/** A unified diff with three lines of context and without the two header lines; one `@@` line where there can be none. */
+/** A unified diff with three context lines and no header. If no diff is possible, one `@@` line gives the reason. */
 export const unifiedDiff = (from: string, to: string): string => {
   if (from.includes('\0') || to.includes('\0')) return '@@ binary contents differ @@'
   if (Math.max(from.length, to.length) > LARGEST) return '@@ too large to show @@'

@@ -1,19 +1,19 @@
 import type { RecordedRun } from './history.ts'
 import type { PlannedEvent } from './schema.ts'
 
-/** How much of a plan earlier runs must have applied before. */
+/** The share of a plan's changes that earlier runs must have applied. */
 const KNOWN = 0.7
 
 /**
- * Seconds that a plan takes, by what its resources took before. Hosts work at the same time, so the slowest one counts.
- * Undefined: too much of it is new.
+ * Estimates a plan's seconds from earlier runs. Hosts work in parallel, so the slowest host counts. Undefined if too
+ * many changes are new.
  */
 export const estimateOf = (
   hosts: Readonly<Record<string, readonly PlannedEvent[]>>,
   runs: readonly RecordedRun[],
 ): number | undefined => {
   const took = new Map<string, number>()
-  // the newest run comes first, and counts
+  // The newest run comes first and takes precedence.
   for (const { planned, seconds, ok } of runs.flatMap(({ applied }) => applied))
     if (ok && !took.has(keyOf(planned))) took.set(keyOf(planned), seconds)
   const changes = Object.values(hosts).map((own) => own.filter(({ kind }) => kind !== 'wait'))
@@ -23,7 +23,7 @@ export const estimateOf = (
   return slowest * besides(runs)
 }
 
-/** How much longer than its changes the largest run took: it also waits, and observes. */
+/** The ratio of the largest run's total time to its apply time. A run also waits and observes. */
 const besides = (runs: readonly RecordedRun[]): number => {
   const [largest] = runs.toSorted((one, other) => other.applied.length - one.applied.length)
   const byHost = Map.groupBy(largest?.applied ?? [], ({ host }) => host)

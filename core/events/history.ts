@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type PlannedEvent, type RunEvent, type RunLine, runLine } from './schema.ts'
 
-/** One recorded run. A record of a run that was killed has no `exit`. */
+/** One recorded run. A killed run has no `exit`. */
 export type RecordedRun = Readonly<{
   run: string
   /** ISO 8601. */
@@ -12,14 +12,14 @@ export type RecordedRun = Readonly<{
   hosts: readonly string[]
   exit: number | undefined
   seconds: number | undefined
-  /** What was applied, each as it was planned. */
+  /** The applied changes, each with its plan entry. */
   applied: readonly Readonly<{ host: string; time: string; seconds: number; ok: boolean; planned: PlannedEvent }>[]
   errors: readonly string[]
-  /** Lines of the record that are not events: it was cut off or edited, or a newer Caravan wrote it. */
+  /** The number of invalid lines. The record was truncated, edited, or written by a newer Caravan. */
   unreadable: number
 }>
 
-/** The runs that were recorded in a directory, the newest first; none where it does not exist. `most`: how many. */
+/** Up to `most` recorded runs, newest first. Empty if the directory does not exist. */
 export const readRuns = (directory: string, most = Number.POSITIVE_INFINITY): readonly RecordedRun[] => {
   let names: readonly string[]
   try {
@@ -33,7 +33,7 @@ export const readRuns = (directory: string, most = Number.POSITIVE_INFINITY): re
   return runs.sort((a, b) => (a.time < b.time ? 1 : a.time > b.time ? -1 : 0))
 }
 
-// a directory with such a name is a record without a line that can be read
+// An unreadable file, or a directory, counts as a record with one invalid line.
 const readText = (path: string): string => {
   try {
     return readFileSync(path, 'utf8')
@@ -42,13 +42,13 @@ const readText = (path: string): string => {
   }
 }
 
-/** The events of one run; none where its record cannot be read. */
+/** The events of one run. Empty if its record is unreadable. */
 export const readEvents = (directory: string, run: string): readonly RunLine[] =>
   linesOf(readText(join(directory, `${run}.ndjson`))).flatMap(parseLine)
 
 const linesOf = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '')
 
-/** Understands one record, as far as it goes. */
+/** Parses a record, and skips invalid lines. */
 export const parseRun = (run: string, text: string): RecordedRun => {
   const lines = linesOf(text)
   const events = lines.flatMap(parseLine)
@@ -88,13 +88,13 @@ const appliedBy = (event: RunLine, plan: Readonly<Record<string, readonly Planne
   ]
 }
 
-/** Why something is as it is: the runs that changed this path (or unit, package, …), with these changes alone. */
+/** The runs that changed this path (or unit, package, …), reduced to those changes. */
 export const changesOf = (runs: readonly RecordedRun[], name: string): readonly RecordedRun[] =>
   runs
     .map((run) => ({ ...run, applied: run.applied.filter(({ planned }) => isAbout(planned.resource, name)) }))
     .filter(({ applied }) => applied.length > 0)
 
-// `file /etc/hosts`, and `block /etc/hosts#cluster` which is a part of it
+// `/etc/hosts` matches `file /etc/hosts` and its part `block /etc/hosts#cluster`.
 const isAbout = (resource: string, name: string): boolean => {
   const id = resource.slice(resource.indexOf(' ') + 1)
   return resource === name || id === name || id.startsWith(`${name}#`)

@@ -1,7 +1,7 @@
 import { safeJson } from '../text/safe.ts'
 import type { RunEvent } from './schema.ts'
 
-/** An event as a line of `--json` and of a record: with the time at which it came, in UTC, and seconds to the millisecond. */
+/** An event as one line for `--json` and records. Adds the UTC time, and rounds seconds to milliseconds. */
 export const jsonLine = (event: RunEvent, time = new Date()): string =>
   `${safeJson({ ...event, time: time.toISOString() }, toThousandths)}\n`
 

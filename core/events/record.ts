@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { jsonLine } from './json-line.ts'
 import type { Emit, RunEvent } from './schema.ts'
 
-/** Records that are kept, this run's among them. */
+/** The number of records to keep, including this run's. */
 const KEPT = 50
 
 /** Writes a run's events to `<directory>/<run>.ndjson` (0600), once it has planned or applied something. */
@@ -19,7 +19,7 @@ export const createRunRecord = (directory: string, warn: Emit): Emit => {
     if (!worth || broken || file === '') return
     try {
       if (pending.length > 1) prepare(directory, file)
-      // Synchronous, so that the record of a run that is killed is whole up to there.
+      // Synchronous, so that a killed run's record is complete up to that point.
       appendFileSync(file, pending.join(''), { mode: 0o600 })
       pending = []
     } catch (error) {
@@ -33,7 +33,7 @@ export const createRunRecord = (directory: string, warn: Emit): Emit => {
 const isWorthKeeping = (event: RunEvent): boolean =>
   event.event === 'applying' || (event.event === 'plan' && Object.values(event.hosts).some((all) => all.length > 0))
 
-// Run ids are ours, but they name a file here.
+// Caravan generates run ids, but sanitise them anyway: they become file names.
 const fileName = (run: string): string => `${run.replaceAll(/[^A-Za-z0-9._-]/g, '_').replace(/^\.+/, '_')}.ndjson`
 
 const prepare = (directory: string, file: string): void => {

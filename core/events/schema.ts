@@ -1,10 +1,10 @@
-// All events of a run; `npm run schema` puts them into docs/events.md. A run checks none of its own events.
+// All events of a run. `npm run schema` writes them to docs/events.md. A run does not validate its own events.
 import { z } from 'zod'
 import type { ErrorDetails } from '../errors.ts'
 import { EVENTS_VERSION } from './version.ts'
 
 const names = z.array(z.string())
-// by a clock that may be set back meanwhile
+// May be negative if the clock is set back.
 const seconds = z.number()
 const amount = z.int().nonnegative()
 
@@ -70,7 +70,7 @@ const host = z.string().describe('the host')
 const event = <Name extends string, Shape extends z.core.$ZodLooseShape>(name: Name, meaning: string, shape: Shape) =>
   z.object({ event: z.literal(name), ...shape }).describe(meaning)
 
-/** Everything that a run reports: the terminal, `--json` and the records of runs know nothing else. */
+/** Everything that a run reports. The terminal, `--json` and run records use only these events. */
 export const runEvent = z.discriminatedUnion('event', [
   event('start', 'The first event of a run.', {
     version: z.literal(EVENTS_VERSION).describe(`of this schema: ${EVENTS_VERSION}`),
@@ -144,7 +144,7 @@ export const runEvent = z.discriminatedUnion('event', [
   }),
 ])
 
-/** One line of `--json` and of a record: an event with the time at which it came. Fields that it does not know are left out. */
+/** One line of `--json` or a record: an event with its time. Unknown fields are dropped. */
 export const runLine = z.intersection(
   runEvent,
   z.object({ time: z.iso.datetime({ precision: 3 }).describe('UTC, ISO 8601, milliseconds') }),
@@ -155,9 +155,9 @@ type Frozen<Value> = Value extends object ? { readonly [Key in keyof Value]: Fro
 export type RunEvent = Frozen<z.infer<typeof runEvent>>
 export type RunLine = Frozen<z.infer<typeof runLine>>
 export type ChangeEvent = Frozen<z.infer<typeof change>>
-/** What the plan says of one resource on one host. Resources with nothing to do are only counted. */
+/** The plan for one resource on one host. Unchanged resources are only counted. */
 export type PlannedEvent = Frozen<z.infer<typeof planned>>
-/** A foreign change of one resource on one host, which stays. */
+/** A foreign change to one resource on one host that is kept. */
 export type ForeignEvent = Frozen<z.infer<typeof foreign>>
 export type HostSummary = Frozen<z.infer<typeof hostSummary>>
 export type ErrorEvent = Frozen<z.infer<typeof error>>

@@ -1,2 +1,2 @@
-/** The version of the events' schema; it grows when a field changes its meaning or goes away. */
+/** The event schema's version. It increases when a field changes its meaning or is removed. */
 export const EVENTS_VERSION = 1

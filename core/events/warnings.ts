@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Warnings that are remembered. */
+/** The number of warnings to remember. */
 const MOST = 200
 
 /**
- * Remembers which warnings a person has seen, by their hashes in `<directory>/warnings.json`. The function that it returns
- * adds one, and returns whether it was there before this run. A file that cannot be used makes every warning new.
+ * Stores hashes of shown warnings in `<directory>/warnings.json`. The returned function adds a warning, and returns
+ * whether an earlier run showed it. If the file is unusable, every warning counts as new.
  */
 export const rememberWarnings = (directory: string): ((warning: string) => boolean) => {
   const path = join(directory, 'warnings.json')

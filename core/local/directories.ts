@@ -5,13 +5,13 @@ import { isAbsolute, join } from 'node:path'
 const directoryOf = (named: string | undefined, usual: string): string =>
   join(named !== undefined && isAbsolute(named) ? named : join(homedir(), usual), 'caravan')
 
-/** What can be made again: `${XDG_CACHE_HOME:-~/.cache}/caravan`. */
+/** `${XDG_CACHE_HOME:-~/.cache}/caravan` */
 export const cacheDirectory = (env: NodeJS.ProcessEnv = process.env): string =>
   directoryOf(env.XDG_CACHE_HOME, '.cache')
 
-/** What belongs to the person: `${XDG_CONFIG_HOME:-~/.config}/caravan`. */
+/** `${XDG_CONFIG_HOME:-~/.config}/caravan` */
 export const configDirectory = (env: NodeJS.ProcessEnv = process.env): string =>
   directoryOf(env.XDG_CONFIG_HOME, '.config')
 
-/** A path whose leading `~/` is the person's home directory. */
+/** Expands a leading `~/`. */
 export const withHome = (path: string): string => path.replace(/^~(?=\/)/, () => homedir())

@@ -4,7 +4,7 @@ import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CaravanError } from '../errors.ts'
 
-/** What the editor answers by itself, as Ctrl-C in vi; this process gets it too. */
+/** Signals that the editor handles itself, such as Ctrl-C in vi. This process receives them too. */
 const OF_THE_EDITOR = ['SIGINT', 'SIGQUIT'] as const
 const OURS = ['SIGTERM', 'SIGHUP'] as const
 
@@ -13,7 +13,7 @@ export const editPrivately = async (text: string, env: NodeJS.ProcessEnv = proce
   const editor = env.VISUAL || env.EDITOR || 'vi'
   const leave = (signal: NodeJS.Signals): never => process.exit(128 + constants.signals[signal])
   const ignore = (): void => {}
-  // before there is anything to lose: without a listener a signal ends the process at once
+  // Install these before the file exists: without a listener, a signal ends the process without cleanup.
   for (const signal of OURS) process.on(signal, leave)
   for (const signal of OF_THE_EDITOR) process.on(signal, ignore)
   const room = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'caravan-'))
@@ -33,10 +33,10 @@ export const editPrivately = async (text: string, env: NodeJS.ProcessEnv = proce
   }
 }
 
-/** Its exit status, or the signal that ended it. */
+/** Returns the editor's exit status, or the signal that ended it. */
 const runEditor = (editor: string, path: string): Promise<number | string> =>
   new Promise((resolve, reject) => {
-    // takes the shell's place, so that it is the editor that is stopped with us; `env` for one such as LANG=C vi
+    // `exec` lets `kill` reach the editor, not a shell. `env` supports editors such as `LANG=C vi`.
     const child = spawn('sh', ['-c', `exec env ${editor} "$1"`, 'sh', path], { stdio: 'inherit' })
     const stop = (): void => void child.kill()
     process.once('exit', stop)

@@ -5,10 +5,10 @@ import { CaravanError } from '../errors.ts'
 import { hasEnded, processName } from './own-process.ts'
 import { quote } from './quote.ts'
 
-/** Seconds that others may take: each holds the lock only while it reads and writes one small file. */
+/** Each holder needs the lock only to read and write one small file. */
 const TIMEOUT_SECONDS = 20
 
-/** Works on a file under the lock `.NAME.lock`, which ends with its process. @throws CaravanError when it is held */
+/** Runs `work` under the lock `.NAME.lock`. A dead process loses its lock. @throws CaravanError on timeout */
 export const locked = async <Result>(file: string, work: () => Promise<Result>): Promise<Result> => {
   const lock = join(dirname(file), `.${basename(file)}.lock`)
   const deadline = Date.now() + TIMEOUT_SECONDS * 1000
@@ -35,8 +35,8 @@ const take = async (lock: string): Promise<boolean> => {
   return false
 }
 
-// Two may find the same dead holder, and the slower one must not remove the lock that the quicker one took since. So
-// the process that removes it takes a lock for that first, which is named after the dead: a name that no other process ever has.
+// Two processes may find the same dead holder. The slower one must not remove the lock that the faster one has taken
+// since. So removal needs a second lock, named after the dead process, whose name is unique.
 const sweep = async (lock: string): Promise<void> => {
   const holder = await holderOf(lock)
   if (!hasEnded(holder)) return

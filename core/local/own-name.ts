@@ -1,4 +1,4 @@
 import { hostname, userInfo } from 'node:os'
 
-/** The name of this user in leases: `anna@laptop`, without white space. */
+/** This user's name in leases, without white space: `anna@laptop`. */
 export const ownName = (): string => `${userInfo().username}@${hostname()}`.replaceAll(/\s/g, '')

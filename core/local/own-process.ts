@@ -1,13 +1,13 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, readlinkSync } from 'node:fs'
 
-/** The pid of a living process, and its start in clock ticks since boot. Source: proc_pid_stat(5), field 22 */
+/** A running process's pid and start time, in clock ticks since boot. Source: proc_pid_stat(5), field 22 */
 export const processStat = (
   pid: number | 'self',
 ): Readonly<{ pid: string; started: string | undefined }> | undefined => {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    // the program's name stands in parentheses and may hold anything
+    // The program name is in parentheses and may contain any character.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     return fields[0] === 'Z' ? undefined : { pid: stat.slice(0, stat.indexOf(' ')), started: fields[19] }
   } catch {
@@ -42,7 +42,7 @@ const nameByPs = (pid: number): string | undefined => {
     : [boot, 0, pid, Date.parse(`${started} UTC`) / 1000].join(':')
 }
 
-/** Whether a process was one of this computer's and has ended; false where nobody can say. */
+/** Whether a process on this computer has ended. False if that cannot be determined. */
 export const hasEnded = (name: string): boolean => {
   const own = processName()?.split(':')
   const [boot, space, pid = '', started] = name.split(':')
@@ -51,7 +51,7 @@ export const hasEnded = (name: string): boolean => {
   return processName(Number(pid)) !== name && !isHidden(Number(pid))
 }
 
-/** Whether there is a process that /proc does not show to us: another user's, where it is mounted with `hidepid`. */
+/** Whether the process exists but /proc hides it. `hidepid` does this for other users' processes. */
 const isHidden = (pid: number): boolean => {
   try {
     process.kill(pid, 0)

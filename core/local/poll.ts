@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Asks once a second until there is an answer; undefined: there was none until the deadline, in ms since the epoch. */
+/** Calls `ask` once a second until it returns a value. Returns undefined at `deadline` (ms since the epoch). */
 export const poll = async <Answer>(
   deadline: number,
   ask: () => Promise<Answer | undefined>,

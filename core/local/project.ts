@@ -2,16 +2,16 @@ import { existsSync } from 'node:fs'
 import { dirname, join, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** What Caravan brings along: its roles, templates, versions.yaml. With a slash at its end. */
+/** Caravan's own directory, with its roles, templates and versions.yaml. Ends with a slash. */
 export const caravanRoot = fileURLToPath(new URL('../../', import.meta.url))
 
 const INSTALLED = `${sep}node_modules${sep}`
 
-/** Which of these words of a command line is the playbook: the first script that no package brought; -1: none is. */
+/** The playbook's index in a command line: the first script outside node_modules, or -1. */
 export const playbookAt = (words: readonly string[], directory: string): number =>
   words.findIndex((word) => /\.[cm]?[jt]s$/.test(word) && !resolve(directory, word).includes(INSTALLED))
 
-/** The nearest directory above with an inventory or package.json, with a slash at its end. */
+/** The nearest enclosing directory with an inventory or package.json. Ends with a slash. */
 export const projectOf = (words: readonly string[], directory: string): string => {
   const playbook = words[playbookAt(words, directory)]
   const start = playbook === undefined ? directory : dirname(resolve(directory, playbook))
@@ -23,5 +23,5 @@ const projectAbove = (directory: string): string | undefined => {
   return dirname(directory) === directory ? undefined : projectAbove(dirname(directory))
 }
 
-/** The repository in which we were started: its inventory, secrets, records, and its own roles and templates. */
+/** The user's project: its inventory, secrets, records, roles and templates. */
 export const projectRoot = projectOf(process.argv.slice(1), process.cwd())

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path'
 import { CaravanError } from '../errors.ts'
 import { quote } from './quote.ts'
 
-/** Writes a file whole: until the new one is on the disk, the old one stays. @throws CaravanError */
+/** Writes a file atomically: the old file stays until the new one is on disk. @throws CaravanError */
 export const writeWholeSync = (path: string, content: string | Uint8Array, mode: number): void => {
   const part = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`)
   try {
@@ -22,11 +22,11 @@ export const writeWholeSync = (path: string, content: string | Uint8Array, mode:
   }
 }
 
-/** As `writeWholeSync`; it rejects. */
+/** Like `writeWholeSync`, but returns a promise. */
 export const writeWhole = async (path: string, content: string | Uint8Array, mode: number): Promise<void> =>
   writeWholeSync(path, content, mode)
 
-/** What was done with it is on the disk afterwards. */
+/** Opens a file, runs `work`, and syncs the file to disk. */
 const withFile = (path: string, flags: string, work: (file: number) => void): void => {
   const file = openSync(path, flags, 0o600)
   try {

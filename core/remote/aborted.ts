@@ -4,7 +4,6 @@ import type { RunOptions } from './transport.ts'
 
 type Kind = Exclude<Ending['kind'], 'exit' | 'unstartable'>
 
-/** The error for a script that we stopped waiting for. */
 export const abortedError = (kind: Kind, host: string | undefined, options: RunOptions): UnfinishedError => {
   const { timeout = DEFAULT_TIMEOUT, maxOutput = DEFAULT_MAX_OUTPUT } = options
   if (kind === 'timeout') {

@@ -1,4 +1,4 @@
-/** Bytes that come in pieces. A piece of one byte costs one byte here, and not the hundred of a Buffer of its own. */
+/** A growing buffer. A list of Buffers would cost about 100 bytes per piece, even for one-byte pieces. */
 export const byteStore = () => {
   let room = Buffer.alloc(0)
   let length = 0
@@ -12,7 +12,7 @@ export const byteStore = () => {
       room.set(piece, length)
       length += piece.length
     },
-    /** All of them; valid until the next piece. */
+    /** Valid until the next `add`. */
     bytes: (): Buffer => room.subarray(0, length),
   }
 }

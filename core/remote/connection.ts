@@ -16,16 +16,19 @@ export type Connection = Readonly<{
 }>
 
 export type Person = Readonly<{
-  /** Does what talks to the terminal itself, with everything else out of its way. */
+  /** Clears the display, then runs work that uses the terminal directly. */
   handOver: <T>(work: () => Promise<T>) => Promise<T>
   print: (...lines: readonly string[]) => void
-  /** Asks for a password, without an echo. */
+  /** Asks for a password without echo. */
   askPassword: (question: string) => Promise<string>
 }>
 
 const SUDO_TRIES = 3
 
-/** Connects on first use. @param socket the control socket. `.root` beside it: we became root without a person */
+/**
+ * Connects on first use. @param socket the control socket. The file `<socket>.root` records a root login without
+ * prompts.
+ */
 export const sshConnection = (route: Route, socket: string): Connection => {
   const mark = `${socket}.root`
   const closed = new AbortController()
@@ -39,7 +42,7 @@ export const sshConnection = (route: Route, socket: string): Connection => {
     password ??= await sudoPasswordOf(route.host)
     if (existsSync(mark) && (await isListening(socket))) return
     seconds = await becomeRoot(route, password, closed.signal)
-    // Without the mark the next run asks the host again: slower, but right.
+    // Without the mark, the next run checks root access again. That is slower but correct.
     if (!typed) await writeFile(mark, '', { mode: 0o600 }).catch(() => undefined)
   }
   const connect = (): Promise<void> => {
@@ -74,17 +77,17 @@ export const sshConnection = (route: Route, socket: string): Connection => {
   return { transport, connect, ask: (person) => askUntilOpen(person, route, socket, { connect, usePassword }) }
 }
 
-/** Opens the connection by a command that does nothing. Returns the seconds that it took. */
+/** Opens the connection with a no-op command. Returns the seconds that it took. */
 const becomeRoot = async (route: Route, password: string | undefined, signal: AbortSignal): Promise<number> => {
   const began = performance.now()
   const enter = (fresh: boolean) =>
     overSsh(route, { command: ':', input: new Uint8Array(), password }, { signal, fresh })
-  // Where a connection is shared, ssh keeps to itself what a jump host says. Source: ssh_proxy_connect() of OpenSSH
+  // On a shared connection, ssh hides the jump host's errors. Source: ssh_proxy_connect() of OpenSSH
   await enter(false).catch((error) => (isSilentJump(error) ? enter(true) : Promise.reject(error)))
   return (performance.now() - began) / 1000
 }
 
-/** Each round fixes the one thing that the last attempt stopped at. */
+/** Each round prompts for whatever blocked the last attempt. */
 const askUntilOpen = async (
   person: Person,
   route: Route,
@@ -96,7 +99,7 @@ const askUntilOpen = async (
     const error: unknown = await connect().catch((thrown) => thrown)
     if (error === undefined) return
     if (!(error instanceof AskableError)) throw error
-    // An open socket means that ssh let us in, so it is sudo that waits for a person.
+    // An open socket means that the SSH login worked, so sudo needs the answer.
     const isSudo = await isListening(socket)
     if (isSudo ? atSudo++ === SUDO_TRIES : atSsh++ > 0) throw error
     person.print('', `${name}: ${error.message}`)
@@ -106,9 +109,9 @@ const askUntilOpen = async (
 }
 
 /**
- * Lets ssh ask what it has to, on the terminal itself. The next attempt shows whether it helped. Nothing is run on the
- * host, so that no program there can write to the terminal; of a banner, ssh shows plain characters alone in the locale C.
- * Its own errors are left out, because ours follow. Prompts are shown at any LogLevel. Source: ssh_config(5)
+ * Lets ssh prompt directly on the terminal. The next attempt shows whether that helped. No command runs on the host, so
+ * no program there can write to the terminal. In the C locale, ssh prints only plain characters from a banner. ssh's
+ * errors are hidden, because Caravan prints its own. Prompts appear at any LogLevel. Source: ssh_config(5)
  */
 const atTerminal = (route: Route): Promise<void> =>
   new Promise((resolve) => {

@@ -7,7 +7,7 @@ import { CaravanError } from '../errors.ts'
 import { cacheDirectory } from '../local/directories.ts'
 import { quote } from '../local/quote.ts'
 
-// A Unix socket's path has 104 bytes on macOS and 108 on Linux, one of them NUL; ssh binds it with a suffix of 17.
+// A Unix socket path holds 104 bytes on macOS and 108 on Linux, including NUL. ssh adds a 17-byte suffix.
 const LONGEST = 104 - 1 - 17
 const NAME = 16
 
@@ -18,7 +18,7 @@ export const controlDirectory = (env: NodeJS.ProcessEnv = process.env): string =
   return privateDirectory(fits ? wanted : join(tmpdir(), `caravan-${process.getuid?.() ?? 0}`))
 }
 
-/** Makes sure that a directory is there, ours, no link, and closed to others. @throws CaravanError */
+/** Ensures that a directory exists, belongs to this user, is not a link, and is private. @throws CaravanError */
 export const privateDirectory = (path: string): string => {
   attempt(`cannot make ${path}`, () => mkdirSync(path, { recursive: true, mode: 0o700 }))
   const found = lstatSync(path)
@@ -30,7 +30,7 @@ export const privateDirectory = (path: string): string => {
   return path
 }
 
-/** Does something with files of ours. @throws CaravanError that starts with `what`, for a full disk or a lack of rights. */
+/** Runs a local file operation. @throws CaravanError that starts with `what`, such as for a full disk */
 export const attempt = <Result>(what: string, work: () => Result): Result => {
   try {
     return work()
@@ -39,7 +39,7 @@ export const attempt = <Result>(what: string, work: () => Result): Result => {
   }
 }
 
-/** A short name that changes with everything that decides whom we trust: no two trusts ever share a connection. */
+/** A short hash of all trust settings, so that different settings never share a connection. */
 export const shortHash = (trust: unknown): string =>
   createHash('sha256').update(JSON.stringify(trust)).digest('hex').slice(0, NAME)
 

@@ -3,7 +3,7 @@ import { safeLine } from '../text/safe.ts'
 import { JUMP_ENDED, opening, type Peer, type Rule } from './ssh-messages.ts'
 import { becoming } from './sudo-messages.ts'
 
-/** Characters of a line that are looked at: a pattern that begins with `\S+` takes the square of them. */
+/** Lines are cut to this length: a pattern that starts with `\S+` takes quadratic time. */
 const LONGEST_LINE = 500
 
 const judge = (rules: readonly Rule[], printed: string, peer: Peer): ConnectError | undefined => {
@@ -18,7 +18,7 @@ const judge = (rules: readonly Rule[], printed: string, peer: Peer): ConnectErro
   return undefined
 }
 
-/** The error for ssh that ended with 255 before our first line: it did not get in, unless it does not say why. */
+/** The error when ssh exits with 255 before the ready line. Without a known reason, the command may have run. */
 export const notConnected = (stderr: string, peer: Peer): ConnectError =>
   judge(
     opening,
@@ -32,11 +32,11 @@ export const notConnected = (stderr: string, peer: Peer): ConnectError =>
     ...said(stderr),
   })
 
-/** Whether it was a jump host that did not let us through, and said nothing of why. */
+/** Whether a jump host failed without giving a reason. */
 export const isSilentJump = (error: unknown): boolean =>
   error instanceof ConnectError && JUMP_ENDED.test(error.details.detail ?? '')
 
-/** The error for ssh that ended with 255 after our first line, and never reported how the script ended. */
+/** The error when ssh exits with 255 after the ready line, without the script's exit status. */
 export const lost = (stderr: string, { name }: Peer): UnfinishedError =>
   new UnfinishedError('the connection was lost while a script was running', {
     host: name,
@@ -44,7 +44,7 @@ export const lost = (stderr: string, { name }: Peer): UnfinishedError =>
     ...said(stderr),
   })
 
-/** The error for a host that let us in but did not make us root. `printed` is all that it said. */
+/** The error when the login worked but becoming root failed. `printed` is the host's whole output. */
 export const notRoot = (printed: string, code: number, peer: Peer): ConnectError =>
   judge(becoming, printed, peer) ??
   new ConnectError(`login worked, but the host ran no command (exit ${code})`, {

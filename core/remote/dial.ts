@@ -4,8 +4,8 @@ import { ConnectError } from '../errors.ts'
 import { type Route, sshArguments } from './over-ssh.ts'
 
 /**
- * A connection to a TCP port on an address of a host, by default its loopback, through its open SSH connection or a new one.
- * It is destroyed with a ConnectError when ssh could not make it. Source: ssh(1), -W
+ * Connects to a TCP port on a host (loopback by default), through an open or new SSH connection. If ssh fails, the
+ * stream is destroyed with a ConnectError. Source: ssh(1), -W
  */
 export const dial = (route: Route, port: number, address = '127.0.0.1'): Duplex => {
   const ssh = spawn('ssh', sshArguments(route, true, ['-W', `${address}:${port}`]), {
@@ -40,7 +40,7 @@ const notThere = ({ host }: Route, port: number, address: string, said: string):
     {
       host: host.name,
       detail: said.trim(),
-      // through an open connection ssh reports both causes alike
+      // Over a shared connection, ssh reports both causes the same way.
       hint: 'ss -Hltn on the host: does it listen? and sshd -T there: AllowTcpForwarding must be yes or local',
     },
   )

@@ -11,7 +11,7 @@ import { knownHostsFilesAlone, sshVersion } from './ssh-settings.ts'
 
 const execute = promisify(execFile)
 
-/** A public host key; `${type} ${key}` is how the inventory's `hostKeys` hold it. */
+/** A public host key. The inventory's `hostKeys` store it as `${type} ${key}`. */
 export type HostKey = Readonly<{
   /** `ssh-ed25519` */
   type: string
@@ -21,7 +21,7 @@ export type HostKey = Readonly<{
   fingerprint: string
 }>
 
-/** The host key that a machine shows, and whether known hosts have it. No login. @throws ConnectError */
+/** A machine's host key, and whether ssh already trusts it. Does not log in. @throws ConnectError */
 export const shownHostKey = async (
   address: string,
   port?: number,
@@ -38,7 +38,7 @@ export const shownHostKey = async (
 }
 
 /**
- * The host key that a machine shows, asked through ssh, so that aliases and jump hosts work. No login.
+ * Fetches a machine's host key through ssh, so that aliases and jump hosts work. Does not log in.
  * @param type the only key type to ask for. Default: ssh's preference. @throws ConnectError
  */
 export const scanHostKeys = async (
@@ -64,7 +64,7 @@ export const scanHostKeys = async (
   }
 }
 
-/** The key that ssh takes for the machine's by all that the person's configuration trusts; undefined: none is known. */
+/** The machine's key, if the user's ssh configuration trusts it. */
 const trustedKey = async (
   address: string,
   port?: number,
@@ -72,16 +72,16 @@ const trustedKey = async (
 ): Promise<Pick<HostKey, 'type' | 'fingerprint'> | undefined> => {
   const reported = await knock(['StrictHostKeyChecking=yes', 'LogLevel=DEBUG1'], address, port, own)
   const stderr = reported.replaceAll(/^debug1: .*\r?\n/gm, '')
-  // The first: what follows it may be the host's own words.
+  // Use the first match: later lines may come from the host.
   const shown = /^debug1: Server host key: (\S+) (SHA256:\S+)/m.exec(reported)
   const changed = /REMOTE HOST IDENTIFICATION HAS CHANGED|has been revoked/i.test(stderr)
   if (shown === null || changed) throw notConnected(stderr, peer(address))
   if (/No \S+ host key is known for|Host key verification failed/.test(stderr)) return undefined
-  // A certificate vouches for the plain key within.
+  // A certificate vouches for the plain key inside it.
   return { type: (shown[1] ?? '').replace(/-cert-v\d+@openssh\.com$/, ''), fingerprint: shown[2] ?? '' }
 }
 
-/** What ssh says when it connects without logging in. */
+/** Connects without logging in, and returns ssh's stderr. */
 const knock = (
   settings: readonly string[],
   address: string,

@@ -7,11 +7,11 @@ import { quote } from './shell.ts'
 import type { RunOptions, ScriptResult, Transport } from './transport.ts'
 
 export type HostShellOptions = Readonly<{
-  /** True: it changes nothing, so it may run under `--check` too. Default false. */
+  /** True: the command changes nothing, so it also runs under `--check`. Default false. */
   readOnly?: boolean
   /** True: an exit status other than 0 is not an error. Default false. */
   nothrow?: boolean
-  /** Seconds until it is given up. Default 120. */
+  /** Timeout in seconds. Default 120. */
   timeout?: number
 }>
 
@@ -20,9 +20,10 @@ type Value = Word | readonly Word[]
 type Tag<Result> = (pieces: TemplateStringsArray, ...values: (Value | PromiseLike<Value>)[]) => Result
 
 /**
- * zx's `$`, on a host: `` await host.$`systemctl is-active ${unit}` ``. The command runs there as root, by `sh`; values
- * are quoted as one word each, arrays as several, and what another command printed is a value too. It gives zx's
- * `ProcessOutput`, and rejects with it as zx does. Options come first: `` host.$({ readOnly: true })`uptime` ``.
+ * zx's `$` on a host: `` await host.$`systemctl is-active ${unit}` ``. The command runs as root in `sh`. Each value is
+ * quoted as one word, and an array as several. Another command's output is also a valid value. As in zx, it resolves or
+ * rejects with a `ProcessOutput`.
+ * Options come first: `` host.$({ readOnly: true })`uptime` ``.
  */
 export type HostShell = Tag<Promise<ProcessOutput>> & ((options: HostShellOptions) => Tag<Promise<ProcessOutput>>)
 
@@ -59,10 +60,10 @@ export const hostShell = (
       : (pieces: TemplateStringsArray, ...inner: unknown[]) => start(first, pieces, inner, callSite())) as HostShell
 }
 
-// zx's own error does not know where it comes from.
+// zx's own error lacks the host and the source line.
 const AS_SHOWN: unique symbol = Symbol('as it is shown')
 
-/** What a playbook threw, as it is shown: a command that failed with its host, a slip of its own with its line. */
+/** Prepares a playbook's error for display: adds the host to a failed command, or the source line to other errors. */
 export const thrownByPlaybook = (thrown: unknown): unknown => {
   if (thrown instanceof AggregateError) return new AggregateError(thrown.errors.map(thrownByPlaybook))
   if (!(thrown instanceof Error) || thrown instanceof CaravanError) return thrown
@@ -76,7 +77,7 @@ const isTemplate = (first: TemplateStringsArray | HostShellOptions): first is Te
   Array.isArray(first)
 
 const commandOf = (pieces: TemplateStringsArray, values: readonly unknown[], place: Origin): string => {
-  // of an escape that means nothing, JavaScript leaves undefined
+  // JavaScript sets a piece to undefined if it has an invalid escape.
   if (pieces.some((piece) => piece === undefined)) throw new DeclarationError('the command holds a bad escape', place)
   return pieces.map((piece, index) => piece + (index < values.length ? words(values[index], place) : '')).join('')
 }
@@ -104,7 +105,7 @@ const textOf = (value: unknown, place: Origin): string => {
 const isOutput = (value: unknown): value is ProcessOutput =>
   typeof value === 'object' && value !== null && 'stdout' in value && typeof value.stdout === 'string'
 
-// A run that has no use for zx does not load it.
+// Loads zx on demand.
 const outputOf = async (
   { stdout, stderr, code }: ScriptResult,
   command: string,

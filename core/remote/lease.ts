@@ -6,7 +6,6 @@ import type { Transport } from './transport.ts'
 /** Another run holds a host. */
 export class LeaseError extends CaravanError {}
 
-/** This run has no lease any more. */
 export const leaseLost = (): ApplyError =>
   new ApplyError('this run lost its lease: it was paused too long, the host was rebooted, or another run took over', {
     hint: 'run again to get a new plan',
@@ -18,21 +17,21 @@ export type Claim = Readonly<{
   run: string
   /** `person@computer`, without line breaks. */
   holder: string
-  /** The process that holds it, by `processName`; undefined: it cannot be named. */
+  /** The holder's `processName`, if it is available. */
   process?: string | undefined
 }>
 
 /** The result of an attempt to take a lease. */
 export type Taken = Readonly<{
-  /** What `LAST_APPLIED` says now. */
+  /** The current output of `LAST_APPLIED`. */
   applied: string
-  /** Whose lease was taken over, since it had expired or its run had died, and since when it was held; undefined: it was free. */
+  /** The previous holder and its start time, if an expired or dead lease was taken over. */
   over: string | undefined
 }>
 
 /**
- * A command that prints which boot this is, in one word. A container has the boot of its computer, but a first process of
- * its own. Source: random(4), boot_id; proc_pid_stat(5), field 22
+ * Prints a one-word id of the current boot. A container shares its computer's boot id, so the id includes the start
+ * time of pid 1. Source: random(4), boot_id; proc_pid_stat(5), field 22
  */
 export const BOOT = `(
 read -r first </proc/1/stat
@@ -47,11 +46,10 @@ run=
 printf '%s:%s\\n' "$${BOOT}" "\${run%% *}"
 )`
 
-/** Seconds that a lease lives without being renewed; a run renews it three times in that time. */
+/** A lease expires after this time. A run renews it three times per period. */
 export const LEASE_SECONDS = 60
 
-// The lease file holds five lines: run, when it ends in seconds of the host's own clock, who holds it, since when, which
-// process on the holder's computer.
+// The lease file has five lines: run, expiry (seconds on the host's clock), holder, start time, holder's process.
 const functions = `
 umask 077
 mkdir -p /run/caravan
@@ -67,7 +65,7 @@ write() { printf '%s\\n%s\\n%s\\n%s\\n%s\\n' "$1" "$((now + ${LEASE_SECONDS}))" 
 # no run asks for longer: the clock was set back since, and its run, if it lives, renews it in time
 [ "$until" -le $((now + ${LEASE_SECONDS})) ] || { write "$run" "$holder" "$since" "$process"; until=$((now + ${LEASE_SECONDS})); }`
 
-/** Takes a host's lease. A foreign one must have expired or lost its process, and be idle. @throws LeaseError */
+/** Takes a host's lease. A foreign lease must be expired or dead, with no apply running. @throws LeaseError */
 export const takeLease = async (host: string, transport: Transport, claim: Claim): Promise<Taken> => {
   const first = await askForLease(host, transport, claim, '')
   const process = first.reported[3] ?? ''
@@ -110,7 +108,7 @@ ${LAST_APPLIED}`
   return { answer: lines[index], reported: lines.slice(index + 1).map((line) => line.slice(0, 200)) }
 }
 
-/** Extends this run's lease. False: another run had it meanwhile, so it is lost. */
+/** Extends this run's lease. Returns false if the lease was lost. */
 export const renewLease = async (host: string, transport: Transport, claim: Claim): Promise<boolean> => {
   const script = `${functions}
 [ "$run" = ${quote(claim.run)} ] || { echo lost; exit 0; }
@@ -126,12 +124,12 @@ echo renewed`
   return answer === 'renewed'
 }
 
-/** Gives the lease back, if it is still this run's. */
+/** Releases the lease if this run still holds it. */
 export const dropLease = async (transport: Transport, { run }: Claim): Promise<void> => {
   await transport.run(`${functions}\n[ "$run" != ${quote(run)} ] || rm -f lease`, { timeout: 60 })
 }
 
-/** What every apply script does first, under its lock: nothing is applied under another run's lease. */
+/** Every apply script runs this first, under its lock, so that nothing is applied under another run's lease. */
 export const checkLease = (run: string): string => `
 owner=
 if [ -f /run/caravan/lease ]; then read -r owner </run/caravan/lease || :; fi

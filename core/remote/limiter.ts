@@ -1,6 +1,6 @@
 export type Limit = <T>(work: () => Promise<T>) => Promise<T>
 
-/** Lets at most `count` pieces of work go on at once; the others wait their turn. */
+/** Runs at most `count` tasks at once, and queues the rest. */
 export const limiter = (count: number): Limit => {
   const waiting: (() => void)[] = []
   let free = count

@@ -7,13 +7,13 @@ import type { RunOptions, ScriptResult, Transport } from './transport.ts'
 export type LocalOptions = Readonly<{
   /** Named in errors. Default: none. */
   host?: string
-  /** The environment of scripts. Default: our own. */
+  /** The environment of scripts. Default: this process's. */
   env?: Readonly<Record<string, string>>
-  /** The working directory of scripts. Default: our own. */
+  /** The working directory of scripts. Default: this process's. */
   cwd?: string
 }>
 
-/** Runs scripts with this computer's own `sh`, as the user that we are. */
+/** Runs scripts with the local `sh`, as the current user. */
 export const localTransport = (options: LocalOptions = {}): Transport => {
   let roundTrips = 0
   const closed = new AbortController()

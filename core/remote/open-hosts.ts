@@ -6,13 +6,13 @@ import type { Fleet } from './ssh.ts'
 export type Opening = Pick<Fleet, 'connect' | 'ask'> &
   Readonly<{
     forks: number
-    /** Hears of each host that stays closed, or on which the work failed. */
+    /** Called for each host whose connection or work failed. */
     failed: (host: Host, error: unknown) => void
   }>
 
 type Closed = Readonly<{ host: Host; error: unknown }>
 
-/** Opens each host and works on it at once. Hosts that need a person come last, one at a time. */
+/** Connects to each host and starts its work immediately. Hosts that need a prompt come last, one at a time. */
 export const openHosts = async <T>(
   hosts: readonly Host[],
   { connect, ask, forks, failed }: Opening,
@@ -39,7 +39,7 @@ export const openHosts = async <T>(
   return hosts.flatMap((host) => (results.has(host) ? [results.get(host) as T] : []))
 }
 
-/** After one that was in vain, nobody is asked for the others: most often they want the same. */
+/** After one failed prompt, skips the remaining hosts: they usually need the same answer. */
 const unlock = async (
   [first, ...others]: readonly Closed[],
   ask: (host: Host) => Promise<void>,

@@ -7,16 +7,16 @@ import { type Outcome, type Request, session } from './session.ts'
 import type { Peer } from './ssh-messages.ts'
 import type { RunOptions, ScriptResult } from './transport.ts'
 
-/** How one host is reached: everything else stands in the generated configuration. */
+/** How to reach one host. All other settings are in the generated configuration. */
 export type Route = Readonly<{
   host: Host
   /** The generated configuration. */
   config: string
-  /** What to do about a host key that is not known. A changed one is refused in any case. */
+  /** How to handle an unknown host key. A changed key is always rejected. */
   hostKeys: 'refuse' | 'accept-new' | 'ask'
 }>
 
-// Neither through an open connection nor left open. Source: ssh_config(5), ControlPath, ControlPersist.
+// Neither reuses a connection nor leaves one open. Source: ssh_config(5), ControlPath, ControlPersist.
 const FRESH = ['-o', 'ControlPath=none', '-o', 'ControlMaster=no', '-o', 'ConnectTimeout=5']
 
 // Source: ssh_config(5), StrictHostKeyChecking.
@@ -32,7 +32,7 @@ export const sshArguments = (
   ...[...more, '--', host.address],
 ]
 
-/** Runs one command as root, without questions. @throws ConnectError; UnfinishedError when it may have run */
+/** Runs one command as root, without prompts. @throws ConnectError; UnfinishedError if it may have run */
 export const overSsh = async (route: Route, request: Request, options: RunOptions = {}): Promise<ScriptResult> => {
   const talk = session(request)
   const ended = await runProcess(
@@ -49,7 +49,7 @@ export const overSsh = async (route: Route, request: Request, options: RunOption
   return { stdout: ended.stdout, stderr, code }
 }
 
-/** The exit status of the command. ssh's own is 255 for a lost connection, but a command may end with 255 too. */
+/** The command's exit status. ssh exits with 255 for a lost connection, but a command may do so too. */
 const exitStatus = (
   host: Host,
   { ending, stderr }: Ended,
@@ -59,7 +59,7 @@ const exitStatus = (
 ): number => {
   const peer = asPeer(host)
   if (ending.kind === 'unstartable') throw noSsh(host, ending.reason)
-  // The words for a wrong password can be changed; a second question cannot mean anything else.
+  // sudo's wrong-password message is configurable, but a second prompt always means a wrong password.
   if (outcome.prompts > 1) throw notRoot('sudo: Sorry, try again.', 1, peer)
   if (outcome.late) throw silent(host)
   if (ending.kind === 'stopped') throw notRoot(stderr, 1, peer)

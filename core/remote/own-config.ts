@@ -3,20 +3,20 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sshSettings, sshVersion } from './ssh-settings.ts'
 
-/** The person's configuration and the system's, as ssh reads them by itself. */
+/** The files that ssh reads by default. */
 export const OWN_CONFIG = ['~/.ssh/config', '/etc/ssh/ssh_config']
 
 type Blocks = readonly (readonly string[])[]
 
-/** An ssh configuration. The first value wins: our settings, `first`, the person's files, `last`. */
+/** An ssh configuration. The first value wins: Caravan's settings, `first`, the user's files, `last`. */
 export const configText = (own: readonly string[], version: number, first: Blocks, last: Blocks = []): string => {
-  // An Include belongs to the block that it stands in, and `Host *` is the block of everything.
+  // An Include applies only to its enclosing block, so put it under `Host *`.
   const theirs = ['Host *', ...own.map((file) => `Include "${file}"`)]
   const blocks = [['Host *', ...sshSettings(version)], ...first, theirs, ...last]
   return `${blocks.map((block) => block.join('\n  ')).join('\n\n')}\n`
 }
 
-/** Does something with the path of such a configuration, for `ssh -F`. It is gone afterwards. */
+/** Runs `work` with a temporary configuration file for `ssh -F`. */
 export const withOwnConfig = async <T>(
   own: readonly string[],
   work: (config: string) => Promise<T>,

@@ -4,25 +4,25 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { byteStore } from './byte-store.ts'
 import type { RunOptions } from './transport.ts'
 
-/** How a process ended, or why we gave it up. A program that is not there is `unstartable` because of `ENOENT`. */
+/** How a process ended, or why it was aborted. A missing program is `unstartable` with the reason `ENOENT`. */
 export type Ending =
   | Readonly<{ kind: 'exit'; code: number }>
   | Readonly<{ kind: 'unstartable'; reason: string }>
   | Readonly<{ kind: 'timeout' | 'overflow' | 'aborted' | 'stopped' }>
 
-/** What a process left: at most `maxOutput` bytes of stdout and the last 64 KiB of stderr. */
+/** Holds at most `maxOutput` bytes of stdout and the last 64 KiB of stderr. */
 export type Ended = Readonly<{ ending: Ending; stdout: Buffer; stderr: string }>
 
 export type Line = Readonly<{
   write: (input: Uint8Array) => void
-  /** Writes the last of its stdin, and closes it. */
+  /** Writes the last input and closes stdin. */
   end: (input: Uint8Array) => void
-  /** Gives the process up. */
+  /** Aborts the process. */
   stop: () => void
 }>
 
 export type Listener = Readonly<{
-  /** Gives what of this piece of stdout counts as output. */
+  /** Returns the part of this piece that counts as output. */
   stdout: (piece: Buffer) => Buffer
   stderr: (piece: string) => void
 }>
@@ -32,7 +32,7 @@ export type Process = Readonly<{
   args: readonly string[]
   env?: NodeJS.ProcessEnv | undefined
   cwd?: string | undefined
-  /** True: giving it up kills its children too. */
+  /** True: an abort also kills the child processes. */
   killGroup?: true
   converse: (line: Line) => Listener
 }>
@@ -40,14 +40,14 @@ export type Process = Readonly<{
 export const DEFAULT_TIMEOUT = 120
 export const DEFAULT_MAX_OUTPUT = 16 * 1024 ** 2
 const STDERR_KEPT = 64 * 1024
-// What is still in the pipe of stderr arrives at once; a background master of an old OpenSSH keeps it open for ever.
+// Pending stderr arrives at once, but the background master of an old OpenSSH keeps the pipe open forever.
 const STDERR_GRACE = 200
 
-/** Runs a program without a terminal until it ends or is given up. Rejects only with what `onOutput` throws. */
+/** Runs a program without a terminal until it ends or is aborted. Rejects only if `onOutput` throws. */
 export const runProcess = async (program: Process, options: RunOptions = {}): Promise<Ended> => {
   if (options.signal?.aborted) return { ending: { kind: 'aborted' }, stdout: Buffer.alloc(0), stderr: '' }
   const { command, args, env, cwd } = program
-  // Without a controlling terminal nothing can ask there, and Ctrl-C reaches us alone.
+  // Without a controlling terminal, the child cannot prompt and does not receive Ctrl-C.
   const child = spawn(command, args, { env, cwd, detached: true, stdio: 'pipe' })
   // The other side may end before it has read everything: its exit status reports that.
   child.stdin.on('error', () => undefined)
@@ -75,7 +75,7 @@ export const runProcess = async (program: Process, options: RunOptions = {}): Pr
   }
 }
 
-// A longer timer than this would fire at once.
+// A longer timer would fire immediately.
 const milliseconds = (seconds = DEFAULT_TIMEOUT): number => Math.min(seconds * 1000, 2 ** 31 - 1)
 
 // The exit status once stdout has ended. Node's `close` would wait for stderr as well.

@@ -2,21 +2,21 @@ import { randomBytes } from 'node:crypto'
 import type { Line, Listener } from './process.ts'
 
 export type Request = Readonly<{
-  /** One command for `sh`. It travels on stdin, so no list of processes shows it. */
+  /** One command for `sh`. It is sent on stdin, so no process list shows it. */
   command: string
   input: Uint8Array
-  /** For sudo; undefined: sudo must not ask. Who is root already never uses it. */
+  /** The sudo password. Undefined: sudo must not prompt. Unused if the login user is root. */
   password: string | undefined
 }>
 
 export type Outcome = Readonly<{
-  /** We were root, and the command was handed over. */
+  /** The session became root, and the command was sent. */
   ready: boolean
   /** How often sudo asked for its password. */
   prompts: number
-  /** Nothing was heard within 30 s. */
+  /** The ready line did not arrive within 30 s. */
   late: boolean
-  /** What was printed before we were root: a banner, or why we could not be. At most 64 KiB. */
+  /** Output before the ready line: a banner, or the reason why root access failed. At most 64 KiB. */
   banner: string
 }>
 
@@ -24,12 +24,12 @@ const READY_WITHIN = 30
 const BANNER_KEPT = 64 * 1024
 const BANNER_MOST = 1024 ** 2
 
-/** A script as stdin of `sh -s`: it is parsed to its end before it runs, so a cut connection runs nothing. */
+/** Wraps a script so that `sh -s` parses all of it first. A dropped connection then runs nothing. */
 export const whole = (script: string): Buffer =>
   // Two newlines: a script may end in a comment, a heredoc or a backslash.
   Buffer.from(`{ :\n${script}\n\nexit\n}\n`)
 
-/** One SSH session. Random lines mark root, input and exit status, so that other output does no harm. */
+/** One SSH session. Lines with a nonce mark root access, input and exit status, so that other output is harmless. */
 export const session = (request: Request) => {
   const nonce = randomBytes(9).toString('hex')
   const marks = { ready: `caravan-ready-${nonce}`, start: `caravan-start-${nonce}`, end: `caravan-end-${nonce}` }
@@ -40,29 +40,29 @@ export const session = (request: Request) => {
     commandLine: commandLine(marks, request.password === undefined ? '-n' : `-S -p ${prompt}`),
     converse: (line: Line): Listener => listen(line, request, { ...marks, prompt }, outcome),
     outcome: (): Outcome => ({ ...outcome }),
-    /** The exit status of the command; undefined when it was not heard to end. */
+    /** The command's exit status. Undefined if its end mark did not arrive. */
     status: (stderr: string): number | undefined => {
       const code = ended.exec(stderr)?.[1]
       return code === undefined ? undefined : Number(code)
     },
-    /** stderr without what we put there. */
+    /** stderr without Caravan's marks. */
     clean: (stderr: string): string => stderr.replaceAll(prompt, '').replace(ended, ''),
   }
 }
 
 type Marks = Readonly<{ ready: string; start: string; end: string }>
 
-// The login shell may be any: one line of words in single quotes without quote, backslash before a quote, or `!`.
+// Works in any login shell: one line of single-quoted words with no quote, no backslash before a quote, and no `!`.
 const commandLine = (marks: Marks, sudo: string): string => {
   const become = `export LC_ALL=C; case $(id -u) in 0) exec sh -c "$1";; *) exec sudo ${sudo} -- sh -c "$1" sh "$SSH_CONNECTION";; esac`
   return `sh -c '${become}' caravan '${asRoot(marks)}'`
 }
 
-// The mark of the end goes to stderr: stdout is handed on while it comes, bytes and all.
+// The end mark goes to stderr, because stdout is streamed on unchanged and may be binary.
 const asRoot = ({ ready, start, end }: Marks): string =>
   [
     'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH LC_ALL=C; umask 022; cd /',
-    // sudo forgets it
+    // sudo drops this variable.
     '[ $# = 0 ] || { export SSH_CONNECTION="$1"; shift; }',
     `echo ${ready}`,
     `while :; do IFS= read -r l || exit 1; [ "$l" = ${start} ] && break; done`,
@@ -85,7 +85,7 @@ const listen = (
     line.write(Buffer.from(`${marks.start}\n${oneLine(command)}\n`))
     line.end(input)
   }
-  // With a password we wait for root before anything leaves: sudo would take the script for further passwords.
+  // With a password, send nothing before the ready line: sudo would read the script as more passwords.
   if (password === undefined) handOver()
   const timer = setTimeout(() => {
     heard.late = true
@@ -105,7 +105,7 @@ const listen = (
   }
 }
 
-/** Swallows stdout until the ready line; what precedes it is the banner. One that goes on and on is given up. */
+/** Collects stdout before the ready line as the banner. Aborts if the banner is too long. */
 const beginAt = (ready: string, heard: Heard, stop: () => void, begin: () => void) => {
   let before = Buffer.alloc(0)
   let swallowed = 0
@@ -123,7 +123,7 @@ const beginAt = (ready: string, heard: Heard, stop: () => void, begin: () => voi
   }
 }
 
-/** Calls back for each time that a word was spoken, also in pieces. */
+/** Calls `heard` for each occurrence of `word`, even if it is split across pieces. */
 const hearing = (word: string, heard: () => void) => {
   let tail = ''
   return (piece: string): void => {

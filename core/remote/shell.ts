@@ -2,7 +2,6 @@ import { quote } from '../local/quote.ts'
 
 export { quote }
 
-/** Several words, quoted and joined by spaces. */
 export const words = (all: readonly string[]): string => all.map(quote).join(' ')
 
 // Source: fstab(5) and proc_pid_mountinfo(5): these are written as a backslash and three octal digits
@@ -19,6 +18,6 @@ export const printBytes = (content: Uint8Array): string => {
   return `base64 -d <<'CARAVAN_BASE64'\n${lines}CARAVAN_BASE64\n`
 }
 
-/** Runs a script in a shell of its own, from a heredoc: everybody on the host can read arguments. */
+/** Runs a script in its own shell from a heredoc, because every user on the host can read process arguments. */
 export const unseenShell = (script: string): string =>
   `sh -s <<'CARAVAN_SCRIPT'\n{ (\n${script}\n) </dev/null; exit; }\nCARAVAN_SCRIPT\n`

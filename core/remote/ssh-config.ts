@@ -3,11 +3,11 @@ import { InventoryError } from '../errors.ts'
 import { configText } from './own-config.ts'
 import { knownHostsFilesAlone } from './ssh-settings.ts'
 
-/** The files that a generated configuration names; all absolute, but for a leading `~/`. */
+/** The files that a generated configuration refers to. Paths are absolute or start with `~/`. */
 export type ConfigFiles = Readonly<{
   knownHosts: string
   pinned: string
-  /** The person's and the system's own configuration, in this order. Not checked. */
+  /** The user's and the system's configuration, in this order. Not validated. */
   own: readonly string[]
 }>
 
@@ -33,7 +33,7 @@ export const sshConfig = (
   return configText(files.own, version, blocks)
 }
 
-/** The known_hosts file of the keys that the inventory gives, each under its host's name. */
+/** A known_hosts file with the inventory's keys, each under its host's name. */
 export const pinnedKeys = (hosts: readonly Host[]): string =>
   hosts.flatMap((host) => host.ssh.hostKeys.map((key) => `${alias(host)} ${publicKey(host, key)}\n`)).join('')
 
@@ -46,7 +46,7 @@ const reaching = ({ name, ssh }: Host): string[] => {
   return lines
 }
 
-// Keys of the inventory replace every other source of trust; else what the person knows already counts as well.
+// Keys in the inventory replace all other sources of trust. Without them, the user's known hosts count too.
 const trusting = (host: Host, { knownHosts, pinned }: ConfigFiles, version: number): string[] =>
   host.ssh.hostKeys.length > 0
     ? [
@@ -72,7 +72,7 @@ const plain = ({ name }: { name: string }, what: string, value: string, allowed:
   return value
 }
 
-// Older versions know no escapes within quotes; `${` would be taken for an environment variable, `%` for a token.
+// Older ssh versions have no escapes within quotes. ssh reads `${` as an environment variable and `%` as a token.
 const path = (host: string, value: string): string => {
   if (!value.startsWith('/') || /["\\\p{Cc}]|\$\{/u.test(value)) throw refused(host, 'a path', value)
   return `"${value.replaceAll('%', '%%')}"`

@@ -1,20 +1,20 @@
 import { quote } from '../local/quote.ts'
 
 export type Peer = Readonly<{
-  /** As the inventory names it. */
+  /** The name in the inventory. */
   name: string
   address: string
   pinned: boolean
   identityFile: string | undefined
-  /** True: it is the jump host before it that failed. */
+  /** True: the jump host failed, not this host. */
   jump?: true
 }>
 
-/** An error for people. `askable`: an answer at a terminal could fix it. */
+/** An error for display. `askable`: a prompt at a terminal could fix it. */
 export type Verdict = Readonly<{ message: string; hint: string; detail?: string; askable?: true }>
 export type Rule = readonly [pattern: RegExp, verdict: (peer: Peer, found: RegExpExecArray) => Verdict]
 
-/** What ssh says on stderr before it ends with status 255, the most telling first. Source: OpenSSH 8.4 to 9.9. */
+/** Messages that ssh prints before it exits with 255, most specific first. Source: OpenSSH 8.4 to 9.9. */
 export const opening: readonly Rule[] = [
   [/REMOTE HOST IDENTIFICATION HAS CHANGED|(?:Host|Server) key .* has been revoked/i, changedKey],
   [/No \S+ host key is known for|Host key verification failed/, unknownKey],
@@ -25,7 +25,7 @@ export const opening: readonly Rule[] = [
       hint: 'check its address in the inventory, or the alias in your ssh configuration',
     }),
   ],
-  // Where a jump host stands in between, it may be the one that these name.
+  // With a jump host, the address in these messages may be the jump host's.
   [
     /connect to (?:host|address) (\S+) port (\d+): Connection refused/,
     (_, [, where, port]) => ({
@@ -85,7 +85,7 @@ export const opening: readonly Rule[] = [
   [
     /(\S+)@(\S+): Permission denied \(([^)]*)\)/,
     ({ address, identityFile }, [, user, where, methods]) => ({
-      // without the address, so that the same error of several hosts is one
+      // Omit the address, so that the same error on several hosts is shown once.
       message: `${where === address ? 'the host' : where} rejects the login of "${user}" with ${identityFile ?? 'the keys of your agent and ssh configuration'} (it accepts: ${methods})`,
       hint: `check the user and the key, and ~${user}/.ssh/authorized_keys there`,
       // ssh's own line adds only the address
@@ -113,7 +113,7 @@ export const opening: readonly Rule[] = [
   ],
 ]
 
-/** ssh has no address for what a jump host's ssh should have connected: that one has ended before. */
+/** ssh prints UNKNOWN as the address if the jump host's ssh ended before it connected. */
 export const JUMP_ENDED = /Connection (?:closed|reset) by UNKNOWN port/
 
 const whose = ({ address, jump }: Peer): string => (jump ? `the jump host before ${address}` : address)
@@ -132,7 +132,7 @@ function changedKey(peer: Peer, found: RegExpExecArray): Verdict {
 }
 
 function unknownKey(peer: Peer, found: RegExpExecArray): Verdict {
-  // Keys are pinned, but not of the type that the host showed: for trust that is another host.
+  // Keys are pinned, but the host presented another key type. Treat that as a changed key.
   if (peer.pinned) return changedKey(peer, found)
   if (peer.jump)
     return {

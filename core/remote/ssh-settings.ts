@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 
-/** A line of ssh_config, and the OpenSSH that knows it first; without it, every one that is still in use. */
+/** An ssh_config line and the first OpenSSH version that supports it. Default: all versions still in use. */
 type Setting = readonly [line: string, since?: number]
 
 const ALWAYS: readonly Setting[] = [
@@ -32,16 +32,17 @@ const knownTo = (settings: readonly Setting[], version: number): readonly string
   settings.flatMap(([line, since = 0]) => (version < since ? [] : [line]))
 
 /**
- * Settings for every call of ssh, before the person's own configuration (see own-config.ts), of which the first value wins:
- * nothing in there may change what ssh runs, reads or prints. An unknown line would end ssh; `IgnoreUnknown` is the person's to set.
+ * Settings for every ssh call. They precede the user's configuration (see own-config.ts) and the first value wins, so
+ * that file cannot change what ssh runs, reads or prints. They are filtered by version, because ssh exits on an unknown
+ * option and `IgnoreUnknown` is reserved for the user.
  * Source: ssh_config(5), openssh.com/releasenotes.html
  */
 export const sshSettings = (version: number): readonly string[] => knownTo(ALWAYS, version)
 
-/** Lets the files of known hosts alone vouch for a host. */
+/** Settings that make known_hosts files the only source of trusted keys. */
 export const knownHostsFilesAlone = (version: number): readonly string[] => knownTo(FILES_ALONE, version)
 
-/** The OpenSSH of this computer, such as 9.2; 0 where it is unknown. */
+/** The local OpenSSH version, such as 9.2, or 0 if it is unknown. */
 export const sshVersion = (): number => {
   const { stderr } = spawnSync('ssh', ['-V'], { encoding: 'utf8', timeout: 10_000 })
   return Number(/OpenSSH_\D*(\d+\.\d+)/.exec(stderr ?? '')?.[1] ?? 0)

@@ -14,13 +14,13 @@ import { pinnedKeys, sshConfig } from './ssh-config.ts'
 import { sshVersion } from './ssh-settings.ts'
 import type { Transport } from './transport.ts'
 
-/** The hosts of an inventory, reached by OpenSSH. */
+/** An inventory's hosts, reached through OpenSSH. */
 export type Fleet = Readonly<{
-  /** The same one for a host each time. Its first script connects by itself. */
+  /** Always the same transport for a host. It connects on first use. */
   transport: (host: Host) => Transport
-  /** Opens the connection as root, without questions. @throws ConnectError; `askable`: a person could solve it */
+  /** Opens the connection as root, without prompts. @throws ConnectError; `askable` if a prompt could fix it */
   connect: (host: Host) => Promise<void>
-  /** The same with a person's help, one host at a time. Undefined where nobody can be asked. @throws ConnectError */
+  /** Like `connect`, with prompts, one host at a time. Undefined if prompts are impossible. @throws ConnectError */
   ask: ((host: Host) => Promise<void>) | undefined
   /** A connection to a TCP port on the loopback of a host. See `dial`. */
   dial: (host: Host, port: number, address?: string) => Duplex
@@ -31,20 +31,20 @@ export type Fleet = Readonly<{
 export type FleetOptions = Readonly<{
   /** Where known_hosts and the generated configuration live, such as `.caravan`. */
   dir: string
-  /** Accept and record the key of a host of which none is known. A changed key is refused all the same. */
+  /** Accepts and records the keys of unknown hosts. A changed key is still rejected. */
   acceptNewHostKeys: boolean
-  /** Who can be asked. Default: nobody. */
+  /** The user to prompt. Default: no prompts. */
   person?: Person | undefined
-  /** The person's own configuration. Default: ~/.ssh/config and /etc/ssh/ssh_config. */
+  /** The user's ssh configuration. Default: ~/.ssh/config and /etc/ssh/ssh_config. */
   ownConfig?: readonly string[]
 }>
 
-/** Reaches the hosts of an inventory. @throws InventoryError for an unsafe value; CaravanError for `dir` */
+/** @throws InventoryError for an unsafe value; CaravanError for an unusable `dir` */
 export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet => {
   const dir = resolve(options.dir)
   const own = options.ownConfig ?? OWN_CONFIG
   const sockets = controlDirectory()
-  // An edited ssh configuration may lead elsewhere: the connection of before is not used then.
+  // An edited ssh configuration may point to another machine, so it must not reuse the old connection.
   const ownTexts = own.map((path) => textOf(withHome(path)))
   const socket = ({ address, ssh }: Host) => join(sockets, shortHash([dir, address, ssh, own, ownTexts]))
 
@@ -53,7 +53,7 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
   const pinned = store('pinned', pinnedKeys(hosts))
   const config = store('config', sshConfig(hosts, { knownHosts, pinned, own }, socket, sshVersion()))
 
-  // ssh takes no host for new of which it knows a key, even of another type.
+  // ssh does not treat a host as new if it has any key for it, even of another type.
   const hostKeys = ({ ssh }: Host) => (options.acceptNewHostKeys && ssh.hostKeys.length === 0 ? 'accept-new' : 'refuse')
   const routeOf = (host: Host): Route => ({ host, config, hostKeys: hostKeys(host) })
   const connections = new Map<string, Connection>(
@@ -76,7 +76,7 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
   }
 }
 
-// What cannot be read is ssh's to complain about.
+// ssh itself reports unreadable files.
 const textOf = (path: string): string => {
   try {
     return readFileSync(path, 'utf8')
@@ -85,7 +85,7 @@ const textOf = (path: string): string => {
   }
 }
 
-// Named by their content: a run with another inventory beside this one has files of its own.
+// Files are named by content, so that a parallel run with another inventory has its own.
 const contentStore =
   (directory: string) =>
   (name: string, content: string): string => {

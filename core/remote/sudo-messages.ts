@@ -1,7 +1,7 @@
 import { safeLine } from '../text/safe.ts'
 import type { Rule } from './ssh-messages.ts'
 
-/** What stops us on the host after ssh let us in. Source: sudo 1.8 to 1.9, sudo-rs, login, pam. */
+/** Errors on the host after a successful SSH login. Source: sudo 1.8 to 1.9, sudo-rs, login, pam. */
 export const becoming: readonly Rule[] = [
   [
     /sudo(?:-rs)?: (?:a password is required|interactive authentication is required|a terminal is required)/,

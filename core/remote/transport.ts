@@ -7,13 +7,13 @@ export type ScriptResult = Readonly<{
 }>
 
 export type RunOptions = Readonly<{
-  /** Seconds until the run is given up. Default 120. */
+  /** Timeout in seconds. Default 120. */
   timeout?: number
-  /** Bytes of stdout that are kept at most; beyond it the run is given up. Default 16 MiB. */
+  /** Limit for stdout in bytes. More output aborts the script. Default 16 MiB. */
   maxOutput?: number
   /** Called with each piece of stdout as it comes. */
   onOutput?: (piece: Buffer) => void
-  /** Over a connection of its own, which proves that the host lets new ones in. Default: the open one. */
+  /** True: uses a new connection, which proves that the host still accepts logins. Default: the open connection. */
   fresh?: boolean
   signal?: AbortSignal
 }>
@@ -25,7 +25,7 @@ export type Transport = Readonly<{
   /** Runs one short command line for `sh` as root with these bytes on its stdin. */
   send: (command: string, input: Uint8Array, options?: RunOptions) => Promise<ScriptResult>
   roundTrips: () => number
-  /** Seconds that went by before the connection could carry a script; 0 where one was open already. */
+  /** Seconds that connecting took. 0 if a connection was already open. */
   connectSeconds: () => number
   close: () => Promise<void>
 }>

@@ -3,10 +3,10 @@ import { didYouMean, nearest } from '../text/nearest.ts'
 import { safeLine } from '../text/safe.ts'
 import type { Flags } from './flags.ts'
 
-/** Values per flag; a flag without one has an empty list. */
+/** Values per flag. A flag without a value has an empty list. */
 export type Given = ReadonlyMap<string, readonly string[]>
 
-/** Reads arguments into values per flag; says everything that is wrong with them. */
+/** Parses arguments into values per flag, and collects all problems. */
 export const readArguments = (
   argv: readonly string[],
   flags: Flags,
@@ -20,7 +20,7 @@ export const readArguments = (
   const { tokens } = parseArgs({
     args: [...argv],
     options: { ...options, help: { type: 'boolean', short: 'h' } },
-    // Its own messages know no nearest flag, so it only cuts the arguments into tokens.
+    // Only tokenise: the errors of parseArgs do not suggest a similar flag.
     strict: false,
     tokens: true,
   })
@@ -52,7 +52,7 @@ export const readArguments = (
 
 const namesOf = (flags: Flags): readonly string[] => Object.keys(flags).map((each) => `--${each}`)
 
-/** Whether a flag can only be meant for another program: `-h`, or what is nothing like one of ours. */
+/** Whether a flag must be for another program: a short flag such as `-h`, or one unlike any of Caravan's. */
 const isForeign = (raw: string, flags: Flags): boolean =>
   !raw.startsWith('--') || nearest(raw, namesOf(flags)) === undefined
 
@@ -63,18 +63,18 @@ type OptionToken = Readonly<{
   inlineValue?: boolean | undefined
 }>
 
-// The values that one token gives a flag, or what is wrong with it.
+// Returns the token's values, or an error message.
 const valuesOf = (token: OptionToken, flags: Flags, again: boolean): readonly string[] | string => {
   const { name, value, inlineValue } = token
   const raw = safeLine(token.rawName)
   const flag = Object.hasOwn(flags, name) ? flags[name] : undefined
   if (flag === undefined) return `unknown flag ${raw}${didYouMean(raw, namesOf(flags))}`
   if (flag.type === 'boolean') return value === undefined ? [] : `${raw} takes no value`
-  // `--limit --check`: the next flag was hardly meant as the value; `--limit=--check` says that it was.
+  // In `--limit --check`, the second flag is probably not the value. `--limit=--check` makes it the value.
   if (value === undefined || (!inlineValue && value.startsWith('-')))
     return `${raw} needs a value: ${raw} ${flag.value ?? 'VALUE'}`
   if (again && !flag.repeatable) return `${raw} was given twice`
   const values = flag.list ? value.split(',').map((each) => each.trim()) : [value]
-  // An empty name must not come to mean "all", as it would in --limit "$UNSET".
+  // An empty value must not mean "all", as it would in --limit "$UNSET".
   return values.includes('') ? `${raw} was given an empty value` : values
 }

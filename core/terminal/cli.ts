@@ -3,49 +3,46 @@ import { quote } from '../local/quote.ts'
 import { readArguments } from './arguments.ts'
 import { commonFlags, type Flag, type Flags, flagName, type NoFlags, type Values } from './flags.ts'
 
-/** What the flags of all playbooks hold. */
+/** The values of the common flags. */
 export type CommonOptions = Values<typeof commonFlags>
 export type CommonFlag = keyof CommonOptions
 
-/** What may stand for a word of a help text, such as the hosts for `HOST`, or after a flag, such as `limit`. */
+/** Completions for a placeholder in the help, such as `HOST`, or for a flag's value, such as `limit`. */
 export type Names = Readonly<Record<string, () => readonly string[] | Promise<readonly string[]>>>
 
-/** What a command says of itself, for its command line and its help. */
+/** A command's description, for argument parsing and help. */
 export type Usage<Own extends Flags = Flags, Common extends CommonFlag = CommonFlag> = Readonly<{
   /** The name of its playbook: `site` is playbooks/site.mjs. */
   playbook: string
   /** What it does, in one line. */
   summary: string
-  /** What comes after the playbook's name; then two spaces or more, and what it does. */
+  /** Each example has the arguments, then two or more spaces, then a description. */
   examples?: readonly string[]
   /** Flags that only this command has. */
   flags?: Own
-  /** The flags of all playbooks that mean something here. Default: all. `help`, `version` and `verbose` always do. */
+  /** The common flags that apply here. Default: all. `help`, `version` and `verbose` always apply. */
   common?: readonly Common[]
-  /** What makes `--lab` possible; without it there is no such flag. */
+  /** Enables the `--lab` flag. */
   lab?: unknown
-  /** What its arguments are, such as `up | down | ssh NAME`; without it arguments are an error. */
+  /** The syntax of the arguments, such as `up | down | ssh NAME`. Without it, arguments are an error. */
   positionals?: string
-  /** Its argument is a command of another program: after the first word, flags that are not ours belong to that. */
+  /** The argument is another program's command. After its first word, unknown flags belong to that command. */
   takesCommand?: true
-  /** How it is started, where that is not by its playbook: `npx caravan init`. */
+  /** How to start the command, if not through its playbook: `npx caravan init`. */
   command?: string
-  /** What its arguments may be, for shells that complete them: `{ NAME: () => ['consul-gossip-key'] }`. */
+  /** Shell completions for the arguments: `{ NAME: () => ['consul-gossip-key'] }`. */
   names?: Names
 }>
 
-/**
- * The command line of a command, checked: exactly the flags that it has. Names of hosts, groups and roles are checked
- * where they are known.
- */
+/** A validated command line, with exactly the command's flags. Host, group and role names are validated later. */
 export type Options<Own extends Flags, Common extends CommonFlag = CommonFlag> = Values<Own> &
   Pick<CommonOptions, Common | 'help' | 'version' | 'verbose'> &
   Readonly<{ positionals: readonly string[] }>
 
 /**
- * Understands the arguments of a command (without node, zx and the playbook itself). Common flags that it does not have
- * are there as if they were not given: the runner needs them.
- * @throws UsageError with everything that is wrong, and the nearest valid flag.
+ * Parses a command's arguments (without node, zx and the playbook). Common flags that the command lacks get their
+ * defaults, because the runner needs them.
+ * @throws UsageError with all problems, and the nearest valid flag
  */
 export const parseCommandLine = <const Own extends Flags = NoFlags>(
   argv: readonly string[],
@@ -83,7 +80,6 @@ const readValue = (
   return repeatable ? values : (values.at(-1) ?? initial)
 }
 
-/** The flags of all playbooks that this command has. */
 export const commonFlagsOf = ({ common, lab }: Usage): Flags => {
   const wanted: readonly string[] | undefined = common && [...common, 'verbose', 'version', 'help']
   const isThere = (name: string) => (wanted?.includes(name) ?? true) && (name !== 'lab' || lab !== undefined)
@@ -92,11 +88,11 @@ export const commonFlagsOf = ({ common, lab }: Usage): Flags => {
 
 type SameInventory = Partial<Pick<CommonOptions, 'lab' | 'inventory'>>
 
-/** How a playbook is started; given the options of another one, for the same inventory. */
+/** The command that starts a playbook. `options` keeps it on the same inventory as the current one. */
 export const commandOf = (playbook: string, options: SameInventory = {}): string =>
   `npx zx playbooks/${playbook}.mjs${flagsOf(options)}`
 
-/** The same in its short form. */
+/** Like `commandOf`, in the short form. */
 export const shortCommandOf = (playbook: string, options: SameInventory = {}): string =>
   `npx caravan ${playbook}${flagsOf(options)}`
 

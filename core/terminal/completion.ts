@@ -1,10 +1,7 @@
 import { commonFlagsOf, type Names, type Usage } from './cli.ts'
 import { type Flags, flagName } from './flags.ts'
 
-/**
- * What the last of these words may become, by what the help of the command says. `words` is the command line after the
- * command itself, up to the cursor.
- */
+/** Completions for the last word, based on the command's help. `words`: the arguments up to the cursor. */
 export const completions = async (
   usage: Usage,
   words: readonly string[],
@@ -14,7 +11,7 @@ export const completions = async (
   const last = words.at(-1) ?? ''
   const asked = takesValue(flags, words.at(-2))
   if (asked !== undefined) {
-    // several values in one word: those before the last comma stay
+    // In a list, keep the values before the last comma.
     const head = asked.list ? last.slice(0, last.lastIndexOf(',') + 1) : ''
     const values = (await names[asked.name]?.()) ?? []
     return beginningWith(
@@ -43,7 +40,7 @@ const takesValue = (flags: Flags, word = ''): Readonly<{ name: string; list: boo
   return name === undefined || flag?.type !== 'string' ? undefined : { name, list: flag.list === true }
 }
 
-/** What a help text such as `init | show [NAME]` has after these words. */
+/** The words that can follow `before` in a syntax such as `init | show [NAME]`. */
 const wordsAfter = (positionals: string, before: readonly string[]): readonly string[] =>
   positionals
     .split('|')

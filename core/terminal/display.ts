@@ -13,14 +13,14 @@ export type DisplayOptions = ScreenOptions &
   Readonly<{
     verbose: boolean
     diff: boolean
-    /** Remembers a warning, and says whether the run before had it too. Default: none is known. */
+    /** Records a warning, and returns whether an earlier run showed it. Default: every warning is new. */
     isKnown?: ((warning: string) => boolean) | undefined
   }>
 
-/** What a person sees of a run: what moves on a terminal while it works, else plain lines. */
+/** Shows a run: a live display on a terminal, else plain lines. */
 export type Display = Readonly<{
   emit: Emit
-  /** Takes away what moves; everything that was said is on the screen then. */
+  /** Removes the live display and flushes all output. */
   settle: () => Promise<void>
 }>
 
@@ -45,12 +45,12 @@ export const createDisplay = (options: DisplayOptions): Display => {
 
 type WarningEvent = Extract<RunEvent, { event: 'warning' }>
 
-/** Warnings and errors. They are gathered, so that the same one of 50 hosts is shown once. */
+/** Collects warnings and errors, so that the same problem on 50 hosts is shown once. */
 type Problems = Readonly<{
   warn: (warning: WarningEvent) => void
-  /** Shows what was not shown yet. */
+  /** Shows the problems that were not shown yet. */
   show: () => void
-  /** Errors are shown once more by the next `show`: they may have scrolled away. */
+  /** Makes the next `show` repeat the errors, which may have scrolled away. */
   repeat: () => void
 }>
 
@@ -65,11 +65,11 @@ const createProblems = (progress: Progress, screen: Screen, options: DisplayOpti
     show: () => {
       const layout = {
         hosts: [...progress.hosts.keys()],
-        // in a log each of them stays on one line, so that it can be searched
+        // In a log, keep each message on one line, so that it can be searched.
         columns: stderr.isTTY === true ? columns() : undefined,
       }
       const { known = [], fresh = [] } = Object.groupBy(warnings.splice(0), (warning) =>
-        // asked of each, so that all are remembered
+        // Call `isKnown` first, so that every warning is recorded.
         isKnown(JSON.stringify(warning)) && !verbose ? 'known' : 'fresh',
       )
       const different = new Set(known.map(({ message }) => message)).size
@@ -123,7 +123,7 @@ const handlersOf = (progress: Progress, screen: Screen, problems: Problems, opti
       const { all, foreign } = countPlan(plan)
       if (all + foreign === 0) return
       screen.print(planLines(plan, { ...view(), hosts: [...progress.hosts.keys()], leftOut: failedHosts(progress) }))
-      // Beside the plan: who is asked about it must know what is not in it.
+      // Show problems with the plan: the user must see what it leaves out before approving it.
       problems.show()
     },
     play: ({ play, hosts }) => {

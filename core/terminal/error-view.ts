@@ -6,13 +6,13 @@ import { hostNames } from './host-names.ts'
 import type { Style } from './style.ts'
 
 type Layout = Readonly<{
-  /** Columns that they have. What a program printed is left whole, so that it can be copied. Default: any number. */
+  /** The width to wrap at. Program output is not wrapped, so that it can be copied. Default: unlimited. */
   columns?: number | undefined
-  /** The order in which hosts are named. Default: as they come. */
+  /** The order of host names. Default: order of arrival. */
   hosts?: readonly string[]
 }>
 
-/** Errors in full, as lines. The same error of several hosts is shown once, with all their names. */
+/** Formats errors in full. The same error on several hosts is shown once, with all their names. */
 export const errorLines = (errors: readonly ErrorEvent[], style: Style, layout: Layout = {}): readonly string[] => {
   const same = Map.groupBy(errors, ({ host: _, ...rest }) => JSON.stringify(rest))
   return [...same.values()].flatMap((group) => {
@@ -21,7 +21,7 @@ export const errorLines = (errors: readonly ErrorEvent[], style: Style, layout: 
   })
 }
 
-/** Warnings as lines: `warning: node-1: message`, then what to do about it; the same one of several hosts once. */
+/** Formats warnings as `warning: node-1: message`, then the hint. The same warning on several hosts is shown once. */
 export const warningLines = (warnings: readonly Warning[], style: Style, layout: Layout): readonly string[] => {
   const same = Map.groupBy(warnings, ({ message, hint }) => JSON.stringify([message, hint]))
   return [...same.values()].flatMap((group) => {
@@ -57,7 +57,7 @@ const safeError = ({ message, host: _, detail, ...others }: ErrorEvent, hosts: r
   )
 }
 
-/** Characters of a host's words that are shown; `--json` has the rest. */
+/** Characters of host output to show. `--json` has the rest. */
 const LONGEST = 4000
 
 // The last line of a log is often the message already.
@@ -67,5 +67,5 @@ const shownDetail = (detail: string, message: string): string | undefined => {
   return lines.length === 0 ? undefined : lines.join('\n')
 }
 
-// A host's own lines are set in, so that a newline in them cannot feign the error of another one.
+// Indent host output, so that a newline in it cannot fake another host's error.
 const indented = (message: string): string => safeText(message.slice(0, LONGEST)).trimEnd().replaceAll('\n', '\n  ')

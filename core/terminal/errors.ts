@@ -6,9 +6,9 @@ import { errorLines } from './error-view.ts'
 import { createStyle, wantsColours } from './style.ts'
 
 export type PrintErrorOptions = Readonly<{
-  /** The error is an event on stdout; nothing is written for people. */
+  /** Prints the error only as an event on stdout. */
   json: boolean
-  /** With the stack trace of an error that is a defect of ours. */
+  /** Adds the stack trace for a bug in Caravan. */
   verbose: boolean
   stdout?: Output
   stderr?: Output
@@ -18,8 +18,8 @@ export type PrintErrorOptions = Readonly<{
 type Output = Readonly<{ isTTY?: boolean; columns?: number; write: (text: string) => unknown }>
 
 /**
- * Prints whatever ended a playbook, each error of an AggregateError by itself. The exit status is the caller's to set.
- * People read it on stderr; `--json` puts it on stdout as `error` events.
+ * Prints the error that ended a playbook, or each error of an AggregateError. Writes text to stderr, or with `--json`
+ * `error` events to stdout. The caller sets the exit status.
  */
 export const printError = (thrown: unknown, options: PrintErrorOptions): void => {
   const { json, verbose, stdout = process.stdout, stderr = process.stderr, env = process.env } = options
@@ -30,7 +30,7 @@ export const printError = (thrown: unknown, options: PrintErrorOptions): void =>
   else stderr.write(`${errorLines(errors, style, { columns: isTTY ? columnsOn(stderr) : undefined }).join('\n')}\n`)
 }
 
-/** What was thrown, as events; with `verbose` a defect of ours has its stack trace. */
+/** Converts a thrown value to events. With `verbose`, a bug in Caravan includes its stack trace. */
 export const errorEvents = (thrown: unknown, verbose = false): readonly ErrorEvent[] =>
   unfold(thrown).map((one) => errorEvent(one, verbose))
 

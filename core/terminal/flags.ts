@@ -5,17 +5,17 @@ import { parseYaml } from '../text/yaml.ts'
 /** One flag of the command line. */
 export type Flag = Readonly<{
   type: 'boolean' | 'string'
-  /** What stands for the value in the help, such as `PATH`. Of strings only. */
+  /** The value's placeholder in the help, such as `PATH`. Only for strings. */
   value?: string
-  /** What it does, in a line of the help. */
+  /** A one-line description for the help. */
   summary: string
-  /** May be given several times. Of strings only. */
+  /** May be given several times. Only for strings. */
   repeatable?: boolean
-  /** Several values in one, separated by commas. Of repeatable ones only. */
+  /** Accepts comma-separated values. Only for repeatable flags. */
   list?: boolean
-  /** Understands a value. @throws UsageError with what is wrong; the name of the flag is put before it. */
+  /** Parses a value. @throws UsageError, whose message gets the flag's name as a prefix */
   parse?: (text: string) => unknown
-  /** The value where the flag is not given. Of strings only. */
+  /** The default value. Only for strings. */
   initial?: unknown
 }>
 
@@ -24,7 +24,7 @@ export type Flags = Readonly<Record<string, Flag>>
 
 export type NoFlags = Readonly<Record<never, Flag>>
 
-/** What flags hold once they are read: the type of a command line follows from its table of flags. */
+/** The type of the parsed values, derived from a table of flags. */
 export type Values<Table extends Flags> = Readonly<{ [Name in keyof Table]: Value<Table[Name]> }>
 
 type Value<F extends Flag> = F extends { type: 'boolean' }
@@ -37,7 +37,7 @@ type Parsed<F extends Flag> = F extends { parse: (text: string) => infer Result 
 /** `lockWait` → `lock-wait` */
 export const flagName = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
-/** A var of a role from `--vars`. */
+/** A role var from `--vars`. */
 export type VarFlag = Readonly<{ role: string; key: string; value: unknown }>
 
 const parseVar = (text: string): VarFlag => {
@@ -51,7 +51,7 @@ const parseVar = (text: string): VarFlag => {
   }
 }
 
-/** A whole number as `allowed` writes it; `wanted` goes on after `must be a whole number`. */
+/** Parses a whole number that matches `allowed`. `wanted` completes the error `must be a whole number …`. */
 export const parseNumber =
   (allowed: RegExp, wanted: string) =>
   (text: string): number => {
@@ -59,7 +59,6 @@ export const parseNumber =
     return Number(text)
   }
 
-/** Hosts that are worked on at once unless `--forks` says otherwise. */
 const DEFAULT_FORKS = 20
 
 /** The flags that every playbook may have. */

@@ -2,10 +2,8 @@ import { described, hanging } from '../text/layout.ts'
 import { commandOf, commonFlagsOf, type Usage } from './cli.ts'
 import { type Flags, flagName } from './flags.ts'
 
-/** Columns of a help text. */
 const COLUMNS = 80
 
-/** What `--help` prints. */
 export const helpText = (usage: Usage): string => {
   const { playbook, summary, examples = [], flags = {}, positionals } = usage
   const command = usage.command ?? commandOf(playbook)

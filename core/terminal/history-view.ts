@@ -13,7 +13,7 @@ export const runLines = (runs: readonly RecordedRun[]): readonly string[] =>
     return `${run.run}  ${safeLine(run.playbook)}  ${count(run.hosts.length, 'host')}  ${what}  ${end}${why}${lost}`
   })
 
-/** Every change of one run, with what it was and the source line that asked for it. */
+/** Every change in a run, with its old and new values and its source line. */
 export const changeLines = (run: RecordedRun): readonly string[] => run.applied.flatMap((one) => appliedLines(run, one))
 
 const appliedLines = (

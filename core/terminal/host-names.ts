@@ -22,7 +22,7 @@ export const hostNames = (hosts: readonly string[]): string => {
   return families.map(nameOf).map(safeLine).join(', ')
 }
 
-// The last number of a name counts; one with leading zeros is left alone, because `08` is not `8`.
+// Uses the last number in a name. A number with leading zeros is not folded, because `08` is not `8`.
 const familyOf = (host: string): Family => {
   const match = /^(|.*\D)(0|[1-9]\d{0,8})(\D*)$/.exec(host)
   if (match === null) return { before: host, after: '', ranges: [] }

@@ -11,26 +11,26 @@ export type LiveOptions = Readonly<{
   style: Style
 }>
 
-/** What is shown while things are applied. */
+/** The live display during apply. */
 export type Live = Readonly<{
   /** To be called after each event. */
   refresh: () => void
-  /** Takes it off the screen. */
+  /** Removes the display. */
   stop: () => Promise<void>
 }>
 
-/** Milliseconds between two changes of one host. */
+/** Milliseconds that a host may idle between two changes before it is shown as waiting. */
 const SHORT = 1000
-/** Seconds after which a line says how long its resource is taking. */
+/** Seconds after which a line shows its resource's elapsed time. */
 const LONG = 3
-/** Lines at most; with more hosts only those that are at work have one. */
+/** The maximum number of lines. With more hosts, only busy hosts get a line. */
 const LINES = 16
 
 type Row = { title: () => string; failure: () => string | undefined; settle?: Settle; task?: Titled }
 type Titled = { title: string | undefined }
 type Settle = { resolve: () => void; reject: (error: Error) => void }
 
-/** Starts the live display of a run: a line for each host, or for each that works where they are many. */
+/** Starts the live display: one line per host, or per busy host if there are many. */
 export const startLive = (progress: Progress, options: LiveOptions): Live => {
   const rows = rowsOf(progress, options)
   let stopped = false
@@ -48,7 +48,7 @@ export const startLive = (progress: Progress, options: LiveOptions): Live => {
   }
 }
 
-// listr2 is loaded on demand: a run that changes nothing does without it.
+// Loads listr2 on demand: a run without changes does not need it.
 const show = async (rows: readonly Row[], { stdout, stderr }: LiveOptions, isStopped: () => boolean): Promise<void> => {
   const { Listr, ListrLogger, ProcessOutput } = await import('listr2')
   if (isStopped()) return
@@ -63,11 +63,11 @@ const show = async (rows: readonly Row[], { stdout, stderr }: LiveOptions, isSto
     {
       concurrent: true,
       exitOnError: false,
-      // The playbook itself answers Ctrl-C.
+      // The playbook handles Ctrl-C itself.
       registerSignalListeners: false,
       renderer: 'default',
       rendererOptions,
-      // It is known already that the stream is a terminal.
+      // The stream is already known to be a terminal.
       fallbackRenderer: 'default',
       fallbackRendererOptions: rendererOptions,
     },
@@ -108,7 +108,7 @@ const rowsOf = (progress: Progress, { stdout, style }: LiveOptions): Row[] => {
   return [...rows, { title: () => headOf(progress, style), failure: () => undefined }]
 }
 
-/** `1:12 of about 4:00 · docker (3 of 12)`: the whole run, and the play among those with something to do. */
+/** `1:12 of about 4:00 · docker (3 of 12)`: the run's time, and the current play among the plays with work. */
 const headOf = ({ began, plan, plays, play }: Progress, style: Style): string => {
   const seconds = (performance.now() - (began ?? performance.now())) / 1000
   const { estimate } = plan
@@ -121,11 +121,11 @@ const headOf = ({ began, plan, plays, play }: Progress, style: Style): string =>
 const clock = (seconds: number): string =>
   `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, '0')}`
 
-/** `31 of 50 hosts done · 18 at work · 1 failed`, then a line for each that works. */
+/** `31 of 50 hosts done · 18 at work · 1 failed`, then one line per busy host. */
 const compact = (progress: Progress, room: number, style: Style): string => {
   const { hosts } = progress
   const all = [...hosts]
-  // What takes longest is what one waits for: it comes first.
+  // Show the longest-running work first, because the run waits for it.
   const since = ({ doing }: HostProgress) => doing?.since ?? Number.POSITIVE_INFINITY
   const busy = all.filter(([, { doing }]) => doing !== undefined).sort(([, a], [, b]) => since(a) - since(b))
   const failed = all.filter(([, host]) => host.failed).length
@@ -139,7 +139,7 @@ const compact = (progress: Progress, room: number, style: Style): string => {
   return [parts.join(' · '), ...lines, ...(more > 0 ? [style.dim(`and ${more} more`)] : [])].join('\n')
 }
 
-/** ` 9/113`, as wide as the longest of all hosts. */
+/** ` 9/113`, padded to the same width for all hosts. */
 const countOf = ({ done, planned }: HostProgress, { hosts }: Progress): string => {
   const digits = Math.max(...[...hosts.values()].map((host) => `${host.planned}`.length))
   return `${pad(`${done}`, digits, 'left')}/${pad(`${planned}`, digits)}`
@@ -157,7 +157,7 @@ const stateOf = ({ doing, idle, done, planned }: HostProgress, progress: Progres
   return stopping ? `finishes ${what}${took}${style.dim('  (Ctrl-C again leaves it alone)')}` : `${what}${took}`
 }
 
-/** What a host does between its changes. */
+/** Labels for the phases between changes. */
 const between: Readonly<Record<string, string>> = {
   [phaseText.probe]: 'is compared with the inventory before the next role',
   [phaseText.verify]: 'is compared with the inventory for the last time',

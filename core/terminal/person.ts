@@ -7,15 +7,15 @@ import type { Style } from './style.ts'
 /** Prompts for the user at the terminal. */
 export type Person = Readonly<{
   /**
-   * Asks for a yes; no is the default, and what Ctrl-C and Esc mean.
-   * @throws UsageError, at once, where nobody can be asked. `flag` is what it names; default `--yes`.
+   * Asks for confirmation. The default is no, and Ctrl-C and Esc also mean no.
+   * @throws UsageError immediately if prompts are impossible. Its hint names `flag` (default `--yes`).
    */
   confirm: (question: string, options?: { flag?: string }) => Promise<boolean>
-  /** Asks for a yes as one of several questions; no is the default. @throws as `ask` does. */
+  /** Asks a yes/no question within a series. The default is no. @throws as `ask` does. */
   agree: (question: string, options: Asked) => Promise<boolean>
   /** Asks for a password without echo. @throws as `ask` does. */
   askPassword: (question: string, options?: Partial<Asked>) => Promise<string>
-  /** Asks for a line of text. @throws UsageError where nobody can be asked; NoAnswer for Ctrl-C, GoBack for Esc. */
+  /** Asks for a line of text. @throws UsageError if prompts are impossible; NoAnswer for Ctrl-C, GoBack for Esc. */
   ask: (question: string, options: TextOptions) => Promise<string>
   /** Asks for one of several choices; the first is the default. @throws as `ask` does. */
   pick: (question: string, choices: readonly string[], options: Asked) => Promise<string>
@@ -27,9 +27,9 @@ type Asked = Omit<Question, 'question'>
 
 type TextOptions = Asked &
   Readonly<{
-    /** What Enter answers. */
+    /** The default answer. */
     initial?: string | undefined
-    /** What is wrong with an answer; undefined: nothing. */
+    /** Returns an error message, or undefined for a valid answer. */
     problem?: (text: string) => string | undefined
   }>
 
@@ -37,7 +37,7 @@ type Room = Readonly<{
   streams: PromptStreams
   columns: () => number
   style: Style
-  /** Does something with the display out of its way. */
+  /** Clears the display, then runs `work`. */
   handOver: <T>(work: () => Promise<T>) => Promise<T>
 }>
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Outcome, Prompt, PromptStreams, Question } from './question.ts'
 
-/** A question on a terminal that can only print lines: choices have numbers, and `<` goes back. */
+/** A prompt for a terminal that can only print lines. Choices are numbered, and `<` goes back. */
 export const askPlainly = async (
   prompt: Prompt,
   { question, note = [], back }: Question,
@@ -26,7 +26,7 @@ export const askPlainly = async (
 
 type Understand = (line: string, prompt: Prompt) => Readonly<{ answer: unknown }> | string
 
-/** An answer, or what is wrong with the line. */
+/** Each parser returns an answer or an error message. */
 const understand: Readonly<Record<Prompt['type'], Understand>> = {
   confirm: (line) => ({ answer: /^y(es)?$/i.test(line) }),
   invisible: (line) => ({ answer: line }),
@@ -45,10 +45,10 @@ const understand: Readonly<Record<Prompt['type'], Understand>> = {
   },
 }
 
-/** Milliseconds in which further lines belong to the same answer: a pasted column of addresses is one. */
+/** Lines within this many milliseconds form one answer, such as a pasted column of addresses. */
 const PASTED = 25
 
-/** A line, or several that were pasted; undefined: the input ended, or Ctrl-C. */
+/** Reads one line, or several pasted lines. Undefined at end of input or Ctrl-C. */
 const typed = ({ stdin }: PromptStreams): Promise<string | undefined> => {
   const reader = createInterface({ input: stdin, terminal: false })
   const lines: string[] = []
@@ -66,7 +66,7 @@ const typed = ({ stdin }: PromptStreams): Promise<string | undefined> => {
   })
 }
 
-/** The same without echo. */
+/** Like `typed`, without echo. */
 const unseen = async (streams: PromptStreams): Promise<string | undefined> => {
   const stty = (word: string) => spawnSync('stty', [word], { stdio: ['inherit', 'ignore', 'ignore'] })
   stty('-echo')

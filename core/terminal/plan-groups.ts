@@ -3,10 +3,9 @@ import type { ChangeEvent, ForeignEvent, PlannedEvent, RunEvent } from '../event
 export type PlanEvent = Extract<RunEvent, { event: 'plan' }>
 type Reported = Pick<PlanEvent, 'hosts' | 'foreign'>
 
-/** What is shown of one resource on one host: what is to be done, or what others did. */
+/** One resource on one host in the plan view: planned work or a foreign change. */
 export type ShownEvent = ForeignEvent & Readonly<{ kind: PlannedEvent['kind'] | 'foreign' }>
 
-/** All that a plan shows, by host. */
 export const shownOf = ({ hosts, foreign = {} }: Reported): Readonly<Record<string, readonly ShownEvent[]>> =>
   Object.fromEntries(
     Object.keys({ ...hosts, ...foreign }).map((host) => [
@@ -15,15 +14,15 @@ export const shownOf = ({ hosts, foreign = {} }: Reported): Readonly<Record<stri
     ]),
   )
 
-/** What a set of hosts has in common: the same things to do, per role, in the order of the plan. */
+/** The work that a set of hosts shares, per role, in plan order. */
 export type PlanGroup = Readonly<{
   hosts: readonly string[]
   roles: readonly Readonly<{ role: string; planned: readonly ShownEvent[] }>[]
 }>
 
 /**
- * The plan with equal changes of several hosts joined: what most hosts share comes first.
- * Contents that differ keep hosts apart only when diffs are shown; else they would look the same twice.
+ * Groups hosts with equal changes, the largest group first. Different contents split a group only if diffs are shown.
+ * Otherwise two groups would look the same.
  */
 export const groupPlan = (
   plan: Readonly<Record<string, readonly ShownEvent[]>>,
@@ -44,7 +43,7 @@ export const groupPlan = (
     .sort((a, b) => b.hosts.length - a.hosts.length)
 }
 
-/** How much there is to do; a change is one resource on one host. */
+/** A change is one resource on one host. */
 export const countPlan = (plan: Reported) => {
   const shown = Object.values(shownOf(plan)).flat()
   const all = shown.filter(({ kind }) => kind !== 'foreign')
@@ -67,16 +66,16 @@ export const countPlan = (plan: Reported) => {
 const keyOf = ({ play, role, resource, kind, changes }: ShownEvent, diff: boolean): string =>
   JSON.stringify([play, role, resource, kind, diff ? changes : changes.map(shownPart)])
 
-/** Files that differ elsewhere are alike in what changes. */
+/** Compare only the changed lines, so that files that differ elsewhere are still grouped. */
 const shownPart = (change: ChangeEvent): unknown => {
   const { diff: _, ...others } = change
   return changedLines(change) ?? others
 }
 
-/** Properties whose values are sums and numbers of lines: the lines themselves say more. */
+/** Properties whose values are checksums and line counts. The changed lines are more useful. */
 const TEXTS: ReadonlySet<string> = new Set(['content', 'block'])
 
-/** The lines that change in a text that was there; undefined: it is new, or cannot be shown by lines. */
+/** The changed lines of an existing text. Undefined if the text is new or has no line diff. */
 export const changedLines = ({ property, from, diff }: ChangeEvent): readonly string[] | undefined => {
   if (!TEXTS.has(property) || diff === undefined || from === 'absent' || diff.startsWith('@@ ') === false)
     return undefined
@@ -84,25 +83,26 @@ export const changedLines = ({ property, from, diff }: ChangeEvent): readonly st
   return lines.length === 0 ? undefined : lines
 }
 
-/** What it takes to be new: so many changes, nearly all of things that were not there. */
+/** A host is new if it has at least MANY changes, and the share MOSTLY of them create something. */
 const MANY = 30
 const MOSTLY = 0.8
 
-/** Hosts that are set up from nothing. */
 export const newHosts = ({ hosts }: Reported): readonly string[] =>
   Object.entries(hosts).flatMap(([name, planned]) => {
     const changes = planned.filter(({ kind }) => kind !== 'wait')
     return changes.length >= MANY && changes.filter(isCreated).length >= changes.length * MOSTLY ? [name] : []
   })
 
-/** Whether there was nothing of it before: from `absent`, `no unit`, `(cannot be observed yet: …)`. */
+/**
+ * Whether the resource did not exist before: `from` is `absent`, `no unit`, `(cannot be observed yet: …)` or similar.
+ */
 export const isCreated = ({ changes }: Pick<ShownEvent, 'changes'>): boolean =>
   changes.every(
     ({ property, from }) =>
       /^(\(.*|absent|no|no unit|none|none in this file|off)$/s.test(from) || DERIVED.has(property),
   )
 
-/** What follows from other changes. */
+/** Properties that follow from other changes. */
 const DERIVED: ReadonlySet<string> = new Set(['restart', 'reload', 'guard', 'definition'])
 
 const byRole = (planned: readonly ShownEvent[]): PlanGroup['roles'] =>

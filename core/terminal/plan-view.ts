@@ -18,15 +18,14 @@ import type { Style } from './style.ts'
 export type PlanSoFarOptions = Readonly<{
   /** Every host of the run, in inventory order. */
   hosts: readonly string[]
-  /** Hosts that have left the run: nothing will be applied there, so their changes are not shown. */
+  /** Hosts that have left the run. Their changes will not be applied, so they are hidden. */
   leftOut: ReadonlySet<string>
-  /** Unified diffs too, not the properties alone. */
+  /** Also shows unified diffs. */
   diff: boolean
-  /** The source line of each resource too. */
+  /** Also shows each resource's source line. */
   verbose: boolean
-  /** New hosts with every resource, too. Default: a line for each role. */
+  /** Lists every resource of new hosts. Default: one line per role. */
   whole?: true
-  /** Columns of the terminal. */
   columns: number
   style: Style
 }>
@@ -34,13 +33,13 @@ export type PlanSoFarOptions = Readonly<{
 /** Characters of a value that are shown; `--diff` and `--json` have the rest. */
 const LONGEST_VALUE = 200
 
-/** The plan as lines: hosts › role › resource with what changes, then how much there is to do. */
+/** Formats the plan: hosts › role › resource with its changes, then the totals. */
 export const planLines = (plan: PlanEvent, options: PlanSoFarOptions): readonly string[] => {
   const { groups, legend, summary } = planParts(plan, options)
   return [...groups.flatMap(({ heading, lines }) => [...heading, ...lines, '']), ...legend, ...summary]
 }
 
-/** The same in parts: a group is what a set of hosts has in common. */
+/** The plan in parts. A group holds the changes that a set of hosts shares. */
 export const planParts = (plan: PlanEvent, options: PlanSoFarOptions) => {
   const going = withoutHosts(plan, options.leftOut)
   const fresh = options.diff || options.verbose || options.whole ? [] : newHosts(going)
@@ -70,7 +69,7 @@ const withoutCreated = (plan: PlanEvent, fresh: readonly string[]): PlanEvent =>
   ),
 })
 
-/** What is set up on new hosts: a line for each role, with its releases and packages. */
+/** Summarises new hosts: one line per role, with its releases and packages. */
 const newcomers = (plan: PlanEvent, fresh: readonly string[], { columns, style }: PlanSoFarOptions) => {
   const all = fresh.flatMap((host) => (plan.hosts[host] ?? []).filter(({ kind }) => kind !== 'wait'))
   const roles = [...Map.groupBy(all, ({ role }) => role)]
@@ -88,7 +87,7 @@ const newcomers = (plan: PlanEvent, fresh: readonly string[], { columns, style }
   }
 }
 
-/** `nomad 1.11.3` of an artifact, the name of a package. */
+/** `nomad 1.11.3` for an artifact, or a package's name. */
 const installed = ({ resource, changes }: PlannedEvent): readonly string[] => {
   const [type, name = ''] = resource.split(' ')
   if (type === 'package') return [name]
@@ -134,10 +133,10 @@ const plannedLines = (planned: ShownEvent, { style, columns, diff, verbose }: Pl
   return [`    ${mark} ${text[0]?.slice(6)}`, ...text.slice(1), ...at, ...diffs]
 }
 
-/** A hash of the other changes, such as that of `backend caravan_revision`: `--diff` has it. */
+/** Matches properties that only hash the other changes, such as `backend caravan_revision`. `--diff` shows them. */
 const HASH = /[ _]revision$/
 
-/** Changed lines of a text that are shown without `--diff`. */
+/** The number of changed lines to show without `--diff`. */
 const SHORT = 8
 
 const shortDiff = (change: ChangeEvent, style: Style): readonly string[] => {
@@ -147,7 +146,7 @@ const shortDiff = (change: ChangeEvent, style: Style): readonly string[] => {
   return [...diffLines(kept.join('\n'), style), ...more]
 }
 
-// Properties beside the resource where they fit, else on one line below it, else on a line each.
+// Puts properties beside the resource if they fit, else on one line below it, else on one line each.
 const changeLines = (resource: string, changes: readonly string[], columns: number): readonly string[] => {
   const joined = changes.join(' · ')
   const beside = joined === '' ? `      ${resource}` : `      ${resource}  ${joined}`
@@ -159,7 +158,7 @@ const changeLines = (resource: string, changes: readonly string[], columns: numb
   ]
 }
 
-// What is waited for has a sentence for its id; the type in front of it would only be in the way.
+// A wait's id is a sentence, so drop the type in front of it.
 const condition = (resource: string): string => resource.slice(resource.indexOf(' ') + 1)
 
 const changeText = ({ property, from, to }: ChangeEvent): string =>

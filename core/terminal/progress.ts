@@ -1,11 +1,10 @@
 import type { ErrorEvent, HostSummary, RunEvent } from '../events/schema.ts'
 import type { PlanEvent } from './plan-groups.ts'
 
-/** Where one host is. */
 export type HostProgress = {
-  /** What a run waits for there; undefined: for nothing. */
+  /** The host's current activity. Undefined if it is idle. */
   doing: { text: string; kind: 'phase' | 'change' | 'wait'; since: number } | undefined
-  /** When it ended what it did last. */
+  /** When the last activity ended. */
   idle: number
   /** Resources that are applied together, such as the packages of one transaction. */
   open: readonly Place[]
@@ -17,11 +16,11 @@ export type HostProgress = {
 
 type Place = Readonly<{ role: string; resource: string }>
 
-/** What the events of a run have said so far. Only `follow` writes it. */
+/** A run's state, built from its events. Only `follow` modifies it. */
 export type Progress = {
-  /** Milliseconds of the clock that `follow` gets: when something was applied first. */
+  /** When the first apply began, in milliseconds on the clock passed to `follow`. */
   began: number | undefined
-  /** The roles with something to do, in order, and which of them is at work. */
+  /** The roles with work, in order, and the current one. */
   plays: readonly string[]
   play: string | undefined
   hosts: Map<string, HostProgress>
@@ -31,7 +30,7 @@ export type Progress = {
   applied: boolean
   /** How many waits were met. */
   waited: number
-  /** Whether a person wants the run to end. */
+  /** Whether the user has stopped the run. */
   stopping: boolean
   errors: ErrorEvent[]
   slowest: readonly Readonly<{ host: string; role: string; resource: string; seconds: number }>[]
@@ -52,10 +51,9 @@ export const newProgress = (): Progress => ({
   summary: undefined,
 })
 
-/** What is going on in a phase. */
 export const phaseText = { connect: 'connecting', facts: 'reading facts', probe: 'probing', verify: 'verifying' }
 
-/** Takes one event into account; `now` is in milliseconds of any clock. */
+/** Updates the progress with one event. `now` is in milliseconds on any clock. */
 export const follow = (progress: Progress, event: RunEvent, now: number): void => {
   if (event.event === 'start') begin(progress, event)
   else if (event.event === 'phase')
@@ -74,13 +72,12 @@ export const follow = (progress: Progress, event: RunEvent, now: number): void =
 export const failedHosts = ({ errors }: Progress): ReadonlySet<string> =>
   new Set(errors.flatMap(({ host }) => host ?? []))
 
-/** What a host's line in the summary counts, over all hosts. */
 export const totals = (hosts: Readonly<Record<string, HostSummary>>) => ({
   changed: sum(Object.values(hosts).map(({ changed }) => changed)),
   unchanged: sum(Object.values(hosts).map(({ unchanged }) => unchanged)),
 })
 
-/** Whole seconds of one host's phases. */
+/** Total seconds of a host's phases. */
 export const secondsOf = ({ seconds }: HostSummary): number =>
   seconds.connect + seconds.probe + seconds.apply + seconds.wait
 
@@ -136,7 +133,7 @@ const takeApplied = (progress: Progress, event: Extract<RunEvent, { event: 'appl
   own.idle = now
   own.open = []
   if (event.ok) own.done++
-  // a later play may find more to do than the plan, such as a wait after a change
+  // A later play may find more work than planned, such as a wait after a change.
   own.planned = Math.max(own.planned, own.done)
   if (event.ok && event.kind === 'wait') progress.waited++
   progress.slowest = [...progress.slowest, { host, role, resource, seconds }]

@@ -5,11 +5,11 @@ import { askPlainly } from './plain-prompts.ts'
 import { GoBack, NoAnswer, type Outcome, type Prompt, type PromptStreams, type Question } from './question.ts'
 import { wantsColours } from './style.ts'
 
-/** A text that is not echoed. @throws as `ask` does. */
+/** Asks for text without echo. @throws as `ask` does. */
 export const askSecret = (asked: Question, streams: PromptStreams): Promise<string> =>
   ask<string>({ type: 'invisible' }, asked, streams)
 
-/** One question. @throws UsageError where nobody can be asked; NoAnswer for Ctrl-C, GoBack for Esc. */
+/** @throws UsageError if prompts are impossible; NoAnswer for Ctrl-C, GoBack for Esc. */
 export const ask = async <T>(prompt: Prompt, asked: Question, streams: PromptStreams): Promise<T> => {
   const { question, hint } = asked
   if (streams.terminal === undefined)
@@ -21,7 +21,7 @@ export const ask = async <T>(prompt: Prompt, asked: Question, streams: PromptStr
   return outcome.answer as T
 }
 
-/** By a prompt of enquirer, whose explanation goes away once it is answered. */
+/** Prompts with enquirer. The note disappears after the answer. */
 const askWithKeys = async (
   prompt: Prompt,
   { question, note = [], back }: Question,
@@ -44,7 +44,7 @@ const askWithKeys = async (
   try {
     return { answer: (await enquirer.prompt(options as Parameters<typeof enquirer.prompt>[0])).answer }
   } catch (error) {
-    // enquirer rejects with a text, or nothing at all, when it was cancelled.
+    // On cancel, enquirer rejects with a string or with nothing.
     if (error instanceof Error) throw error
     return last === 'escape' ? 'back' : 'stopped'
   }
@@ -53,7 +53,9 @@ const askWithKeys = async (
 type Shown = Readonly<{ state: Readonly<{ submitted: boolean }> }>
 type Line = { input: string; cursor: number; render: () => unknown; reset: () => unknown }
 
-/** What enquirer 2.4.1 lacks: Ctrl-U; Ctrl-E to the very end; marks that differ by more than a colour; a yes in words. */
+/**
+ * Adds to enquirer 2.4.1: Ctrl-U, Ctrl-E to the line's end, marks that work without colour, and "yes" or "no" in words.
+ */
 const overrides: Partial<Record<Prompt['type'], object>> = {
   confirm: {
     format(this: Shown, value: unknown) {
@@ -72,7 +74,7 @@ const overrides: Partial<Record<Prompt['type'], object>> = {
   multiselect: { indicator: { on: '[x]', off: '[ ]' }, emptyError: 'none' },
 }
 
-// A line end that further keys follow at once was pasted with them, and is not an Enter: a column of addresses is one answer.
+// A newline that more keys follow immediately is pasted, not Enter. A pasted column of addresses is one answer.
 const joinPastedLines = (prompt: EventEmitter & { keypress: Keypress; input: string }): void => {
   const { keypress } = prompt
   let enter: NodeJS.Timeout | undefined
@@ -80,7 +82,7 @@ const joinPastedLines = (prompt: EventEmitter & { keypress: Keypress; input: str
     if (enter !== undefined) {
       clearTimeout(enter)
       enter = undefined
-      // an Enter that was pressed too early, while nothing was asked yet, is none of a paste
+      // An Enter that was pressed before the prompt appeared is not part of a paste.
       if (prompt.input !== '') await keypress.call(this, ' ', { name: 'space' })
     }
     if (key?.name !== 'return' && key?.name !== 'enter') return keypress.call(this, input, key)
@@ -93,7 +95,7 @@ const joinPastedLines = (prompt: EventEmitter & { keypress: Keypress; input: str
 
 type Keypress = (this: unknown, input: string, key?: { name?: string }) => Promise<unknown>
 
-// At Ctrl-C readline closes itself; enquirer 2.4.1 then pauses it, which throws where nobody can catch it.
+// On Ctrl-C, readline closes itself. enquirer 2.4.1 then pauses it, which throws an uncatchable error.
 const surviveCtrlC = (prompt: EventEmitter & { stop: () => void }): void => {
   const { stop } = prompt
   prompt.off('close', stop)

@@ -1,40 +1,37 @@
 import { UsageError } from '../errors.ts'
 
-/** Where questions are asked and answered. */
 export type PromptStreams = Readonly<{
   stdin: NodeJS.ReadStream
-  /** The terminal that questions are written to; undefined where nobody can be asked. */
+  /** The terminal for prompts. Undefined if prompts are impossible. */
   terminal: NodeJS.WriteStream | undefined
-  /** Its `TERM` and `NO_COLOR` say what the terminal can do. */
+  /** `TERM` and `NO_COLOR` describe the terminal's capabilities. */
   env: NodeJS.ProcessEnv
 }>
 
-/** A question to a person. */
 export type Question = Readonly<{
   question: string
-  /** What to do instead where nobody can be asked, such as `give --user`. */
+  /** The alternative if prompts are impossible, such as `give --user`. */
   hint: string
-  /** Lines above it that explain it. */
+  /** Explanatory lines above the question. */
   note?: readonly string[] | undefined
-  /** There is a question before it; how to get there is said. */
+  /** True: there is a previous question, and the prompt shows how to go back. */
   back?: boolean | undefined
 }>
 
-/** How it is answered. */
 export type Prompt = Readonly<{
   type: 'input' | 'confirm' | 'invisible' | 'select' | 'multiselect'
-  /** What Enter answers. */
+  /** The default answer. */
   initial?: string | boolean | undefined
   choices?: readonly string[]
-  /** True, or what is wrong with a text. */
+  /** Returns true or an error message. */
   validate?: (text: string) => true | string
 }>
 
-/** What came of a question. `back`: the one before it is wanted; `stopped`: nobody wanted to answer. */
+/** `back`: the user wants the previous question. `stopped`: the user cancelled. */
 export type Outcome = Readonly<{ answer: unknown }> | 'back' | 'stopped'
 
-/** Nobody wanted to answer: Ctrl-C at a question, or Esc. */
+/** The user cancelled a prompt with Ctrl-C or Esc. */
 export class NoAnswer extends UsageError {}
 
-/** Esc at a question: the one before it is wanted, where there is one. */
+/** The user pressed Esc to return to the previous question, if there is one. */
 export class GoBack extends NoAnswer {}

@@ -6,17 +6,17 @@ import { failedHosts, follow, newProgress } from './progress.ts'
 import { createStyle } from './style.ts'
 import { closingLines } from './summary-view.ts'
 
-/** Bytes of the longest comment that GitHub takes by any reading of its message: "maximum is 65536 characters". */
+/** GitHub's limit for a comment is "maximum is 65536 characters". Counting bytes is safe for any reading of that. */
 const LONGEST = 65_536
-/** Lines up to which a report stands open. */
+/** A report with up to this many lines is shown expanded. */
 const SHORT = 60
 
 /** A part of the report that can be folded. */
 type Part = Readonly<{ title: string; lines: readonly string[] }>
 
 /**
- * What a run found and did, as Markdown for a pull request: the same words as on the screen, a part for each set of hosts.
- * What is too long is cut, and says so. Whatever a host said stands in a block of code, where Markdown means nothing.
+ * Formats a run as Markdown for a pull request, with the terminal's wording and one part per group of hosts. Long parts
+ * are truncated with a note. Host output goes into code blocks, where Markdown has no effect.
  */
 export const reportOf = (playbook: string, events: readonly RunEvent[], diff: boolean): string => {
   const progress = newProgress()
@@ -41,7 +41,7 @@ export const reportOf = (playbook: string, events: readonly RunEvent[], diff: bo
   return fitted(`### ${head}`, parts, escaped(legend.join(' ').trim()))
 }
 
-/** As many parts, and as much of each, as one comment holds. */
+/** Includes as many parts, and as much of each, as fit in one comment. */
 const fitted = (head: string, parts: readonly Part[], legend: string): string => {
   const open = parts.reduce((sum, { lines }) => sum + lines.length, 0) <= SHORT
   const rest = (left: number) => `\n${left} more parts are not shown here: see what the run printed.\n`
@@ -56,7 +56,7 @@ const fitted = (head: string, parts: readonly Part[], legend: string): string =>
   return `${head}\n${text}${left === 0 ? '' : rest(left)}${legend === '' ? '' : `\n${legend}\n`}`
 }
 
-/** A part in so many bytes; undefined: there is no room for any of it. */
+/** Fits a part into `room` bytes. Undefined if none of it fits. */
 const folded = ({ title, lines }: Part, open: boolean, room: number): string | undefined => {
   const longest =
     lines
@@ -78,5 +78,5 @@ const folded = ({ title, lines }: Part, open: boolean, room: number): string | u
 
 const sizeOf = (text: string): number => Buffer.byteLength(text)
 
-// Names of hosts and sentences of ours: neither may become a tag, a mention or a format.
+// Host names and messages must not become tags, mentions or formatting.
 const escaped = (text: string): string => text.replaceAll(/[&<>@*_`[\]\\~#|]/g, (char) => `&#${char.charCodeAt(0)};`)

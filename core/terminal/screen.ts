@@ -6,22 +6,22 @@ import type { Style } from './style.ts'
 export type ScreenOptions = Readonly<{
   stdout: NodeJS.WriteStream
   stderr: NodeJS.WriteStream
-  /** Whether the terminal can move its cursor; without that nothing moves and lines are all there is. */
+  /** Whether the terminal can move its cursor. If not, only plain lines are printed. */
   canMove: boolean
   columns: () => number
   style: Style
 }>
 
-/** Lines, and at most one thing that moves below them. Lines are held back while the live display is there. */
+/** Printed lines, with at most one live element below them. Lines are buffered while the live display is shown. */
 export type Screen = Readonly<{
   print: (lines: readonly string[], stream?: 'stdout' | 'stderr') => void
-  /** Hosts are being observed: a status line, if it takes long. */
+  /** Shows a status line if observing takes long. */
   observing: () => void
-  /** Things are being applied: the live display. */
+  /** Starts the live display for an apply. */
   working: () => void
-  /** There was an event: what moves is drawn anew. */
+  /** Redraws the live display after an event. */
   refresh: () => void
-  /** Takes away what moves and writes what was held back. */
+  /** Removes the live element and writes the buffered lines. */
   settle: () => Promise<void>
 }>
 

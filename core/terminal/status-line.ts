@@ -3,15 +3,15 @@ import { hostNames } from './host-names.ts'
 import type { Progress } from './progress.ts'
 import type { Style } from './style.ts'
 
-/** One line that is there while hosts are observed, and gone afterwards. */
+/** A temporary line that is shown while hosts are observed. */
 export type StatusLine = Readonly<{
   start: () => void
-  /** Takes it away until it is drawn again, so that something else can be written. */
+  /** Erases the line until the next redraw, so that other output can be written. */
   clear: () => void
   stop: () => void
 }>
 
-/** Milliseconds before it appears: a run that is quick never shows it. */
+/** Milliseconds before the line appears, so that a quick run never shows it. */
 const DELAY = 400
 
 export const createStatusLine = (write: (text: string) => void, text: (seconds: number) => string): StatusLine => {

@@ -1,6 +1,6 @@
 import { styleText } from 'node:util'
 
-/** How texts are coloured; without colours each gives its text back. */
+/** Functions that colour text. With colours off, they return it unchanged. */
 export type Style = Readonly<Record<'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan', (text: string) => string>>
 
 export const createStyle = (colours: boolean): Style => {
@@ -16,6 +16,6 @@ export const createStyle = (colours: boolean): Style => {
   })
 }
 
-/** Whether colours are wanted: on a terminal that can show them, unless `NO_COLOR` is set. Source: https://no-color.org */
+/** Colours need a capable terminal and no `NO_COLOR`. Source: https://no-color.org */
 export const wantsColours = (isTTY: boolean, env: NodeJS.ProcessEnv): boolean =>
   isTTY && env.TERM !== 'dumb' && !env.NO_COLOR

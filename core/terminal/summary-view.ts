@@ -9,15 +9,15 @@ export type SummaryOptions = Readonly<{ verbose: boolean; columns: number; style
 
 /** Above this many hosts, those with the same counts share a row. */
 const ROWS = 12
-/** Columns of the names of such a row; longer ones are counted. */
+/** Maximum width of a shared row's host names. Longer lists become a count. */
 const LONGEST_NAME = 32
 
-/** Columns from which on there is room for the seconds of each phase. */
+/** Minimum terminal width for showing the seconds of each phase. */
 const WIDE = 80
 
 type Row = Readonly<{ cells: readonly string[]; failed: boolean }>
 
-/** What is above the errors at the end of a run: the table and what took long; nothing where nothing was done. */
+/** The table and the slowest resources, above the final errors. Empty without `verbose` if nothing was applied. */
 export const summaryLines = (progress: Progress, options: SummaryOptions): readonly string[] => {
   const { summary, applied } = progress
   if (summary === undefined || !(applied || options.verbose)) return []
@@ -25,7 +25,7 @@ export const summaryLines = (progress: Progress, options: SummaryOptions): reado
   return ['', ...tableLines(summary.hosts, options), ...slowest]
 }
 
-// What was changed on each host, what it cost, and with `verbose` where the time went.
+// Counts and time per host. `verbose` adds the time per phase.
 const tableLines = (
   hosts: Readonly<Record<string, HostSummary>>,
   { verbose, columns, style }: SummaryOptions,
@@ -50,7 +50,7 @@ const slowestLines = ({ slowest }: Progress, { columns }: SummaryOptions): reado
     return place.map((line, part) => (part === 0 ? head : ' '.repeat(head.length)) + line)
   })
 
-/** `consul: node-1 leads, 3 of 3 servers take part`, and who does not. */
+/** `consul: node-1 leads, 3 of 3 take part`, plus the servers that do not. */
 export const clusterLine = (
   { cluster, leader, inside, outside }: Extract<RunEvent, { event: 'cluster' }>,
   style: Style,
@@ -90,7 +90,7 @@ const verdictOf = (progress: Progress, changed: number): string => {
   return progress.errors.length > 0 ? 'failed' : 'not applied'
 }
 
-// Many hosts would bury what matters: those with the same counts share a row, with the time of the slowest.
+// With many hosts, those with equal counts share a row, which shows the slowest host's time.
 const rowsOf = (hosts: Readonly<Record<string, HostSummary>>, verbose: boolean): readonly Row[] => {
   const all = Object.entries(hosts)
   const alike = Map.groupBy(all, ([name, { changed, unchanged, failed, roundTrips }]) =>

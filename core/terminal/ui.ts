@@ -13,21 +13,21 @@ import type { PromptStreams } from './question.ts'
 import { createStyle, type Style, wantsColours } from './style.ts'
 
 export type UiOptions = Readonly<{
-  /** stdout has events and nothing else, one a line; nobody is asked anything. */
+  /** Prints only events on stdout, one per line, and never prompts. */
   json: boolean
-  /** Phases with their times, a table at the end in any case, the slowest resources. */
+  /** Shows phases with their times, the final table, and the slowest resources. */
   verbose: boolean
   /** Unified diffs in the plan. */
   diff: boolean
   stdout?: NodeJS.WriteStream
   stderr?: NodeJS.WriteStream
   stdin?: NodeJS.ReadStream
-  /** Whether a person looks at stdout. Default: what stdout says. */
+  /** Whether stdout is a terminal. Default: detected. */
   isTTY?: boolean
-  /** Columns of the terminal. Default: what stdout says, else 100; 60 to 200 are used. */
+  /** The terminal's width. Default: detected, else 100. Plans and summaries use 60 to 200. */
   columns?: number
   env?: NodeJS.ProcessEnv
-  /** Where records of runs are kept. Default: none are. */
+  /** The directory for run records. Default: no records. */
   recordDir?: string
 }>
 
@@ -35,24 +35,24 @@ export type UiOptions = Readonly<{
 export type Ui = Person &
   Readonly<{
     emit: Emit
-    /** Whether somebody sits at the terminal, who can be shown what a question is about, and asked. */
+    /** Whether a user at the terminal can see the output and answer prompts. */
     canAsk: boolean
     /** Whether the cursor can be moved on stdout. */
     canMove: boolean
     /** Columns of the terminal. */
     columns: () => number
     style: Style
-    /** Prints lines for people, as they are. */
+    /** Prints lines unchanged. */
     print: (...lines: readonly string[]) => void
-    /** Prints sentences and tables for people: a line that is too long for the terminal goes on below, set in. */
+    /** Prints lines, and wraps long ones with a hanging indent. */
     printWrapped: (...lines: readonly string[]) => void
     /** Prints errors in full. */
     printErrors: (errors: readonly CaravanError[]) => void
-    /** Runs what talks to the terminal itself, such as ssh that asks for a passphrase, with the display out of its way. */
+    /** Clears the display, then runs work that uses the terminal directly, such as an ssh passphrase prompt. */
     handOver: <T>(work: () => Promise<T>) => Promise<T>
-    /** Gives the terminal back as it was, at once, with a last line: the program is about to be ended. */
+    /** Restores the terminal immediately and prints a last line. Call it just before the process exits. */
     leave: (why: string) => void
-    /** Ends the display; all output is written then. */
+    /** Ends the display and flushes all output. */
     close: () => Promise<void>
   }>
 
@@ -63,15 +63,15 @@ const errorText = (errors: readonly CaravanError[], style: Style, columns: numbe
     { columns },
   )
 
-/** The two ends of a run: events go to the screen or to stdout as they are, and into its record; questions to a person. */
+/** Creates a run's UI. It shows events on the screen or as JSON, records them, and prompts the user. */
 export const createUi = (options: UiOptions): Ui => {
   const { json, verbose, diff, stdout = process.stdout, stderr = process.stderr, env = process.env } = options
   const { stdin = process.stdin, isTTY = stdout.isTTY === true, recordDir } = options
   const style = createStyle(wantsColours(isTTY, env))
   const columns = () => options.columns ?? columnsOn(stdout, 100)
-  // what moves is drawn by columns
+  // The live display needs the terminal's width.
   const canMove = isTTY && env.TERM !== 'dumb' && stdout.columns !== 0
-  // a log has all warnings, since nobody saw the run before it
+  // A log gets all warnings, because its reader may not have seen earlier runs.
   const isKnown = recordDir === undefined || !isTTY ? undefined : rememberWarnings(recordDir)
   const look = { stdout, stderr, verbose, diff, canMove, columns, style, isKnown }
   const display = json ? undefined : createDisplay(look)
@@ -105,7 +105,7 @@ export const createUi = (options: UiOptions): Ui => {
     printErrors: (errors) => print('', ...errorText(errors, style, columns()), ''),
     ...createPerson({ streams, columns, style, handOver }),
     handOver,
-    // past the stream, whose lines the live display holds back. Source: xterm's control sequences, DECTCEM
+    // Bypasses the stream, which the live display buffers. Source: xterm's control sequences, DECTCEM
     leave: (why) => void (isTTY && writeSync(process.stdout.fd, `\n${canMove ? '\x1b[?25h' : ''}${why}\n`)),
     close: settle,
   } satisfies Ui)

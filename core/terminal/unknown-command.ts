@@ -1,7 +1,7 @@
 import { UsageError } from '../errors.ts'
 import { didYouMean } from '../text/nearest.ts'
 
-/** What to throw where the words after a playbook's name are none of its commands. `usage`: all of them, with arguments. */
+/** The error for a missing or unknown subcommand. `usage`: all subcommands, with their arguments. */
 export const unknownCommand = (words: readonly string[], commands: readonly string[], usage: string): UsageError =>
   new UsageError(
     words.length === 0

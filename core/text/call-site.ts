@@ -15,7 +15,7 @@ export const callSiteLater = (): (() => string) => {
   return () => placeIn(trace.stack ?? '') ?? 'unknown'
 }
 
-/** `file:line` of the first line of a stack trace that is neither of the engine nor of a resource type. */
+/** `file:line` of the first stack frame outside the engine and the resource types. */
 export const placeIn = (stack: string): string | undefined => {
   for (const line of stack.split('\n').slice(1)) {
     const [, file, row, column] = /(?:file:\/\/|\(|at )(\/[^()]+):(\d+):(\d+)\)?$/.exec(line) ?? []
@@ -28,7 +28,7 @@ export const placeIn = (stack: string): string | undefined => {
 
 const maps = new Map<string, SourceMap | undefined>()
 
-/** The source file and line of a place in the package's bundle. Other places stay as they are. */
+/** Maps a position in the package's bundle to its source file and line. Other positions stay unchanged. */
 const sourceOf = (file: string, line: number, column: number): readonly [string, number] => {
   if (!maps.has(file)) maps.set(file, file.startsWith(caravanRoot) ? readMap(`${file}.map`) : undefined)
   const origin = maps.get(file)?.findOrigin(line, column)
@@ -38,11 +38,11 @@ const sourceOf = (file: string, line: number, column: number): readonly [string,
 const readMap = (path: string): SourceMap | undefined =>
   existsSync(path) ? new SourceMap(JSON.parse(readFileSync(path, 'utf8'))) : undefined
 
-/** Resource types that one role alone uses are in that role. */
+/** A resource type that only one role uses lives in that role's directory. */
 const isOwn = (path: string): boolean =>
   path.startsWith(caravanRoot) && /^(core|hetzner|roles\/[^/]+\/resource)\//.test(path.slice(caravanRoot.length))
 
-/** `roles/web/index.ts` of the project; `caravan/roles/consul/index.ts` of the package. */
+/** `roles/web/index.ts` in the project, or `caravan/roles/consul/index.ts` in the package. */
 const shortPath = (path: string): string => {
   if (path.startsWith(caravanRoot)) return `${OWN}${path.slice(caravanRoot.length)}`
   return path.startsWith(projectRoot) ? path.slice(projectRoot.length) : path

@@ -1,33 +1,31 @@
 const wide =
   /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]|\p{Emoji_Presentation}/u
 
-/** Columns that one character takes. */
 const columnsOf = (char: string): number => (/\p{M}/u.test(char) ? 0 : wide.test(char) ? 2 : 1)
 
-/** Columns that a text takes on a terminal. It must be safe and without colours. */
+/** A text's width in terminal columns. The text must have no control characters or colours. */
 export const width = (text: string): number => {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: plain ASCII needs no counting
   if (/^[\x00-\x7f]*$/.test(text)) return text.length
   return [...text].reduce((sum, char) => sum + columnsOf(char), 0)
 }
 
-/** Fills up with spaces on the right, or on the left. */
 export const pad = (text: string, columns: number, side: 'right' | 'left' = 'right'): string => {
   const fill = ' '.repeat(Math.max(0, columns - width(text)))
   return side === 'right' ? text + fill : fill + text
 }
 
-/** At most so many columns; what was cut is shown by `…`. */
+/** Cuts a text to `columns`, ending with `…`. */
 export const truncate = (text: string, columns: number): string =>
   width(text) <= columns ? text : `${cut(text, columns - 1)}…`
 
-/** Columns where a terminal does not report its width. */
+/** Fallback width for a terminal that reports none. */
 const USUAL = 80
 
 /** The width of a terminal. Some report 0 columns, such as those that script(1) makes in CI. */
 export const columnsOn = ({ columns }: { columns?: number | undefined }, usual = USUAL): number => columns || usual
 
-/** Lines of at most so many columns, at least one, broken at spaces where there are any. */
+/** Wraps a text to `columns`, at spaces if possible. Returns at least one line. */
 export const wrap = (text: string, columns: number): readonly string[] => {
   const lines: string[] = []
   let rest = text
@@ -41,13 +39,13 @@ export const wrap = (text: string, columns: number): readonly string[] => {
   return rest === '' && lines.length > 0 ? lines : [...lines, rest]
 }
 
-/** As `wrap`, with an indent; the lines after the first are set in deeper. */
+/** Like `wrap`, with an indent. Lines after the first are indented further. */
 export const hanging = (indent: string, text: string, columns: number, deeper = 2): readonly string[] =>
   wrap(text, columns - indent.length - deeper).map((line, index) =>
     index === 0 ? indent + line : indent + ' '.repeat(deeper) + line,
   )
 
-// The longest beginning that fits, and at least one character, so that a loop comes to an end.
+// The longest prefix that fits. Keeps at least one character, so that loops terminate.
 const cut = (text: string, columns: number): string => {
   let [kept, used] = ['', 0]
   for (const char of text) {
@@ -58,7 +56,7 @@ const cut = (text: string, columns: number): string => {
   return kept
 }
 
-/** Rows as lines whose cells stand below each other, set in by two. */
+/** Formats rows as aligned columns, indented by two spaces. */
 export const aligned = (rows: readonly (readonly string[])[]): readonly string[] => {
   const widths = rows[0]?.map((_, column) => Math.max(...rows.map((row) => width(row[column] ?? '')))) ?? []
   return rows.map((row) => `  ${row.map((cell, column) => pad(cell, widths[column] ?? 0)).join('  ')}`.trimEnd())
@@ -67,7 +65,7 @@ export const aligned = (rows: readonly (readonly string[])[]): readonly string[]
 /** Columns that a description needs beside a name. */
 const BESIDE = 30
 
-/** Names with their descriptions beside them, or below them where a name is long. Only a name is wider than `columns`. */
+/** Puts descriptions beside their names, or below them if a name is long. Only names may exceed `columns`. */
 export const described = (
   rows: readonly (readonly [name: string, description: string])[],
   columns = USUAL,

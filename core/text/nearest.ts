@@ -7,7 +7,7 @@ export const nearest = (word: string, candidates: readonly string[]): string | u
   return best !== undefined && best.distance <= Math.max(2, Math.floor(word.length / 3)) ? best.candidate : undefined
 }
 
-/** ` (did you mean "docker"?)`, or all candidates when they are few, or those that contain the word, or an empty string. */
+/** Returns ` (did you mean "docker"?)`. Fallbacks: all candidates if few, then those that contain the word, then ''. */
 export const didYouMean = (word: string, candidates: readonly string[]): string => {
   const best = nearest(word, candidates)
   if (best !== undefined) return ` (did you mean "${best}"?)`

@@ -1,13 +1,12 @@
 import { type Document, parseDocument, type YAMLError } from 'yaml'
 
-/** Something that keeps a YAML text from being read. */
 export type Complaint = Readonly<{ offset: number; message: string }>
 
-/** What the parser complains of. What it only warns of is wrong too: a value would be another one than is written. */
+/** The parser's errors and warnings. Warnings count too, because the parsed value would differ from the written one. */
 export const complaintsOf = ({ errors, warnings }: Document, text: string): readonly Complaint[] => {
   const all = [...errors, ...warnings].map((error) => ({ offset: error.pos[0], message: wordsOf(error) }))
   if (all.length === 0) return all
-  // the parser reports something else about these, in another line
+  // For these mistakes, the parser reports a misleading error on another line.
   const found = SPACES.flatMap(([pattern, message]) => {
     const offset = text.search(pattern)
     return offset < 0 ? [] : [{ offset, message }]

@@ -6,8 +6,9 @@ import { type ClusterHealth, gate, hasQuorum, rolloutOrder } from './quorum.ts'
 import { sequentially, waitUntilRemovable } from './rollout.ts'
 
 /**
- * Takes hosts away one at a time, leaders last, each only while every cluster can lose it.
- * @param prepare inspects a running host. It returns what takes the host away and reports whether it is back.
+ * Takes hosts offline one at a time, leaders last, and only while every cluster can lose the host.
+ * @param prepare inspects a running host. Returns a function that takes the host offline and returns whether it is
+ * back.
  */
 export const takeAway = async (
   hostRuns: readonly HostRun[],
@@ -33,7 +34,7 @@ export const takeAway = async (
   })
 }
 
-/** Stops a server before its host, and waits for another leader: requests to a silent leader hang. */
+/** Stops a server before its host, and waits for a new leader: requests to an unresponsive leader hang. */
 const retire = async (run: ClusterRun, { host, transport }: HostRun, health: ClusterHealth): Promise<void> => {
   const { unit } = run.cluster
   if (unit === undefined || health.voters < 3 || !hasQuorum(health)) return

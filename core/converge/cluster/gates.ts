@@ -6,7 +6,7 @@ import { type ClusterRun, clusterRunOf, lastSeen, observeCluster } from './obser
 import { gate } from './quorum.ts'
 import { healthIdentity, type ObservedServer } from './server-health.ts'
 
-/** What keeps the gate closed, by what the probes of its servers said; undefined: it is open, or not all were asked. */
+/** Why the gate is closed, from the last probes. Undefined: it is open, or some servers were not probed. */
 export const closedGate = (run: ClusterRun): string | undefined => {
   const health = lastSeen(run)
   if (health === undefined) return undefined
@@ -14,7 +14,7 @@ export const closedGate = (run: ClusterRun): string | undefined => {
   return answer === true ? undefined : answer
 }
 
-/** The servers of an open gate that do not carry the mark yet. */
+/** The servers that lack the mark, if the gate is open. */
 export const unmarked = (run: ClusterRun): readonly HostRun[] =>
   lastSeen(run) === undefined || closedGate(run) !== undefined ? [] : serversThat(run, ({ marked }) => !marked)
 
@@ -27,7 +27,7 @@ const serversThat = (run: ClusterRun, are: (server: ObservedServer) => boolean):
 /** Seconds that an election may take, also with slow servers or a high Raft multiplier. */
 const ELECTION = 15
 
-/** The closed gate of an established cluster may only mean an election. Waits for its end, and reports it. */
+/** An established cluster's gate may be closed only for an election. Waits for that, and reports a recovery. */
 export const awaitElection = async (run: ClusterRun): Promise<void> => {
   const reason = closedGate(run)
   if (reason === undefined || serversThat(run, ({ marked }) => marked).length === 0) return
@@ -47,7 +47,7 @@ export const awaitElection = async (run: ClusterRun): Promise<void> => {
 export const clustersOf = (hostRuns: readonly HostRun[], input: RunInput): readonly ClusterRun[] =>
   selectedPlays(input).flatMap((index) => clusterRunOf(input.plays[index] as Play, hostRuns, input) ?? [])
 
-/** The clustered plays whose gate is closed, by what the hosts said when they were observed. */
+/** The closed gates, from the last probes, as waits for the plan. */
 export const closedGates = (hostRuns: readonly HostRun[], input: RunInput): readonly PlannedEvent[] =>
   clustersOf(active(hostRuns), input).flatMap((run) => {
     const reason = closedGate(run)

@@ -2,22 +2,22 @@ import { markPath } from '../../declare/mark.ts'
 import { quote } from '../../remote/shell.ts'
 
 const DIRECTORY = '/var/lib/caravan'
-/** What an established server keeps of `secrets.age`; root's alone. */
+/** An established server's record of `secrets.age`. Only root can read it. */
 const SECRETS = `${DIRECTORY}/secrets-generation`
 
 const markOf = (cluster: string): string => quote(markPath(cluster))
 
 export const isMarked = (cluster: string): string => `[ -e ${markOf(cluster)} ]`
 
-/** Prints `marked`, and what the server keeps of `secrets.age`; or `unmarked`. */
+/** Prints `marked` and the server's record of `secrets.age`, or `unmarked`. */
 export const lookForMark = (cluster: string): string =>
   `if ${isMarked(cluster)}; then echo "marked $(head -c 300 ${SECRETS} 2>/dev/null)"; else echo unmarked; fi`
 
-/** A command that marks the server as one of an established cluster. `kept`: what it keeps of `secrets.age` from then on. */
+/** A command that marks the server as established. `kept`: its new record of `secrets.age`. */
 export const writeMark = (cluster: string, kept: string | undefined): string =>
   [...(kept === undefined ? [] : [keepSecrets(kept)]), `mkdir -p ${DIRECTORY}`, `: >${markOf(cluster)}`].join(' && ')
 
-/** A command that lets the server keep this of `secrets.age`. */
+/** A command that stores the server's record of `secrets.age`. */
 export const keepSecrets = (kept: string): string =>
   `mkdir -p ${DIRECTORY} && (umask 077; printf '%s\\n' ${quote(kept)} >${SECRETS}.new) && mv -f ${SECRETS}.new ${SECRETS}`
 
@@ -39,7 +39,7 @@ echo '${END}'`
 
 export type Marks = Readonly<{
   established: boolean
-  /** What it keeps of `secrets.age`; '': nothing. */
+  /** The server's record of `secrets.age`, or ''. */
   secrets: string
 }>
 

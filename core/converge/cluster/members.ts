@@ -1,15 +1,16 @@
 import type { Member, ServerHealth } from '../../declare/cluster.ts'
 import type { Host } from '../../declare/host.ts'
 
-/** All members as the leader lists them, or else any server that takes part; none without an answer. */
+/** The member list from the leader, or else from any healthy server. Empty if no server responds. */
 export const membersTold = (servers: Iterable<ServerHealth | undefined>): readonly Member[] => {
   const all = [...servers].filter((one) => one?.healthy === true && one.members !== undefined)
   return (all.find((one) => one?.leader) ?? all[0])?.members ?? []
 }
 
 /**
- * Why a cluster may soon remove servers that still vote, by their names. Who has failed is taken for one that has left some
- * time later, and who has left is removed once a minute, by its id or its address: so is a new member that has them by now.
+ * Voting servers that the cluster may soon remove: the reason for each host name. After a while, a failed member counts
+ * as left. Once a minute, left members are removed by id or address. This also removes a new member that has reused
+ * either.
  * Source: hashicorp/raft-autopilot, "CleanupDeadServers"; hashicorp/nomad, nomad/leader.go (removeRaftPeer)
  */
 export const doubtsAbout = (hosts: readonly Host[], members: readonly Member[]): ReadonlyMap<string, string> =>
@@ -20,7 +21,7 @@ export const doubtsAbout = (hosts: readonly Host[], members: readonly Member[]):
     }),
   )
 
-/** Members that have failed and are of no host of the inventory. */
+/** Failed members that match no inventory host. */
 export const goneFrom = (hosts: readonly Host[], members: readonly Member[]): readonly Member[] =>
   members.filter((one) => one.state === 'failed' && !hosts.some((host) => isAbout(one, host)))
 

@@ -10,7 +10,7 @@ import { probeAgain } from '../probe.ts'
 import { type ClusterHealth, clusterHealth } from './quorum.ts'
 import { healthIdentity, type ObservedServer, serverHealth } from './server-health.ts'
 
-/** A cluster in a run: the play that forms it, and the hosts that the run is about. */
+/** A cluster in a run: the play that forms it, and the run's hosts. */
 export type ClusterRun = Readonly<{
   cluster: ClusterRole
   play: Play
@@ -18,7 +18,7 @@ export type ClusterRun = Readonly<{
   input: RunInput
 }>
 
-/** What is needed to ask a cluster: no run has to be about it. */
+/** The input for querying a cluster, also outside a run. */
 export type AskedCluster = Omit<ClusterRun, 'input'> &
   Readonly<{ input: Pick<RunInput, 'inventory' | 'fleet' | 'providers'> }>
 
@@ -27,7 +27,7 @@ export const clusterRunOf = (play: Play, hostRuns: readonly HostRun[], input: Ru
 
 export type ObservedCluster = Readonly<{
   health: ClusterHealth
-  /** Whether any of its servers carries the mark, or leads. */
+  /** Whether any server has the mark or is the leader. */
   established: boolean
 }>
 
@@ -51,7 +51,7 @@ export const waitUntil = async (
   return found
 }
 
-/** As it would be if every server that can be reached took part. */
+/** The best case: every reachable server is a healthy voter. */
 const atBest = (health: ClusterHealth, unreachable: ReadonlySet<string>): ClusterHealth => ({
   ...health,
   servers: new Map([...health.servers.keys()].map((name) => [name, unreachable.has(name) ? undefined : BEST])),
@@ -60,7 +60,7 @@ const atBest = (health: ClusterHealth, unreachable: ReadonlySet<string>): Cluste
 
 const BEST = { healthy: true, leader: true, voter: true } as const
 
-/** Hosts that this run could not reach: they are not asked again. */
+/** Hosts that this run could not reach. They are not queried again. */
 const unreachableIn = ({ hostRuns }: Pick<ClusterRun, 'hostRuns'>): ReadonlySet<string> =>
   new Set(
     hostRuns
@@ -68,7 +68,7 @@ const unreachableIn = ({ hostRuns }: Pick<ClusterRun, 'hostRuns'>): ReadonlySet<
       .map(({ host }) => host.name),
   )
 
-/** Asks every server of the inventory, whatever `--limit` says. */
+/** Queries every server in the inventory, regardless of `--limit`. */
 export const observeCluster = async (run: AskedCluster): Promise<ObservedCluster> => {
   const unreachable = unreachableIn(run)
   const hosts = hostsOfPlay(run.play, run.input.inventory)
@@ -85,7 +85,7 @@ export const observeCluster = async (run: AskedCluster): Promise<ObservedCluster
   }
 }
 
-// A run's report on the cluster at its end is what was seen last, also of servers that it left alone.
+// The final cluster report uses the latest observation, also for servers that the run did not change.
 const remember = (host: Host, { cluster, hostRuns }: AskedCluster, observed: ObservedServer | undefined): void => {
   const hostRun = hostRuns.find((one) => one.host.name === host.name)
   if (hostRun !== undefined) hostRun.haves = new Map([...hostRun.haves, [healthIdentity(cluster), observed]])
@@ -99,7 +99,7 @@ const askServer = async (host: Host, { cluster, play, input }: AskedCluster): Pr
   return Unknown.is(have) ? undefined : (have as ObservedServer | undefined)
 }
 
-/** How healthy the cluster is by what the last probes of its servers said; undefined: not all of them were asked. */
+/** The cluster's health from the last probes. Undefined: some servers were not probed. */
 export const lastSeen = ({ cluster, play, hostRuns, input }: ClusterRun): ClusterHealth | undefined => {
   const hosts = hostsOfPlay(play, input.inventory)
   const servers = hosts.flatMap((host) => {

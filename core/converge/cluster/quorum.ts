@@ -3,19 +3,19 @@ import type { Host } from '../../declare/host.ts'
 import { doubtsAbout, membersTold } from './members.ts'
 
 export type ClusterHealth = Readonly<{
-  /** The servers of the inventory, by host name; undefined: the server cannot be asked. */
+  /** The inventory's servers by host name. Undefined: the server cannot be queried. */
   servers: ReadonlyMap<string, ServerHealth | undefined>
-  /** Private addresses of voters that are in no inventory. Nobody can ask them, so they count as missing. */
+  /** Private addresses of voters that are not in the inventory. They cannot be queried, so they count as missing. */
   unlisted: readonly string[]
-  /** How many voters the cluster counts; where it does not say, every server of the inventory is one. */
+  /** The number of voters that the cluster reports. Fallback: the number of servers in the inventory. */
   voters: number
-  /** All whom the cluster knows, also those that have failed; none where it does not say. */
+  /** All members, including failed ones. Empty if the cluster reports none. */
   members: readonly Member[]
-  /** By host name: why the cluster may soon remove a server, though it votes. */
+  /** By host name: why the cluster may soon remove a voting server. */
   doubts: ReadonlyMap<string, string>
 }>
 
-/** Puts together what the servers said. The leader's list of voters wins over that of a follower. */
+/** Combines the servers' reports. The leader's voter list takes precedence. */
 export const clusterHealth = (hosts: readonly Host[], servers: ClusterHealth['servers']): ClusterHealth => {
   const answers = [...servers.values()].filter((one) => one?.healthy === true && one.voters !== undefined)
   const listed = (answers.find((one) => one?.leader) ?? answers[0])?.voters
@@ -37,7 +37,7 @@ const quorumOf = ({ voters }: ClusterHealth): number => Math.floor(voters / 2) +
 
 export const hasQuorum = (health: ClusterHealth): boolean => votingIn(health) >= quorumOf(health)
 
-/** Whether a server may be disrupted, or why not. Only a change that would end a quorum is refused. */
+/** True if a server may be disrupted, else the reason. Rejects only a change that would break the quorum. */
 export const canDisrupt = (host: string, health: ClusterHealth): true | string => {
   const { servers, unlisted, voters } = health
   const left = votingIn(health) - 1
@@ -46,13 +46,13 @@ export const canDisrupt = (host: string, health: ClusterHealth): true | string =
   return `${host} cannot be disrupted: the cluster misses ${missing.join(', ')}, and ${left} of ${voters} voters are not a quorum`
 }
 
-/** Whether a new machine may take the place of a server: true, or why not. */
+/** True if a new machine may replace a server, else the reason. */
 export const canReplace = (host: string, health: ClusterHealth): true | string => {
   if (isVoting(health.servers.get(host))) return `${host} still votes: only a machine that is gone can be replaced`
   return hasQuorum(health) || `a quorum is required to remove the old ${host}`
 }
 
-/** Whether a host may leave for good, or why not. The other voters must still form a quorum. */
+/** True if a host may be removed permanently, else the reason. The other voters must still form a quorum. */
 export const canRemove = (host: string, health: ClusterHealth): true | string => {
   const { servers, voters } = health
   const left = votingIn(health) - (isVoting(servers.get(host)) ? 1 : 0)
@@ -60,7 +60,7 @@ export const canRemove = (host: string, health: ClusterHealth): true | string =>
   return `${host} cannot be removed: without it ${left} of ${voters} voters are left, which is not a quorum`
 }
 
-/** Whether a cluster is whole after a play, or what is missing. `took`: the servers that took part. */
+/** True if the cluster is healthy after a play, else the problem. `took`: the servers in the play. */
 export const gate = (took: readonly string[], { servers, doubts }: ClusterHealth): true | string => {
   const out = took.filter((name) => !isVoting(servers.get(name)))
   if (![...servers.values()].some((server) => server?.leader)) return 'the cluster has no leader'
@@ -70,7 +70,7 @@ export const gate = (took: readonly string[], { servers, doubts }: ClusterHealth
     : `${out.join(', ')} are not voters of the cluster`
 }
 
-/** The order in which servers are changed: those that are out first, then followers, the leader last. */
+/** Non-voting servers first, then followers, and the leader last. */
 export const rolloutOrder = (hosts: readonly string[], { servers }: ClusterHealth): readonly string[] => {
   const rank = (name: string): number => (!isVoting(servers.get(name)) ? 0 : servers.get(name)?.leader ? 2 : 1)
   return [...hosts].sort((one, other) => rank(one) - rank(other))

@@ -11,7 +11,7 @@ import { type ClusterHealth, canDisrupt, gate, hasQuorum, isVoting, rolloutOrder
 export type Work = Readonly<{
   busy: readonly HostRun[]
   apply: (hostRun: HostRun) => Promise<void>
-  /** Whether what is applied on a host may end a program there, so that its cluster has to do without it. */
+  /** Whether the changes may stop a program on the host, so that the cluster loses it for a while. */
   disrupts: (hostRun: HostRun) => boolean
 }>
 
@@ -29,13 +29,13 @@ export const rollOut = async (
   return true
 }
 
-/** First, at once, the hosts on which no program can end, such as new ones; then each of the others by itself. */
+/** First all hosts without disruptive changes together, such as new hosts. Then the other hosts one at a time. */
 const stepsOf = ({ busy, disrupts }: Work): readonly (readonly HostRun[])[] => [
   busy.filter((hostRun) => !disrupts(hostRun)),
   ...busy.filter(disrupts).map((hostRun) => [hostRun]),
 ]
 
-/** One step after the other; the first failure stops the play. */
+/** Runs the steps in order. The first failure stops the play. */
 export const sequentially = async (
   steps: readonly (readonly HostRun[])[],
   input: RunInput,
@@ -57,7 +57,7 @@ const rollOutCluster = async (run: ClusterRun, work: Work): Promise<boolean> => 
   const { established, health } = await observeCluster(run)
   if (established) await oneByOne(run, work, health)
   else if (isWhole(run, work.busy, health)) {
-    // they wait for each other, so all must start
+    // The servers wait for each other, so all must start at once.
     await eachActive(work.busy, { ...input, forks: work.busy.length }, work.apply)
     if (!allStarted(run, work.busy)) return false
   } else return false
@@ -66,14 +66,14 @@ const rollOutCluster = async (run: ClusterRun, work: Work): Promise<boolean> => 
   return true
 }
 
-/** Servers that passed their gate carry the mark of an established cluster from then on. */
+/** Marks the servers that passed their gate as established. */
 const mark = ({ cluster, input }: ClusterRun, servers: readonly HostRun[]): Promise<void> =>
   eachActive(servers, input, async ({ transport }) => {
     const { code, stderr } = await transport.run(writeMark(cluster.name, input.secretsFile?.keptInstead('')))
     if (code !== 0) throw new ApplyError(`the mark of ${cluster.name} could not be written: ${stderr.trim()}`)
   })
 
-/** On a first boot all servers must be selected, in the run and have said that they carry no mark, or nothing starts. */
+/** A first boot starts only if all servers are selected, still in the run, and reported that they have no mark. */
 const isWhole = (
   { cluster, play, hostRuns, input }: ClusterRun,
   busy: readonly HostRun[],
@@ -91,7 +91,7 @@ const isWhole = (
   return false
 }
 
-/** A first boot that has lost a server gets no quorum any more. What only did not become true in time may still. */
+/** A first boot cannot reach a quorum once a server has failed. A server whose wait timed out may still join. */
 const allStarted = ({ cluster, play, input }: ClusterRun, busy: readonly HostRun[]): boolean => {
   const failed = busy.filter(({ failures }) => failures.some((error) => !(error instanceof WaitError)))
   if (failed.length === 0) return true
@@ -112,12 +112,12 @@ const oneByOne = async (run: ClusterRun, { busy, apply, disrupts }: Work, first:
     const { name } = hostRun.host
     const health = disrupts(hostRun) ? await waitUntilRemovable(run, hostRun) : first
     await apply(hostRun)
-    // without a quorum one server alone opens no gate: the next ones bring it back, and the play's gate waits for them
+    // Without a quorum, one server cannot open the gate. The next servers restore it, and the play's gate waits.
     if (hasQuorum(health)) await waitUntil(run, (now) => gate([name], now), CLOSED)
   })
 }
 
-/** Waits until the cluster can do without a server; a leader hands over to another one first. */
+/** Waits until the cluster can lose a server. A leader first transfers its leadership. */
 export const waitUntilRemovable = async (run: ClusterRun, hostRun: HostRun): Promise<ClusterHealth> => {
   const { name } = hostRun.host
   const hint = 'restore the missing servers, then run again; changes that restart nothing do not need them'
@@ -127,7 +127,7 @@ export const waitUntilRemovable = async (run: ClusterRun, hostRun: HostRun): Pro
   return health
 }
 
-/** Lets the leader of a cluster hand over to another server. @throws ApplyError */
+/** Transfers the leadership to another server. @throws ApplyError */
 export const handOver = async (
   { cluster, play, input }: AskedCluster,
   { host, transport }: Pick<HostRun, 'host' | 'transport'>,
@@ -142,10 +142,9 @@ export const handOver = async (
     )
 }
 
-/** What a person does about a gate that stays closed. */
+/** The hint for a gate that stays closed. */
 const CLOSED = 'run playbooks/status.mjs for the cause; to add or remove members, see docs/day-2/members.md'
 
-/** The gate of a cluster after its play. */
 const awaitGate = async (run: ClusterRun, busy: readonly HostRun[]): Promise<boolean> => {
   const { cluster, play, input } = run
   const took = active(busy).map(({ host }) => host.name)

@@ -9,7 +9,7 @@ import { isMarked, lookForMark } from './marks.ts'
 
 export type ObservedServer = Readonly<{
   marked: boolean
-  /** What it keeps of `secrets.age`; '': nothing. */
+  /** The server's record of `secrets.age`, or ''. */
   secrets: string
   health: ServerHealth
 }>
@@ -33,7 +33,7 @@ const understand = ({ cluster, host }: Want, output: string): ObservedServer => 
   return { marked, secrets: marked ? mark.slice(7) : '', health: cluster.parse(lines.join('\n'), host) }
 }
 
-/** A host's health in its play's cluster. It never differs: the gate judges all servers together. */
+/** A host's health in its play's cluster. It never has a diff: the gate checks all servers together. */
 const type: ResourceType<Want, ObservedServer> = {
   name: 'server health',
   probe: (all) => all.map(({ want }) => look(want)).join('\n'),
@@ -48,10 +48,9 @@ const type: ResourceType<Want, ObservedServer> = {
 export const serverHealth = (cluster: ClusterRole, host: Host, secrets: Secrets): Resource<Want> =>
   declare(type, cluster.name, { cluster, host, question: cluster.observe(host, secrets) })
 
-/** Under which identity the health of a host in this cluster was observed. */
 export const healthIdentity = ({ name }: Pick<ClusterRole, 'name'>): string => `${type.name}:${name}`
 
-/** What a host that was observed keeps of `secrets.age`; undefined: it is not an established server. */
+/** An observed host's record of `secrets.age`. Undefined: the host is not an established server. */
 export const keptSecrets = (haves: Haves): string | undefined => {
   const servers = [...haves].flatMap(([identity, have]) =>
     identity.startsWith(healthIdentity({ name: '' })) && !Unknown.is(have) ? [have as ObservedServer | undefined] : [],
