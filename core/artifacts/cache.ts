@@ -5,20 +5,20 @@ import { ApplyError } from '../errors.ts'
 import { cacheDirectory } from '../local/directories.ts'
 import { get, isHtml, reasonOf } from '../local/fetched.ts'
 
-/** A file on the network, and the only content that it may have. */
+/** A remote file with its required checksum. */
 export type Pinned = Readonly<{
   url: string
   sha256: string
-  /** Seconds until the download is given up. */
+  /** Download timeout in seconds. */
   deadline: number
-  /** Bytes that may come. */
+  /** Size limit in bytes. */
   maxSize: number
 }>
 
-// Hosts are applied at the same time, and the first of them downloads for all.
+// Hosts are applied concurrently and share one download.
 const underWay = new Map<string, Promise<Buffer>>()
 
-/** The content of a pinned file, from the cache or the network, checked each time. @throws ApplyError */
+/** Returns a pinned file from the cache or the network. Verifies it each time. @throws ApplyError */
 export const obtain = (pinned: Pinned): Promise<Buffer> => {
   const known = underWay.get(pinned.sha256)
   if (known !== undefined) return known
@@ -40,7 +40,7 @@ const cached = async (pinned: Pinned): Promise<Buffer> => {
 
 const hash = (content: Uint8Array): string => createHash('sha256').update(content).digest('hex')
 
-// Under its final name there is only what has the right sum.
+// The file gets its final name only after its checksum matches.
 const download = async ({ url, sha256, deadline, maxSize }: Pinned, path: string): Promise<void> => {
   const part = `${path}.${randomBytes(6).toString('hex')}.part`
   try {
@@ -82,7 +82,7 @@ const writeTo = async (path: string, { body }: Awaited<ReturnType<typeof get>>, 
   return { sha256: sum.digest('hex'), size, head }
 }
 
-/** The same words as the host has in `artifact-script.ts`. */
+/** The same message as `check_sum` in `core/resources/artifact/script.ts`. */
 const mismatch = (url: string, expected: string, { sha256, size, head }: Got): string => {
   const html = isHtml(head) ? ', an HTML page' : ''
   return `${url} does not match its pin: expected sha256 ${expected}, got ${sha256} (${size} bytes${html})`

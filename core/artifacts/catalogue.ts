@@ -30,13 +30,13 @@ const range = z
   })
 
 const program = {
-  /** By the first version that is under it. */
+  /** The first version under a licence → that licence. */
   licences: z.record(versionSchema, z.string()),
   /** The publisher's list of all releases. */
   index: url,
-  /** The service that runs it, and restarts by another version. */
+  /** The service that runs the program. A version change restarts it. */
   service: z.string().min(1).optional(),
-  /** Which steps the publisher allows; without it any. */
+  /** The upgrade steps that the publisher supports. Default: any. */
   upgrades: z
     .strictObject({
       series: z.array(versionSchema).min(1),
@@ -45,9 +45,9 @@ const program = {
       back: z.boolean(),
     })
     .optional(),
-  /** What its series must be that of, so that a newer one is not better. */
+  /** The program whose series this one must match. A newer series is then not an upgrade. */
   follows: z.string().optional(),
-  /** Versions that are not installed, and why. */
+  /** Rejected versions, with the reason. */
   refused: z.record(range, z.string()).default({}),
 }
 
@@ -57,14 +57,14 @@ const productSchema = z
     /** Debian's name of an architecture → the publisher's. */
     architectures: z.record(z.string(), z.string()),
     archive: url,
-    /** What holds the sha256 of the archive, in the lines of `sha256sum`; one for all architectures, or one for each. */
+    /** The archive's sha256 in `sha256sum` format. One file covers all architectures, or each has its own. */
     sums: url,
-    /** Of the sums: detached, OpenPGP. */
+    /** A detached OpenPGP signature of the checksums. */
     signature: url.optional(),
     signer: z.enum(SIGNERS).optional(),
-    /** The file in the archive that is wanted; without it all. */
+    /** The file to install from the archive. Default: all files. */
     member: member.optional(),
-    /** Versions whose archives are named or laid out otherwise. */
+    /** Versions whose archives have a different name or layout. */
     except: z
       .array(z.strictObject({ versions: z.array(range), archive: url.optional(), member: member.optional() }))
       .default([]),
@@ -74,9 +74,9 @@ const productSchema = z
   })
 
 const vulnerability = z.strictObject({
-  /** The first release that has it; default: the first of all. */
+  /** The first affected release. Default: the earliest release. */
   since: versionSchema.default('0.0.0'),
-  /** The first release without it of each series that has one. */
+  /** The first fixed release of each series that has a fix. */
   fixed: z.array(versionSchema).min(1),
   allows: z.string().min(1),
 })
@@ -87,11 +87,11 @@ const catalogueSchema = z.strictObject({
   signers: z.strictObject(forEach(SIGNERS, z.strictObject({ key: url, fingerprint: fingerprintsSchema }))),
   products: z.strictObject(forEach(PRODUCTS, productSchema)),
   images: z.strictObject(forEach(IMAGES, z.strictObject(program))),
-  /** Version → when and on what the lab saw a whole cluster with it be well. */
+  /** Version → the date and system on which a whole lab cluster was healthy with it. */
   proved: z.strictObject(forEach(PROGRAMS, z.record(versionSchema, z.string().min(1)).default({}))),
 })
 
-/** `versions.yaml`: what there is to install, where it comes from and how that is checked. */
+/** `versions.yaml`: the available releases, their sources and how to verify them. */
 export type Catalogue = z.infer<typeof catalogueSchema>
 
 /** @throws CaravanError with every problem, each as `file:line:column: what`. */
@@ -103,7 +103,7 @@ export const readCatalogue = (file: string): Catalogue => parseCatalogue(readFil
 export const programIn = ({ products, images }: Pick<Catalogue, 'products' | 'images'>, name: Program) =>
   ({ ...products, ...images })[name]
 
-/** The licence of a program in a version, and that of later ones where it changes: `MPL-2.0; BUSL-1.1 from 1.6.6`. */
+/** The licence of a version, and the next licence if it changes: `MPL-2.0; BUSL-1.1 from 1.6.6`. */
 export const licenceOf = (catalogue: Catalogue, name: Program, version: string): string => {
   const licences = Object.entries(programIn(catalogue, name).licences).sort(([one], [other]) =>
     compareVersions(one, other),
@@ -113,7 +113,7 @@ export const licenceOf = (catalogue: Catalogue, name: Program, version: string):
   return [licences[own]?.[1] ?? 'unknown', ...later].join('; ')
 }
 
-/** What the lab saw of a release: `proved in the lab on 2026-12-17 with Debian 12`, or that it never did. */
+/** The lab status of a release, such as `proved in the lab on 2026-12-17 with Debian 12`. */
 export const proofOf = ({ proved }: Catalogue, name: Program, version: string): string => {
   const seen = proved[name][version]
   return seen === undefined ? 'not proved in the lab' : `proved in the lab on ${seen}`

@@ -7,15 +7,12 @@ import { type Catalogue, programIn } from './catalogue.ts'
 
 export const productsOf = (pins: Pins): readonly Product[] => PRODUCTS.filter((product) => Object.hasOwn(pins, product))
 
-/** Who decided, where nobody did. */
+/** The value of `by` when no version is set and hosts keep the one that they run. */
 export const RUNNING = 'what hosts run'
 
 type Asking = Pick<Inventory, 'file' | 'versions' | 'kept'>
 
-/**
- * The role's own version (`own`), or else the inventory's, or else the one that hosts run, or else that of the set; and who
- * said so.
- */
+/** Returns a version and its source. Precedence: the role (`own`), the inventory, the running version, the set. */
 export const choose = (
   catalogue: Catalogue,
   { file, versions, kept = {} }: Asking,
@@ -32,7 +29,7 @@ export const choose = (
   return { version: catalogue.sets[set][program], by: `the set ${set} of versions.yaml` }
 }
 
-/** Consul and Nomad are proved together. One that joins the other later is of the set whose other one is nearest. */
+/** Consul and Nomad are tested as a pair. The one added later uses the set nearest to the other's version. */
 const setBeside = ({ sets, products }: Catalogue, kept: Kept, program: Program): (typeof SETS)[number] | undefined => {
   const other = program === 'nomad' ? 'consul' : program === 'consul' ? 'nomad' : undefined
   const running = other && kept[other]
@@ -44,8 +41,8 @@ const setBeside = ({ sets, products }: Catalogue, kept: Kept, program: Program):
 }
 
 /**
- * The release for hosts with HAProxy 3, where nobody asked for a version: the sets have that for HAProxy 2. The set `seed` has
- * exactly what it says. Hosts that run that for HAProxy 2 keep it.
+ * The release for hosts with HAProxy 3 when no version is set. The sets name the release for HAProxy 2.
+ * The set `seed` is used unchanged. Hosts that already run the release for HAProxy 2 keep it.
  */
 export const withHaproxy3 = (
   { versions, kept = {} }: Pick<Inventory, 'versions' | 'kept'>,
@@ -57,13 +54,13 @@ export const withHaproxy3 = (
       (versions.set === 'seed' || kept[product] !== undefined ? undefined : dataPlaneApiFor('3.0')))
     : undefined
 
-/** An image with neither tag nor digest is of the version that the inventory says: `crate` → `crate:6.4.3`. */
+/** Adds the inventory's version to an image without tag or digest: `crate` → `crate:6.4.3`. */
 export const tagged = (catalogue: Catalogue, inventory: Asking, image: string): string => {
   const program = IMAGES.find((one) => image.split('/').at(-1) === one)
   return program === undefined ? image : `${image}:${choose(catalogue, inventory, program).version}`
 }
 
-/** @throws CaravanError for what is not a version, and for one that is known to be bad, with the reason. */
+/** @throws CaravanError with the reason, for a malformed or known bad version. */
 export const refuse = (catalogue: Catalogue, program: Program, version: string, by: string): void => {
   if (!VERSION.test(version))
     throw new CaravanError(`${by}: ${program}: ${JSON.stringify(version)} is not a version such as 1.10.5`, {

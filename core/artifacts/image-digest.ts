@@ -4,8 +4,8 @@ import { get, reasonOf } from '../local/fetched.ts'
 import type { Lock } from './lock.ts'
 import { mirrored } from './offer.ts'
 
-/** What an image begins with, as a registry is asked for it: the list of its architectures, or the image itself. */
-// Source: github.com/opencontainers/image-spec, media-types.md; the others are Docker's
+/** Accepted media types: a list of architectures, or a single image. */
+// Source: github.com/opencontainers/image-spec, media-types.md; the `vnd.docker` types are Docker's
 export const MANIFESTS = [
   'application/vnd.oci.image.index.v1+json',
   'application/vnd.docker.distribution.manifest.list.v2+json',
@@ -15,9 +15,9 @@ export const MANIFESTS = [
 const SECONDS = 10
 
 /**
- * The digest of an image, such as `sha256:…`: that of the list of all architectures, where there is one. Its registry is
- * asked without a password. Source: github.com/opencontainers/distribution-spec, "Pulling manifests"
- * @throws CaravanError that names the image and what the registry answered.
+ * The digest of an image (`sha256:…`), or of its architecture list if it has one. The request is anonymous.
+ * Source: github.com/opencontainers/distribution-spec, "Pulling manifests"
+ * @throws CaravanError with the image and the registry's response.
  */
 export const digestOf = async (image: string, mirror: string | undefined): Promise<string> => {
   const response = await askRegistry(manifestOf(image), mirror, MANIFESTS).catch((error: unknown) => {
@@ -28,7 +28,7 @@ export const digestOf = async (image: string, mirror: string | undefined): Promi
     .digest('hex')}`
 }
 
-/** What a registry answers to everybody. @throws CaravanError that names the URL. */
+/** Sends an anonymous request to a registry. @throws CaravanError with the URL. */
 export const askRegistry = async (from: string, mirror: string | undefined, accept: string): Promise<Response> => {
   const url = mirrored(from, mirror)
   const ask = (headers: Readonly<Record<string, string>>) =>
@@ -51,7 +51,7 @@ const manifestOf = (image: string): string => {
   return `https://${host}/v2/${isDockers && !path.includes('/') ? 'library/' : ''}${path}/manifests/${tag}`
 }
 
-/** What a registry gives to everybody who asks where it says. Source: the same project's "Token Authentication" */
+/** Gets an anonymous token from the realm in the challenge. Source: the same project's "Token Authentication" */
 const passFor = async (challenge: string, mirror: string | undefined): Promise<string | undefined> => {
   const { realm, ...more } = Object.fromEntries(
     [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, name = '', value = '']) => [name, value]),
@@ -62,14 +62,17 @@ const passFor = async (challenge: string, mirror: string | undefined): Promise<s
   return [token, access_token].find((one) => typeof one === 'string')
 }
 
-/** By digest, else by tag: beside a tag Nomad forgets the digest. Source: hashicorp/nomad, drivers/docker/utils.go */
+/**
+ * Names an image by digest if known, else by tag. Nomad drops the digest when a tag is present too.
+ * Source: hashicorp/nomad, drivers/docker/utils.go
+ */
 export const imageIn = (digests: Lock['images'], name: string): string => {
   const [tagged = '', own] = name.split('@')
   const digest = own ?? digests?.[name]
   return digest === undefined ? name : `${tagged.replace(/:[\w.-]+$/, '')}@${digest}`
 }
 
-/** `hint`: what to do, where it is not to look for newer releases. */
+/** `hint`: the advice to print. Default: look for newer releases. */
 export type Warning = Readonly<{ message: string; hint?: string }>
 
 type Resolved = Readonly<{
@@ -77,7 +80,7 @@ type Resolved = Readonly<{
   warnings: readonly Warning[]
 }>
 
-/** The digests of those images that the lock has not; a registry that does not return one is a warning. */
+/** Resolves the digests that the lock lacks. A failed lookup becomes a warning. */
 export const resolveImages = async (
   names: readonly string[],
   { images }: Lock,

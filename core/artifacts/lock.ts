@@ -9,7 +9,7 @@ import { locked } from '../local/locked.ts'
 import { quote } from '../local/quote.ts'
 import { writeWhole } from '../local/write-whole.ts'
 
-/** What is known of a product in a version: nothing else is installed as that. */
+/** The verified checksums of a product version. Only archives that match them are installed. */
 export type Locked = Readonly<{
   /** `signature FINGERPRINT` or `published sum`. */
   verified: string
@@ -17,7 +17,7 @@ export type Locked = Readonly<{
   archives: Readonly<Record<string, string>>
 }>
 
-/** `versions.lock`: product, then version; the digests of images, by their names with tags; and what hosts run. */
+/** `versions.lock`: checksums by product and version, image digests by name and tag, and installed versions. */
 export type Lock = Readonly<Partial<Record<Product, Readonly<Record<string, Locked>> | undefined>>> &
   Readonly<{ images?: Readonly<Record<string, string>> | undefined; installed?: Kept | undefined }>
 
@@ -42,7 +42,7 @@ const HEAD = `# What Caravan installs, by its sums; written by the run that firs
 # listed under \`installed\`, and stays until upgrade.mjs or \`versions\` of the inventory changes it.
 `
 
-/** What is known already; a missing file is an empty one. @throws CaravanError with the places of what is wrong in it. */
+/** A missing file counts as empty. @throws CaravanError with the position of each problem. */
 export const readLock = async (path: string): Promise<Lock> => {
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined
@@ -57,16 +57,13 @@ export const withLocked = (lock: Lock, product: Product, version: string, entry:
   [product]: { ...lock[product], [version]: entry },
 })
 
-/** Removes what hosts run from the file, once they run nothing any more. */
+/** Removes `installed` from the lock, for when hosts no longer run anything. */
 export const forgetInstalled = async (path: string): Promise<void> => {
   if ((await readLock(path)).installed === undefined) return
   await changeLock(path, ({ installed: _, ...others }) => others)
 }
 
-/**
- * Changes what the file holds now, while no other process of this computer writes it. It is written whole, in an order
- * that does not depend on who came first.
- */
+/** Updates the file while other local processes are locked out. Rewrites it whole, in a fixed order. */
 export const changeLock = (path: string, change: (now: Lock) => Lock): Promise<void> =>
   locked(path, async () => {
     const lock = change(await readLock(path))

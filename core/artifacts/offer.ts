@@ -3,26 +3,26 @@ import { satisfies } from '../declare/version.ts'
 import type { Inventory } from '../inventory/read.ts'
 import type { Catalogue } from './catalogue.ts'
 
-/** Where a product in a version comes from: URLs of the publisher, or of the mirror. */
+/** The URLs of a product version, at the publisher or the mirror. */
 export type Offer = Readonly<{
   product: Product
   version: string
-  /** By Debian's name of the architecture. */
+  /** Keyed by Debian's architecture name. */
   archives: ReadonlyMap<string, Readonly<{ url: string; name: string; sums: string }>>
   member: string | undefined
-  /** What proves the sums; undefined: nothing but the connection. */
+  /** The signature of the checksums. Undefined: only the connection protects them. */
   proof: Readonly<{ signature: string; key: string; signer: string; fingerprints: readonly string[] }> | undefined
-  /** What `versions.lock` may say of how they were proved. */
+  /** The accepted values of `verified` in `versions.lock`. */
   verified: readonly string[]
 }>
 
-/** The words of `versions.lock`. */
+/** Values of `verified` in `versions.lock`. */
 export const UNSIGNED = 'published sum'
 export const signedBy = (fingerprint: string): string => `signature ${fingerprint}`
 
 type Downloads = Inventory['downloads']
 
-/** What the publisher offers. Whether there is such a version is not known yet. */
+/** Builds the URLs without checking that the version exists. */
 export const offerOf = (
   { products, signers }: Catalogue,
   downloads: Downloads,
@@ -45,6 +45,6 @@ export const offerOf = (
   return { ...shared, proof, verified: fingerprints.map(signedBy) }
 }
 
-/** Scheme and host of the publisher give way to the mirror, and its host becomes the first part of the path. */
+/** Rewrites `https://HOST/PATH` to `MIRROR/HOST/PATH`. */
 export const mirrored = (url: string, mirror: string | undefined): string =>
   mirror === undefined ? url : `${mirror.replace(/\/+$/, '')}/${url.replace(/^https:\/\//, '')}`

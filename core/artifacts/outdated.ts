@@ -18,7 +18,7 @@ const indexSchema = z.union([
   z.object({ tags: z.array(z.string()) }).transform(({ tags }) => tags),
 ])
 
-// Bytes: HashiCorp lists every archive of every release.
+// Bytes. HashiCorp's index lists every archive of every release.
 const LIMIT = 32 * 1024 ** 2
 
 /** The plain versions that a publisher or its mirror lists, newest last. @throws CaravanError with the URL */
@@ -47,7 +47,7 @@ const parseJson = (text: string): unknown => {
   }
 }
 
-/** One line: newer releases, the upgrade path and vulnerabilities. @param published undefined: unknown */
+/** Lines about newer releases, the upgrade path and vulnerabilities. @param published undefined: unknown */
 export const aboutRelease = (
   catalogue: Catalogue,
   used: Used,

@@ -1,13 +1,13 @@
 import { CaravanError } from '../errors.ts'
 import { get, isHtml, reasonOf } from '../local/fetched.ts'
 
-/** A small file of a publisher: sums, a signature or a key. */
+/** A small file from a publisher: checksums, a signature or a key. */
 export type Published = Readonly<{ url: string; content: Buffer }>
 
-/** There is no such file. */
+/** The server returned 404. */
 export class NotPublished extends CaravanError {}
 
-// Sums of one version have some kB, keyrings some ten.
+// Bytes. The checksums of a version take a few kB, keyrings a few tens of kB.
 const LIMIT = 1024 ** 2
 const SECONDS = 60
 

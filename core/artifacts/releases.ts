@@ -18,7 +18,7 @@ export type ReleasesInput = Readonly<{
   /** `versions.lock` */
   lock: string
   inventory: Pick<Inventory, 'file' | 'versions' | 'downloads' | 'kept'>
-  /** What the selected roles install on the hosts of the run, and the images of their jobs. */
+  /** The products that the selected roles install in this run, and the images of their jobs. */
   asked: readonly Readonly<{ role: string; pins: Pins; images?: readonly string[] }>[]
 }>
 
@@ -27,15 +27,15 @@ type Asked = Pick<ReleasesInput, 'asked' | 'inventory'>
 export type Opened = Readonly<{
   releases: Providers['releases']
   image: Providers['image']
-  /** What a person should know of the versions, such as their known vulnerabilities; a line each. */
+  /** One-line warnings about the versions, such as known vulnerabilities. */
   warnings: readonly Warning[]
-  /** Writes what was verified, if anything was; before anything is applied, and never under `--check`. */
+  /** Saves newly verified checksums. Call it before any apply, and never under `--check`. */
   save: () => Promise<void>
-  /** Writes that hosts run these releases; once they do. */
+  /** Records these releases as installed. Call it after hosts run them. */
   keep: () => Promise<void>
 }>
 
-/** The releases of the selected roles. What `versions.lock` lacks is verified now. @throws CaravanError */
+/** The releases of the selected roles. Verifies those missing from `versions.lock`. @throws CaravanError */
 export const openReleases = async (input: ReleasesInput): Promise<Opened> => {
   const catalogue = readCatalogue(input.catalogue)
   const known = await readLock(input.lock)
@@ -53,7 +53,7 @@ export const openReleases = async (input: ReleasesInput): Promise<Opened> => {
   const [verified, images, ...more] = await Promise.all([
     withVerified(known, missing),
     resolveImages(names, known, input.inventory.downloads.mirror),
-    // a mirror need not have it: then all hosts get that of the set, which works with HAProxy 3 too
+    // a mirror may lack this release; all hosts then get the set's release, which also works with HAProxy 3
     ...others.map((offer) => withVerified({}, [offer]).catch((): Lock => ({}))),
   ])
   const lock = others.reduce((all, offer, index) => add(all, offer, more[index] ?? {}), verified)
@@ -84,13 +84,13 @@ export const openReleases = async (input: ReleasesInput): Promise<Opened> => {
   }
 }
 
-/** Each program that the inventory or the set decides about. */
+/** The programs whose version comes from the inventory or the set. */
 const undecided = ({ asked }: Pick<ReleasesInput, 'asked'>): readonly Program[] => {
   const open = asked.flatMap(({ pins, images }) => undecidedIn(pins, images))
   return PROGRAMS.filter((one) => open.includes(one))
 }
 
-/** What would be newer by the set, and is not installed because hosts run something else. */
+/** Warns about programs that hosts keep at an older version than the set has. */
 const staying = (input: ReleasesInput, catalogue: Catalogue): readonly Warning[] => {
   const { versions, kept = {} } = input.inventory
   const names = undecided(input).flatMap((program) => {
@@ -114,7 +114,7 @@ const keepInstalled = async (input: ReleasesInput, catalogue: Catalogue, lock: L
   await changeLock(input.lock, (whole) => ({ ...whole, installed: { ...whole.installed, ...now } }))
 }
 
-/** Adds to what the file holds now. @throws CaravanError when another run has verified other sums since. */
+/** Adds an entry to the current lock. @throws CaravanError if another run has since saved different checksums. */
 const add = (now: Lock, offer: Offer, verified: Lock): Lock => {
   const { product, version } = offer
   const [own, other] = [lockedIn(verified, offer), lockedIn(now, offer)]
@@ -129,7 +129,7 @@ const imagesIn = ({ asked, inventory }: Asked, catalogue: Catalogue): readonly s
   ...new Set(asked.flatMap(({ images = [] }) => images.map((name) => tagged(catalogue, inventory, name)))),
 ]
 
-/** Each program in each version that is asked for, once. @throws CaravanError for what is known to be bad */
+/** Each requested program version, once. @throws CaravanError for a known bad version */
 export const programsIn = (input: Asked, catalogue: Catalogue): readonly Used[] => [
   ...offersFor(input, catalogue),
   ...programsAmong(imagesIn(input, catalogue), catalogue, input.inventory),
@@ -159,20 +159,20 @@ const offersFor = ({ asked, inventory }: Asked, catalogue: Catalogue): readonly 
   return [...offers.values()]
 }
 
-/** Requested with the set's release while that is unknown, so that an older cluster keeps its release. */
+/** Requested with the set's release while that is not locked yet, so that an older cluster keeps its release. */
 const offersForHaproxy3 = ({ asked, inventory }: Asked, catalogue: Catalogue, { product }: Offer): readonly Offer[] => {
   const pins = asked.map((one) => one.pins).filter((one) => Object.hasOwn(one, product))
   const versions = pins.flatMap((one) => withHaproxy3(inventory, product, one[product]) ?? [])
   return [...new Set(versions)].map((version) => offerOf(catalogue, inventory.downloads, product, version))
 }
 
-/** What was verified, if the key that it was verified by is the one that is trusted now. */
+/** The lock entry, if the key that verified it is still trusted. */
 const lockedIn = (lock: Lock, { product, version, verified }: Offer): Locked | undefined => {
   const entry = lock[product]?.[version]
   return entry !== undefined && verified.includes(entry.verified) ? entry : undefined
 }
 
-// With a lock that has everything, nothing of what talks to the network is loaded.
+// The network code is loaded only when the lock lacks an entry.
 const withVerified = async (lock: Lock, offers: readonly Offer[]): Promise<Lock> => {
   if (offers.length === 0) return lock
   const { verify } = await import('./verify.ts')
@@ -208,7 +208,7 @@ const handles =
     }
   }
 
-/** Of a role that was not selected nothing is installed: what is not known yet has the right shape. */
+/** An unselected role installs nothing, so it gets a placeholder for an unknown archive. */
 const archiveFor = (
   offer: Offer,
   arch: string,

@@ -2,18 +2,17 @@ import type { PublicKey, Signature } from 'openpgp'
 import { CaravanError } from '../errors.ts'
 import type { Published } from './published.ts'
 
-/** The signed data, the trusted keys and the signature. */
 export type Signed = Readonly<{
   sums: Published
   signature: Published
   keyring: Published
-  /** Of the keys that are trusted, in capitals, without spaces. */
+  /** Fingerprints of the trusted keys, in upper case, without spaces. */
   fingerprints: readonly string[]
   signer: string
 }>
 
-// A publisher that extends its key signs it anew, and serves only that: what it signed before is then older than what says
-// that the key is valid. That is safe where the fingerprint is pinned, as here: the key is the same, and must be valid now.
+// A publisher that extends its key serves only the new self-signature, which is then newer than earlier signatures.
+// This is safe with a pinned fingerprint: the key is the same, and it must be valid now.
 const EXTENDED = { allowInsecureVerificationWithReformattedKeys: true }
 
 /** Checks a detached OpenPGP signature. @returns the signing key's fingerprint. @throws CaravanError */
@@ -54,7 +53,7 @@ const keysOf = async ({ keyring, signer, fingerprints }: Signed): Promise<readon
     })
   })
   const found = new Map<string, PublicKey>()
-  // one key may be there several times, as it was published over the years: all of that counts
+  // a keyring may hold several published versions of one key, so merge them
   for (const key of keys) found.set(nameOf(key), (await found.get(nameOf(key))?.update(key)) ?? key)
   const trusted = fingerprints.flatMap((one) => found.get(one) ?? [])
   if (trusted.length > 0) return trusted
@@ -64,7 +63,7 @@ const keysOf = async ({ keyring, signer, fingerprints }: Signed): Promise<readon
   })
 }
 
-// The library reads the first block of armor alone.
+// The library reads only the first armor block.
 const keysIn = async (content: Buffer): Promise<readonly PublicKey[]> => {
   const { readKeys } = await import('openpgp')
   if (!isArmored(content)) return readKeys({ binaryKeys: new Uint8Array(content) })

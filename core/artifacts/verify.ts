@@ -4,7 +4,7 @@ import { type Offer, signedBy, UNSIGNED } from './offer.ts'
 import { NotPublished, type Published, readPublished } from './published.ts'
 import { checkSignature } from './signature.ts'
 
-/** Reads and verifies the published sums of a product's archives. @throws CaravanError */
+/** Reads and verifies the published checksums of a product's archives. @throws CaravanError */
 export const verify = async (offer: Offer): Promise<Locked> => {
   const what = `the sums of ${offer.product} ${offer.version}`
   const files = [...new Set([...offer.archives.values()].map(({ sums }) => sums))]
@@ -39,7 +39,7 @@ const archivesIn = ({ archives }: Offer, published: readonly Published[]): Locke
   )
 }
 
-// Lines of sha256sum: the sum, then a space, then a space or (binary) an asterisk.
+// A sha256sum line: the checksum, a space, a space or an asterisk (binary mode), the name.
 const sumsIn = ({ content }: Published): readonly (readonly [name: string, sha256: string])[] =>
   content
     .toString('utf8')

@@ -8,7 +8,7 @@ export type Vulnerability = Readonly<{
   /** Such as `CVE-2024-1329`. */
   id: string
   allows: string
-  /** The nearest newer release that has it not. */
+  /** The nearest newer release with the fix. */
   fixed: string
 }>
 
@@ -32,9 +32,8 @@ export const vulnerabilityText = ({ id, allows, fixed }: Vulnerability): string 
   `${allows} (${id}, fixed in ${fixed})`
 
 /**
- * What there is to say about the known vulnerabilities of releases that the inventory accepts, or that hosts run already, in one line;
- * undefined: there are none.
- * @throws CaravanError with all others, where they are fixed, and the line that accepts them.
+ * A one-line summary of known vulnerabilities that the inventory accepts or that hosts already run. Undefined: none.
+ * @throws CaravanError for all other vulnerabilities, with their fixes and the line that accepts them.
  */
 export const checkVulnerabilities = (
   catalogue: Catalogue,

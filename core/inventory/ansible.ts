@@ -22,7 +22,7 @@ const entriesInYaml = (group: unknown): readonly Entry[] => {
   ]
 }
 
-/** The lines in sections such as `[web]`, but not `[web:vars]`. */
+/** Reads sections such as `[web]`, but not `[web:vars]`. */
 const entriesInIni = (text: string): readonly Entry[] => {
   let hasMachines = true
   return text.split(/\r?\n/).flatMap((line): readonly Entry[] => {
@@ -37,10 +37,10 @@ const entriesInIni = (text: string): readonly Entry[] => {
   })
 }
 
-/** Machines above which no command is proposed: it would fill the screen. */
+/** The hint lists at most this many machines. More would fill the screen. */
 const MOST = 100
 
-/** `web-[08:10]` → `web-08`, `web-09`, `web-10`; letters and steps too. No more than MOST + 1 of them. */
+/** `web-[08:10]` → `web-08`, `web-09`, `web-10`. Supports letters and steps. Returns at most MOST + 1 names. */
 const expanded = (pattern: string): readonly string[] => {
   const [, head = '', first = '', last = '', step = '1', tail = ''] =
     /^(.*?)\[(\d+|[a-z]):(\d+|[a-z])(?::(\d+))?\](.*)$/i.exec(pattern) ?? []
@@ -56,7 +56,7 @@ const expanded = (pattern: string): readonly string[] => {
   return names.flatMap((name) => ends.map((end) => `${head}${name}${end}`)).slice(0, MOST + 1)
 }
 
-/** The address of each machine, once. A machine may stand in several groups, and its address in one of them. */
+/** Each machine's address, once. A machine may be in several groups, with its address in only one. */
 const addressesOf = (entries: readonly Entry[]): readonly string[] => {
   const known = new Map<string, string | undefined>()
   for (const [pattern, address] of entries)
@@ -72,7 +72,8 @@ const isRemote = (address: string): boolean =>
   (/^\w[\w.-]*$/.test(address) || isIP(address) === 6) && !/^(localhost|127\.[\d.]+|::1)$/.test(address)
 
 /**
- * Rejects an inventory of Ansible and says how to convert it. @throws InventoryError
+ * Rejects an Ansible inventory, with a hint on how to convert it.
+ * @throws InventoryError
  * Source: docs.ansible.com, "How to build your inventory"
  */
 export const refuseAnsible = (file: string, text: string, value: unknown): void => {

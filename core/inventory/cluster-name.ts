@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { parseYaml } from '../text/yaml.ts'
 import { clusterSchema } from './schema.ts'
 
-/** The name of an inventory's cluster, for what works without the rest of it; undefined: it cannot be read. */
+/** The cluster's name, for commands that need nothing else from the inventory. Undefined: unreadable. */
 export const clusterNameIn = (file: string): string | undefined => {
   try {
     return clusterSchema.parse((parseYaml(readFileSync(file, 'utf8')) as { cluster?: unknown }).cluster ?? {}).name
@@ -11,7 +11,7 @@ export const clusterNameIn = (file: string): string | undefined => {
   }
 }
 
-/** The names in an inventory, whatever else is wrong with it. Hosts that are found at Hetzner are not among them. */
+/** Host and group names, even from an invalid inventory. Excludes hosts that are discovered at Hetzner. */
 export const namesIn = (file: string): Readonly<{ hosts: readonly string[]; groups: readonly string[] }> => {
   try {
     const { hosts = {}, groups = {} } = parseYaml(readFileSync(file, 'utf8')) as Record<string, object>

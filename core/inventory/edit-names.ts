@@ -6,11 +6,11 @@ import { writeWholeSync } from '../local/write-whole.ts'
 
 export type NamesEdit = (text: string) => string
 
-/** Writes such a change into an inventory. Comments stay. @throws CaravanError as the change does. */
+/** Applies the edit to an inventory file and keeps its comments. @throws CaravanError from the edit */
 export const editNames = (file: string, edit: NamesEdit): Promise<void> =>
   locked(file, async () => writeWholeSync(file, edit(readFileSync(file, 'utf8')), statSync(file).mode & 0o777))
 
-/** Takes a host out, also of its groups. @throws CaravanError where it does not stand there. */
+/** Removes a host, also from its groups. @throws CaravanError if the host is not listed. */
 export const withoutHost =
   (name: string): NamesEdit =>
   (text) => {
@@ -20,7 +20,7 @@ export const withoutHost =
     return document.toString({ lineWidth: 0 })
   }
 
-/** Gives a host another name, also in its groups. @throws CaravanError where it does not stand there. */
+/** Renames a host, also in its groups. @throws CaravanError if the host is not listed. */
 export const renamedHost =
   (name: string, next: string): NamesEdit =>
   (text) => {
@@ -40,7 +40,7 @@ const withHost = (text: string, name: string): Document => {
   })
 }
 
-/** The list of each group, which may have vars beside it. */
+/** The host list of each group, written as a list or as `{ hosts, vars }`. */
 const groupsIn = (document: Document): readonly YAMLSeq[] => {
   const groups = document.get('groups')
   return (isMap(groups) ? groups.items : []).flatMap(({ value }) => {

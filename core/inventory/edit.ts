@@ -9,11 +9,11 @@ import { type InventoryFile, versionsSchema } from './schema.ts'
 type Settings = InventoryFile['hosts'][string]
 type Some = Readonly<{ [Name in keyof Settings]?: Settings[Name] | undefined }>
 
-/** What a host gets; `was`: what it had when that was decided, of the settings that must not have changed since. */
+/** `set`: a host's new settings. `was`: earlier settings that must still be unchanged. */
 export type HostEdit = Readonly<{ set: Some; was: Some }>
 type Edits = Readonly<Record<string, HostEdit>>
 
-/** Writes settings of hosts into an inventory. Comments stay. @throws CaravanError on a concurrent change */
+/** Writes host settings into an inventory and keeps its comments. @throws CaravanError on a concurrent change */
 export const editHosts = (file: string, edits: Edits): Promise<void> =>
   edit(file, (text) => withEdits(text, edits, file))
 
@@ -28,7 +28,7 @@ const withEdits = (text: string, edits: Edits, file: string): string =>
 
 type Versions = InventoryFile['versions']
 
-/** Writes the versions of an inventory. @param was the former ones. @throws CaravanError on a concurrent change */
+/** Replaces the inventory's versions `was` with `versions`. @throws CaravanError on a concurrent change */
 export const editVersions = (file: string, was: Versions, versions: Versions): Promise<void> =>
   edit(file, (text) =>
     withSection(text, file, 'versions', (document) => {
@@ -50,7 +50,7 @@ const edit = (file: string, change: (text: string) => string): Promise<void> =>
     if (text !== old) writeWholeSync(file, text, statSync(file).mode & 0o777)
   })
 
-/** Changes one section, which alone is written anew, so that all else stays as somebody has laid it out. */
+/** Rewrites only one section, so that the rest of the file keeps its layout. */
 const withSection = (text: string, file: string, name: string, change: (document: Document) => void): string => {
   const document = parseDocument(text)
   const [problem] = document.errors
@@ -58,7 +58,7 @@ const withSection = (text: string, file: string, name: string, change: (document
   const range = rangeOf(sectionIn(document, name))
   change(document)
   const section = sectionIn(document, name)
-  // all in braces, as JSON is
+  // the whole document is in flow style, like JSON
   if (section === undefined || (isMap(document.contents) && document.contents.flow)) return document.toString()
   const written = alone(section)
   if (range === undefined) return `${text.trimEnd()}\n${written}`
@@ -85,14 +85,14 @@ const sectionIn = ({ contents }: Document, name: string): Pair | undefined =>
 
 const rangeOf = (pair: Pair | undefined): readonly [number, number] | undefined => {
   const [key, value] = [pair?.key, pair?.value].map((node) => (isNode(node) ? node.range : undefined))
-  // what follows an empty one is not its own
+  // text after an empty section does not belong to it
   return key && value ? [key[0], value[isMap(pair?.value) ? 2 : 1]] : undefined
 }
 
 const alone = (pair: Pair): string => {
-  // what stands before it is not part of it
+  // comments and blank lines before the section are outside its range
   if (isNode(pair.key)) Object.assign(pair.key, { commentBefore: null, spaceBefore: false })
-  // an empty one was {}
+  // an empty section was written as {}
   if (isMap(pair.value)) pair.value.flow = false
   const part = new Document({})
   if (isMap(part.contents)) part.contents.items.push(pair as (typeof part.contents.items)[number])

@@ -1,4 +1,4 @@
-/** Hosts that are known from elsewhere, such as Hetzner's API, by their names. */
+/** Hosts discovered elsewhere, such as through Hetzner's API, by name. */
 export type FoundHosts = Readonly<Record<string, FoundHost>>
 export type FoundHost = Readonly<{
   address: string
@@ -16,7 +16,7 @@ const hostsIn = (group: unknown): readonly unknown[] => {
   return Array.isArray(hosts) ? hosts : []
 }
 
-/** What an inventory says, and hosts that were found; what it says itself wins. */
+/** Adds discovered hosts to an inventory. The inventory's own settings win. */
 export const withFound = (value: unknown, found: FoundHosts): unknown => {
   const names = Object.keys(found)
   if (names.length === 0) return value
@@ -38,7 +38,7 @@ export const withFound = (value: unknown, found: FoundHosts): unknown => {
   }
 }
 
-/** The hosts that an inventory with machines at Hetzner names, in its order, and that have no address yet. */
+/** The hosts without an address yet, in inventory order. Empty without a `hetzner` section. */
 export const unmadeHosts = (value: unknown): readonly string[] => {
   const { hetzner, hosts, groups } = mapIn(value)
   if (hetzner === undefined) return []

@@ -2,13 +2,13 @@ import { z } from 'zod'
 import type { Role } from '../declare/role.ts'
 import { inventorySchema } from './schema.ts'
 
-/** A JSON Schema of `inventory.yaml` for editors, with the vars of these roles; made from what checks the inventory. */
+/** A JSON Schema of `inventory.yaml` for editors, with these roles' vars. Generated from the zod schemas. */
 export const inventoryJsonSchema = (roles: readonly Role[]): Record<string, unknown> => {
   const schema = toJson(inventorySchema) as { properties: Record<string, Properties> }
   const vars = varsSchema(roles)
   schema.properties.vars = { ...schema.properties.vars, ...vars }
   for (const holder of varHolders(schema.properties)) holder.vars = { ...holder.vars, ...vars }
-  // machines at Hetzner get their addresses later, or are not named at all
+  // Hetzner machines get their addresses later, or are not listed at all
   const { required: _, ...open } = schema as typeof schema & { required?: unknown }
   delete (schema.properties.hosts?.additionalProperties as Properties | undefined)?.required
   return { title: 'Inventory of Caravan', ...open }
@@ -16,7 +16,7 @@ export const inventoryJsonSchema = (roles: readonly Role[]): Record<string, unkn
 
 type Properties = Record<string, unknown>
 
-// `input`: what a person may leave out is not required.
+// With `input`, keys that have a default are not required.
 const toJson = (schema: z.ZodType): Record<string, unknown> => z.toJSONSchema(schema, { io: 'input' })
 
 const varsSchema = (roles: readonly Role[]): Properties => ({
@@ -27,7 +27,7 @@ const varsSchema = (roles: readonly Role[]): Properties => ({
 
 const withoutMeta = ({ $schema: _, ...schema }: Record<string, unknown>): Properties => schema
 
-// Hosts and groups have vars too: every `properties` below them that knows the key.
+// Finds every nested `properties` with the key `vars`, because hosts and groups have vars too.
 const varHolders = (value: unknown): Record<string, Properties>[] => {
   if (value === null || typeof value !== 'object') return []
   const inner = Object.values(value).flatMap(varHolders)

@@ -10,23 +10,23 @@ import { parseYamlFile } from './yaml-file.ts'
 export type Machine = Readonly<{
   name: string
   isServer: boolean
-  /** The server type of a new one. */
+  /** The server type to use if the machine is created. */
   type: string
-  /** What the inventory says of it so far; without `address` it is still to be made. */
+  /** The machine's settings in the inventory. Without `address` it has yet to be created. */
   settings: z.infer<typeof unmadeSchema>['hosts'][string]
-  /** Its own, or the next free one. */
+  /** The machine's own slot, or the next free one. */
   slot: number
 }>
 
-/** An inventory whose hosts need not be there yet. */
+/** An inventory whose hosts may not exist yet. */
 export type MachinesFile = Readonly<{
   inventory: Inventory
-  /** With defaults, also where the inventory says nothing of Hetzner. */
+  /** Filled with defaults, even if the inventory has no `hetzner` section. */
   hetzner: NonNullable<InventoryFile['hetzner']>
   machines: readonly Machine[]
 }>
 
-/** @throws CaravanError with everything that is wrong. */
+/** @throws CaravanError with every problem. */
 export const readMachines = (file: string): MachinesFile => {
   const data = parseYamlFile(readText(file), file, unmadeSchema, 'docs/hetzner.md')
   const { cluster, versions, downloads, hetzner = hetznerSchema.parse({}), groups, hosts } = data

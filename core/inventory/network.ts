@@ -1,9 +1,9 @@
 import { firstAddress, isNetwork, isWithin } from '../declare/networks.ts'
 
-/** The private networks. Source: RFC 1918; RFC 6598, which VPNs such as Tailscale hand out. */
+/** Source: RFC 1918; RFC 6598, whose range VPNs such as Tailscale use. */
 export const PRIVATE_NETWORKS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10']
 
-/** What is wrong with a network, such as `10.33.0.0/16`, as the private one of a cluster. `guarded`: by another firewall. */
+/** Why a network is not valid as a cluster's private network. `guarded`: an external firewall protects it. */
 export const privateNetworkProblem = (network: string, guarded: boolean): string | undefined => {
   const [address = '', bits] = network.split('/')
   if (bits === '0')

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { isRecipient } from '../secrets/identity.ts'
 
-/** Fields of each type, the type included. Source: RFC 4253, 6.6; RFC 5656; RFC 8709; OpenSSH's PROTOCOL.u2f */
+/** Field count per key type, including the type. Source: RFC 4253, 6.6; RFC 5656; RFC 8709; OpenSSH's PROTOCOL.u2f */
 const FIELDS: Readonly<Record<string, number>> = {
   'ssh-ed25519': 2,
   'ssh-rsa': 3,
@@ -45,7 +45,7 @@ export const personSchema = z
 // Source: useradd(8), "Caveats"
 const login = z.string().regex(/^[a-z][a-z0-9_-]{0,31}$/, 'must be a login name of small letters, digits, _ and -')
 
-// a section whose last name was deleted is null
+// the section is null after its last entry is deleted
 export const peopleSchema = z
   .record(login, personSchema)
   .nullish()

@@ -1,22 +1,22 @@
 import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml'
 import { complaintsOf } from '../text/yaml.ts'
 
-/** A place in a YAML file: keys and list indices from the top. */
+/** Keys and list indices from the root of a YAML file. */
 export type YamlPath = readonly (string | number)[]
 
-/** A YAML file whose values know where they stand. */
+/** Parsed YAML with the position of each value. */
 export type PlacedYaml = Readonly<{
   value: unknown
   /** `file:line:column` of the value at this path, or of the deepest part of the path that exists. */
   placeOf: (path: YamlPath) => string
   placeOfKey: (path: YamlPath) => string
-  /** The value at this path as it is written; undefined: it is not a plain one. */
+  /** The source text of the value at this path. Undefined: the value is not a scalar. */
   sourceOf: (path: YamlPath) => string | undefined
-  /** What keeps the file from being read, each with its place; empty when it could be read. */
+  /** Parse errors with their positions. Empty on success. */
   problems: readonly string[]
 }>
 
-/** Reads YAML 1.2 with positions. Never throws: what is wrong is in `problems`. */
+/** Parses YAML 1.2 with positions. Never throws: errors are in `problems`. */
 export const parsePlacedYaml = (text: string, file: string): PlacedYaml => {
   const lines = new LineCounter()
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, version: '1.2' })
@@ -49,7 +49,7 @@ const toValue = (document: Document): unknown => {
   }
 }
 
-/** Keys that JavaScript has no place for. A map as a key becomes its own text, which doubles with each level. */
+/** Keys that a JavaScript object cannot hold. A map used as a key becomes text that doubles with each level. */
 const strangeKeys = (document: Document): (readonly [offset: number, what: string])[] => {
   const found: (readonly [number, string])[] = []
   const left: unknown[] = [document.contents]

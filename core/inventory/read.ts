@@ -16,30 +16,30 @@ import { checkSchema, placeProblem } from './schema-problems.ts'
 import { checkVars, layersOf, type RoleVars, schemasOf, unknownRoles, type VarOverride } from './vars.ts'
 
 export type Inventory = Readonly<{
-  /** The path that was read, as the person gave it. */
+  /** The path as the user gave it. */
   file: string
   cluster: Cluster
   hosts: readonly Host[]
   groups: Readonly<Record<string, readonly string[]>>
   versions: InventoryFile['versions']
-  /** What hosts run, where that is known. `versions` wins over it. */
+  /** The versions that hosts run, if known. `versions` overrides them. */
   kept?: Kept
   downloads: InventoryFile['downloads']
   hetzner?: InventoryFile['hetzner']
 }>
 
 export type InventoryOptions = Readonly<{
-  /** The roles whose vars are checked by their schemas. */
+  /** The roles whose vars are validated. */
   roles: readonly Role[]
-  /** Every role name that may have vars, of this playbook or not. */
+  /** Every role name that may have vars, including roles outside this playbook. */
   roleNames: readonly string[]
-  /** `--vars role.key=value`; they win over everything. */
+  /** `--vars role.key=value`. These override all other vars. */
   overrides?: readonly VarOverride[]
-  /** Hosts that the file need not name. */
+  /** Discovered hosts, which the file need not list. */
   found?: FoundHosts
 }>
 
-/** Reads and checks `inventory.yaml`. @throws InventoryError with every problem and its place */
+/** Reads and validates `inventory.yaml`. @throws InventoryError with every problem and its position */
 export const readInventory = (file: string, options: InventoryOptions): Inventory => {
   let text: string
   try {
@@ -52,7 +52,7 @@ export const readInventory = (file: string, options: InventoryOptions): Inventor
   return parseInventory(text, file, options)
 }
 
-/** As `readInventory`, for a text that was read already. `file` is for messages and relative paths. */
+/** Like `readInventory`, but from text. `file` is for messages and relative paths. */
 export const parseInventory = (text: string, file: string, options: InventoryOptions): Inventory => {
   const yaml = parsePlacedYaml(text, file)
   refuseAnsible(file, text, yaml.value)
@@ -87,7 +87,7 @@ export const parseInventory = (text: string, file: string, options: InventoryOpt
   })
 }
 
-/** @throws InventoryError where hosts are still to be made at Hetzner, and nothing else is wrong. */
+/** @throws InventoryError if the only problem is hosts that have yet to be created at Hetzner. */
 const refuseUnmade = (value: unknown, file: string): void => {
   const names = unmadeHosts(value)
   if (names.length === 0 || checkSchema(unmadeSchema, value).data === undefined) return
@@ -96,14 +96,14 @@ const refuseUnmade = (value: unknown, file: string): void => {
   })
 }
 
-// A key may hold line breaks, and each problem is one line.
+// A key may contain line breaks, but each problem must be one line.
 const refused = (problems: readonly string[]): InventoryError =>
   new InventoryError(problems.map((problem) => problem.replaceAll(/[\n\r]/g, ' ')).join('\n'))
 
 const hostsOf = (group: InventoryFile['groups'][string]): readonly string[] =>
   Array.isArray(group) ? group : group.hosts
 
-/** A path that an inventory names, absolute. */
+/** Resolves a path relative to the inventory file. */
 export const pathIn = <Path extends string | undefined>(inventory: string, path: Path): Path =>
   (path === undefined ? undefined : resolve(dirname(inventory), withHome(path))) as Path
 
@@ -127,7 +127,7 @@ const toHost = (name: string, data: InventoryFile, file: string, vars: RoleVars)
   })
 }
 
-// What no schema of one value can say.
+// Checks that involve more than one value.
 const crossProblems = (data: InventoryFile, yaml: PlacedYaml): string[] => {
   const problems: string[] = []
   const names = Object.keys(data.hosts)

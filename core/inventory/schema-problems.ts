@@ -6,11 +6,11 @@ export type SchemaProblem = Readonly<{
   path: YamlPath
   key: boolean
   message: string
-  /** True: the message ends with the value as it should be written. */
+  /** True: `placeProblem` appends the value in quotes as an example. */
   quoted?: true
 }>
 
-/** `file:line:column: what`. `base`: the path of what was checked. */
+/** Formats a problem as `file:line:column: what`. `base`: the path of the validated value. */
 export const placeProblem = (
   { path, key, message, quoted }: SchemaProblem,
   yaml: PlacedYaml,
@@ -22,7 +22,7 @@ export const placeProblem = (
   return `${place}: ${message}${source === undefined ? '' : `, as in "${source}"`}`
 }
 
-/** Checks a value and says everything that is wrong with it; unknown keys come with the nearest valid one. */
+/** Validates a value and returns every problem. For an unknown key it suggests the nearest valid one. */
 export const checkSchema = <T>(
   schema: z.ZodType<T>,
   value: unknown,
@@ -74,7 +74,7 @@ const expectation = (expected: string, value: unknown): string => {
     : `must be ${expected}`
 }
 
-/** The keys that an object schema knows at a path; empty where any key may stand. */
+/** The valid keys of an object schema at a path. Empty where any key is allowed. */
 export const keysAt = (schema: z.ZodType, path: YamlPath): readonly string[] => {
   const here = bare(schema)
   const [first, ...rest] = path

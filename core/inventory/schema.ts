@@ -16,7 +16,7 @@ import { peopleSchema } from './people.ts'
 const ipv4 = z.ipv4({ error: 'must be an IPv4 address such as 10.33.0.2' })
 const roleVars = z.record(z.string(), z.record(z.string(), z.unknown()))
 const hostNames = z.array(z.string())
-// What cannot be written into an ssh configuration, in any of its versions.
+// Rejects characters that some ssh versions cannot read in their configuration.
 const sshPath = z.string().regex(/^(?!.*\$\{)[^"\\\p{Cc}]+$/u, 'must be a path without ", \\ and ${')
 
 export const hostSchema = z.strictObject({
@@ -188,7 +188,7 @@ export const inventorySchema = z.strictObject({
   hosts: z.record(dnsLabel, hostSchema).refine((hosts) => Object.keys(hosts).length > 0, 'must name at least one host'),
 })
 
-/** An inventory whose machines at Hetzner need not be there yet. */
+/** An inventory whose Hetzner machines may not exist yet. */
 export const unmadeSchema = inventorySchema.extend({
   hosts: z.record(dnsLabel, hostSchema.partial({ address: true, privateIp: true })).default({}),
 })

@@ -10,10 +10,10 @@ export type RoleVars = Readonly<Record<string, Readonly<Record<string, unknown>>
 /** `--vars role.key=value` */
 export type VarOverride = Readonly<{ role: string; key: string; value: unknown }>
 
-/** Vars that were written at one place of the inventory; without a path they came from the command line. */
+/** Vars from one place in the inventory. Without a path, they come from the command line. */
 export type Layer = Readonly<{ path: YamlPath | undefined; vars: RoleVars }>
 
-/** All vars that apply to a host, the weakest first: all < group < host < command line. */
+/** A host's vars, lowest precedence first: all < group < host < command line. */
 export const layersOf = (host: string, data: InventoryFile, overrides: readonly VarOverride[]): readonly Layer[] => {
   const groups = Object.entries(data.groups).flatMap(([name, group]) =>
     !Array.isArray(group) && group.vars !== undefined && group.hosts.includes(host)
@@ -29,14 +29,14 @@ export const layersOf = (host: string, data: InventoryFile, overrides: readonly 
   ]
 }
 
-/** The schema of each role's vars, by its name: of these roles, and of others whose vars they read. */
+/** Var schemas by role name, for these roles and for the roles whose vars they read. */
 export const schemasOf = (roles: readonly Role[]): ReadonlyMap<string, z.ZodType> =>
   new Map([
     ...roles.flatMap(({ reads }) => reads.map((schema): [string, z.ZodType] => [schema.meta()?.title ?? '', schema])),
     ...[...rolesByName(roles)].map(([name, { vars }]): [string, z.ZodType] => [name, vars]),
   ])
 
-/** The vars of one host: a later layer wins per role and key; those with a schema are checked, and get their defaults. */
+/** Merges a host's vars: a later layer wins per role and key. Vars with a schema are validated and get defaults. */
 export const checkVars = (
   layers: readonly Layer[],
   schemas: ReadonlyMap<string, z.ZodType>,
@@ -57,7 +57,7 @@ const mergeLayers = (layers: readonly Layer[]): RoleVars => {
   )
 }
 
-/** A problem with the place in the inventory where its value was written, or with the flag that gave it. */
+/** Formats a problem with its value's position in the inventory, or with the flag that set it. */
 const placed = (role: string, problem: SchemaProblem, layers: readonly Layer[], yaml: PlacedYaml): string => {
   const { path, message } = problem
   const name = String(path[0] ?? '')
@@ -66,7 +66,6 @@ const placed = (role: string, problem: SchemaProblem, layers: readonly Layer[], 
   return placeProblem(problem, yaml, [...layer.path, role])
 }
 
-/** What is wrong with the names of the roles in one layer. */
 export const unknownRoles = ({ path, vars }: Layer, yaml: PlacedYaml, known: readonly string[]): readonly string[] =>
   path === undefined
     ? []

@@ -3,7 +3,7 @@ import { CaravanError } from '../errors.ts'
 import { parsePlacedYaml } from './places.ts'
 import { checkSchema, placeProblem } from './schema-problems.ts'
 
-/** Parses YAML by a schema. @throws CaravanError with every problem, each as `file:line:column: what` */
+/** Parses and validates YAML. @throws CaravanError with every problem, each as `file:line:column: what` */
 export const parseYamlFile = <T>(text: string, file: string, schema: z.ZodType<T>, hint: string): T => {
   const yaml = parsePlacedYaml(text, file)
   if (yaml.problems.length > 0) throw new CaravanError(yaml.problems.join('\n'), { hint })

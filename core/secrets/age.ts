@@ -2,18 +2,18 @@ import { X509Certificate } from 'node:crypto'
 import type { Values } from './rotation.ts'
 
 const DAY = 86_400_000
-/** Since this day it is kept when a value came into use; one without a day is older. */
+/** The first day on which secrets were dated. A secret without a date is older. */
 const FIRST_DAY = '2026-12-17'
-/** Days before its end at which a CA should be changed: its certificates live a year. */
+/** Rotate a CA this many days before it expires, because its certificates last a year. */
 const CA_NOTICE = 365
 
 export type Age = Readonly<{
   name: string
-  /** Full days since which it is in use, at least. */
+  /** The minimum number of full days that the secret has been in use. */
   days: number
-  /** Such as `since 2026-12-17`; of a CA, when it ends. */
+  /** Such as `since 2026-12-17`. For a CA, also the expiry date. */
   text: string
-  /** When a CA ends, in milliseconds since the epoch. */
+  /** A CA's expiry, in milliseconds since the epoch. */
   ends: number | undefined
 }>
 
@@ -32,7 +32,7 @@ export const agesOf = ({ secrets, since = {}, rotating = {} }: Values, now = Dat
       return { name, days, text: words.join(', '), ends }
     })
 
-// a value that was edited by hand may be anything: a run says so
+// a hand-edited value may be invalid, and a run reports that
 const endOf = (certificate: string): number | undefined => {
   try {
     return new X509Certificate(certificate).validToDate.getTime()
@@ -41,7 +41,7 @@ const endOf = (certificate: string): number | undefined => {
   }
 }
 
-/** What speaks for changing secrets now: one is older than so many days, or a CA ends soon. By name. */
+/** Name → reason, for secrets that need rotation: older than `days`, or a CA that expires soon. */
 export const dueIn = (store: Values, days: number, now = Date.now()): ReadonlyMap<string, string> =>
   new Map(
     agesOf(store, now).flatMap(({ name, days: age, ends }): (readonly [string, string])[] => {

@@ -2,20 +2,20 @@ import { createPrivateKey, randomBytes } from 'node:crypto'
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>
 
-/** What signs certificates: the CA's own certificate, and its key, which nothing here ever sees as text. */
+/** A CA that signs certificates. Its key is never exposed as text. */
 export type CertificateAuthority = Readonly<{
   /** PEM. */
   certificate: string
-  /** The private key, for `crypto.subtle.sign`; asked for only when something is to be signed. */
+  /** Returns the private key for `crypto.subtle.sign`. It is called only to sign. */
   signingKey: () => Promise<Key>
 }>
 
-/** A certificate authority as it is stored; both PEM, the key PKCS #8. */
+/** A stored CA. Both fields are PEM, and the key is PKCS #8. */
 export type StoredAuthority = Readonly<{ certificate: string; key: string }>
 
 // Source: RFC 5480 (P-256), FIPS 186-5.
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
-// Days. Its leaves live a year and are renewed by themselves; it is replaced by a rotation.
+// The CA's lifetime in days. A rotation replaces it. Its certificates last a year and renew automatically.
 const LIFE = 3650
 
 export const makeAuthority = async (name: string): Promise<StoredAuthority> => {
@@ -27,7 +27,7 @@ export const makeAuthority = async (name: string): Promise<StoredAuthority> => {
       // positive, and not more than 20 bytes. Source: RFC 5280 4.1.2.2
       serialNumber: `01${randomBytes(15).toString('hex')}`,
       name: `CN=${name}`,
-      // long ago: a clock that is ahead today would leave a CA that no host accepts for a while
+      // far in the past: otherwise a fast clock would create a CA that no host accepts yet
       notBefore: new Date(now - LIFE * 86_400_000),
       notAfter: new Date(now + LIFE * 86_400_000),
       signingAlgorithm: ALGORITHM,
@@ -52,13 +52,12 @@ export const asAuthority = ({ certificate, key }: StoredAuthority): CertificateA
   },
 })
 
-/** The library that makes certificates. It takes a tenth of a second to load, and few runs make any. */
+/** Loads the X.509 library lazily. That takes 0.1 s, and few runs create certificates. */
 export const loadX509 = async () => {
   await import('reflect-metadata')
   return import('@peculiar/x509')
 }
 
-/** A new pair of keys, ECDSA P-256. */
 export const newKeys = (): Promise<Readonly<{ publicKey: Key; privateKey: Key }>> =>
   crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
 

@@ -11,10 +11,10 @@ export const derivedUuid = (key: Secret, name: string): Secret => {
   return Secret.of(`${name}, by ${key.name}`, uuid)
 }
 
-/** 32 bytes for each name, made from a key in the same way. */
+/** 32 bytes per name, derived from a key with HMAC-SHA256. */
 export const derivedBytes = (key: Secret, name: string): Buffer =>
   createHmac('sha256', key.revealBytes()).update(`caravan: ${name}`).digest()
 
-/** An identity of age, made from a key in the same way: who has it can encrypt to it and open it again. Source: age(1); C2SP, age.md */
+/** An age identity per name, derived from a key. Its holder can encrypt and decrypt. Source: age(1); C2SP, age.md */
 export const derivedIdentity = (key: Secret, name: string): Secret =>
   Secret.of(`${name}, by ${key.name}`, bech32.encodeFromBytes('age-secret-key-', derivedBytes(key, name)).toUpperCase())

@@ -1,18 +1,18 @@
 import { isPlainObject } from './secret.ts'
 import { decimal, type Escaper, endsInQuotes, lineOf, type Place, Refusal } from './syntax.ts'
 
-/** A syntax in which a value is written whole, with quotes and all, so that it must stand where a value may stand. */
+/** A syntax whose values are written whole, with their quotes, and only where a whole value is allowed. */
 type Dialect = Readonly<{
-  /** The line up to the value, and from it on. */
+  /** Patterns for the line before and after the value. */
   before: RegExp
   after: RegExp
   quotes: string
   comment: RegExp
   string: (text: string) => string
   key: (text: string) => string
-  /** What is between a key and its value. */
+  /** The separator between a key and its value. */
   is: string
-  /** How null is written, where it can be. */
+  /** The literal for null, if the syntax has one. */
   nothing?: string
 }>
 
@@ -42,7 +42,7 @@ const write = (value: unknown, dialect: Dialect): string => {
   return `{${pairs.join(', ')}}`
 }
 
-// What has no shape (controls, formats, other spaces, private and unassigned ones) is written as its number.
+// Invisible characters (control, format, other spaces, private, unassigned) are written as their code point.
 const SHAPELESS = /["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu
 const SHORT: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
@@ -56,8 +56,8 @@ const quoted = (text: string): string => {
   return `"${text.replaceAll(SHAPELESS, (char) => SHORT[char] ?? numbered(char))}"`
 }
 
-// `${` and `%{` begin a template in HCL 2. `$${` would stand for it there but not in HCL 1, which Nomad's and Consul's
-// agents read; both read `$\u007b`. HCL 2 composes the characters of every string.
+// `${` and `%{` begin a template in HCL 2. `$${` escapes it there but not in HCL 1, which the Nomad and Consul agents
+// read. Both versions read `$\u007b`. HCL 2 normalizes every string to NFC.
 const hclString = (text: string): string => {
   if (text !== text.normalize('NFC')) throw new Refusal('in HCL: it is not in Unicode normal form C')
   return quoted(text).replaceAll(/(?<=[$%])\{/g, '\\u007b')
@@ -77,7 +77,7 @@ export const hcl = literal({
   is: ' = ',
 })
 
-// A longer key cannot be a simple one. Source: https://yaml.org/spec/1.2.2/#742-flow-mappings
+// YAML limits the length of a simple key. Source: https://yaml.org/spec/1.2.2/#742-flow-mappings
 const LONGEST_KEY = 1000
 
 const yamlKey = (text: string): string => {
@@ -108,7 +108,7 @@ export const json = literal({
   before: /(^|[:,[{])\s*$/,
   after: /^\s*($|[,\]}:])/,
   quotes: '"',
-  // JSON has none
+  // JSON has no comments
   comment: /(?!)/,
   string: jsonString,
   key: jsonString,

@@ -1,9 +1,10 @@
 import { type Escaper, endsInQuotes, type Place, Refusal, standsAlone, text } from './syntax.ts'
 
 /**
- * A value in a unit file; how depends on its line. Command lines and the environment know escapes, so that anything
- * arrives. Other settings read words, each in its own way: only what means itself in all of them is written.
- * Source: systemd.syntax(7), systemd.service(5) "Command lines", systemd.exec(5) Environment=, systemd.unit(5) "Specifiers".
+ * Escapes a value in a unit file, depending on its setting. Command lines and the environment support escapes. Other
+ * settings each parse words differently, so they accept only text that is literal in all of them.
+ * Source: systemd.syntax(7), systemd.service(5) "Command lines", systemd.exec(5) Environment=, systemd.unit(5)
+ * "Specifiers".
  */
 export const unit: Escaper = (value, place) => {
   const setting = settingOf(place.before)
@@ -14,13 +15,13 @@ export const unit: Escaper = (value, place) => {
   return (Array.isArray(value) ? value : [value]).map(plainWord).join(' ')
 }
 
-/** The line up to the value, together with those that it continues. */
+/** The line up to the value, including the lines that it continues. */
 const settingOf = (before: string): string => (/(?:.*\\\n)*.*$/.exec(before)?.[0] ?? '').trimStart()
 
 const command = (value: unknown, setting: string, place: Place): string => {
   if (endsInQuotes(setting, '"\'')) return bare(value, 'inside quotes of a command line, which a shell may read')
   if (/^Exec\w*=[-@:+!|]*$/.test(setting)) return bare(value, 'as the program of a command line', /^\//)
-  // with this prefix nothing is expanded, so there is nothing to double
+  // the prefix : turns off variable expansion, so $ is not doubled
   const expands = !/^Exec\w*=[-@+!|]*:/.test(setting)
   const words = Array.isArray(value) ? value : [value]
   if (Array.isArray(value) && (words.length === 0 || !standsAlone(place)))
@@ -31,7 +32,7 @@ const command = (value: unknown, setting: string, place: Place): string => {
     .join(' ')
 }
 
-// Escapes are undone before specifiers and variables are looked for, so these two must be doubled.
+// systemd resolves escapes before specifiers and variables, so % and $ must be doubled instead.
 const escaped = (value: unknown, refused: RegExp): string => {
   const word = typeof value === 'string' ? value : text(value)
   checkUnicode(word)

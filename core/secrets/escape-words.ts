@@ -1,17 +1,17 @@
 import { quote } from '../local/quote.ts'
 import { decimal, type Escaper, endsInQuotes, lineOf, type Place, Refusal, standsAlone, text } from './syntax.ts'
 
-// Stands for itself in each of these syntaxes, inside quotes, outside of them, and as a part of a word.
+// Literal in all these syntaxes: inside quotes, outside quotes, and as part of a word.
 const BARE = /^[\w.:/@+=-]+$/
 
 /** A syntax of words with white space between them. A list is written as its words. */
 type Dialect = Readonly<{
   quotes: string
-  /** @throws Refusal for a word that cannot stand there, however it is written. */
+  /** @throws Refusal for a word that no quoting makes safe at this position. */
   check: (word: string, line: Place) => void
-  /** What else means itself, but outside of quotes only. */
+  /** Further words that are literal, but only outside quotes. */
   bare?: RegExp
-  /** Writes a word that is not a bare one. */
+  /** Quotes a word that is not bare. */
   quoted: (word: string) => string
 }>
 
@@ -29,8 +29,8 @@ const words =
   }
 
 /**
- * Nothing is expanded inside single quotes, and inside double quotes a backslash prevents it. Where an argument is a
- * log format HAProxy expands `%` as well, elsewhere not: such a value is for the template to write.
+ * Single quotes prevent expansion, and so does a backslash inside double quotes. HAProxy also expands `%`, but only in
+ * log formats, so the template must write such a value itself.
  * Source: HAProxy configuration manual, 2.2 "Quoting and escaping".
  */
 export const haproxy = words({
@@ -38,13 +38,13 @@ export const haproxy = words({
   check: (word) => {
     if (word.includes('%')) throw new Refusal('for HAProxy: a % means something else in some places')
   },
-  // a variable is one in double quotes only; programs that read haproxy.cfg as well keep the quotes of a hash
+  // variables expand only in double quotes; other programs that read haproxy.cfg would keep the quotes around a hash
   bare: /^[\w.:/@+=$*[\],-]+$/,
   quoted: (word) => (word.includes("'") ? `"${word.replaceAll(/["\\$]/g, '\\$&')}"` : `'${word}'`),
 })
 
 /**
- * A backslash is one, but before a quote. Quotes do not keep braces, `import` and `{$NAME}` from having their meaning.
+ * A backslash is literal except before a quote. Braces, `import` and `{$NAME}` keep their meaning inside quotes.
  * Source: the lexer and parser of github.com/coredns/caddy/caddyfile.
  */
 export const corefile = words({
@@ -58,14 +58,14 @@ export const corefile = words({
   quoted: (word) => `"${word.replaceAll('"', '\\"')}"`,
 })
 
-/** Text on one line of a file whose reader is not known: nothing that any of the usual ones would understand otherwise. */
+/** One line of text for an unknown parser. Rejects characters that are special in common formats. */
 export const plain: Escaper = (value) => {
   const line = text(value)
   if (/["'`\\#;%$]/.test(line)) throw new Refusal('as plain text: it has a character that may have a meaning there')
   return line
 }
 
-/** One word for POSIX `sh`, also an empty one, which stands alone or is the whole value of a variable. */
+/** One POSIX shell word, possibly empty. It must stand alone or be the whole value of a variable. */
 export const shell: Escaper = (value, { before, after }) => {
   const word = typeof value === 'number' ? decimal(value) : value
   if (typeof word !== 'string' || !word.isWellFormed() || word.includes('\0')) throw new Refusal('as a word for sh')

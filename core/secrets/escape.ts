@@ -20,7 +20,7 @@ const ESCAPERS: Readonly<Record<string, Escaper>> = {
   yml: yaml,
 }
 
-/** The escaper for a template's name, by what is before `.ejs`. @throws DeclarationError where none is known. */
+/** Picks the escaper from the extension before `.ejs`. @throws DeclarationError for an unknown extension. */
 export const escaperFor = (name: string): Escaper => {
   const extension = /([^./]+)\.ejs$/.exec(name)?.[1] ?? ''
   const escaper = Object.hasOwn(ESCAPERS, extension) ? ESCAPERS[extension] : undefined

@@ -5,24 +5,24 @@ import { type Recipients, sameRecipients, withPeople } from './recipients.ts'
 import type { Values } from './rotation.ts'
 import { changeStore, encryptFor, type FileKey, type Store } from './store.ts'
 
-/** `secrets.age` in a run. What established servers keep of it is given by host name. */
+/** `secrets.age` during a run. `kept` maps each established server's name to its record of the file. */
 export type SecretsFile = Readonly<{
-  /** @throws CaravanError when a server was given a file that ours did not come from. See `staleness`. */
+  /** @throws CaravanError if a server's record is not in our file's history. See `staleness`. */
   refuseStale: (kept: ReadonlyMap<string, string>) => Promise<void>
   /** Saves new secrets before anything is applied. @throws CaravanError when somebody changed the file meanwhile */
   save: (kept: ReadonlyMap<string, string>) => Promise<void>
-  /** What a server that keeps `kept` is to keep instead; undefined: it may stay, or nothing was saved yet. */
+  /** The record that replaces a server's `kept`. Undefined: it is current, or nothing was saved yet. */
   keptInstead: (kept: string) => string | undefined
-  /** The recipients of people that `save` has yet to change. */
+  /** The changes to people's recipients that `save` has yet to write. */
   recipientChanges: () => readonly Readonly<{ name: string; from: string | undefined; to: string | undefined }>[]
   /** Encrypts other data to the recipients of the file. */
   encrypt: (content: Uint8Array) => Promise<Uint8Array>
 }>
 
 type InRun = Readonly<{
-  /** As the file was when it was opened. */
+  /** The store as it was opened. */
   opened: Store
-  /** That, and what was made for this run. */
+  /** The opened store plus the secrets generated for this run. */
   whole: Store
   /** The names of secrets that the selected roles use. */
   used: ReadonlySet<string>

@@ -2,16 +2,16 @@ import { CaravanError } from '../errors.ts'
 import { ownName } from '../local/own-name.ts'
 import type { Store } from './store.ts'
 
-/** What an established server records of `secrets.age`: generation, digest, writer, time and cluster. */
+/** An established server's record of `secrets.age`: generation, digest, writer, time and cluster. */
 export const keptText = ({ history = [], cluster = '' }: Store): string | undefined =>
   history.length === 0
     ? undefined
     : `${history.length} ${history.at(-1)} ${ownName()} ${new Date().toISOString().slice(0, 16)} ${cluster}`.trimEnd()
 
-/** Whether a server keeps this very file already. */
+/** Whether a server's record matches this exact file. */
 export const isKept = ({ history = [] }: Store, kept: string): boolean => kept.split(' ')[1] === history.at(-1)
 
-/** Compares a store with what established servers recorded. Returns the error where ours is older or diverged. */
+/** Compares a store with the records of established servers. Returns an error if ours is older or has diverged. */
 export const staleness = (
   file: string,
   { history = [], cluster = '' }: Store,

@@ -10,29 +10,32 @@ export type Secrets = Readonly<{
   /** A `key`, `uuid` or `password`. */
   value: (name: string) => Secret
   ca: (name: string) => TrustedAuthority
-  /** The other value of a `key`, `uuid` or `password` that is being changed. */
+  /** The other value of a `key`, `uuid` or `password` that is being rotated. */
   other: (name: string) => OtherValue | undefined
-  /** Whom `secrets.age` is encrypted to, such as `age1…`: what leaves the cluster is for them too. With a passphrase none. */
+  /**
+   * The recipients of `secrets.age`, such as `age1…`. Data that leaves the cluster is encrypted to them too.
+   * Empty with a passphrase.
+   */
   recipients: readonly string[]
 }>
 
-/** A CA. `trusted`: PEM, for those who trust it: its certificate, and while it is being changed that of the other CA too. */
+/** A CA. `trusted` is the PEM bundle to trust: its certificate, and during a rotation also the other CA's. */
 export type TrustedAuthority = CertificateAuthority & Readonly<{ trusted: string }>
 
-/** A value beside the one in use: the next one, or the one before. */
+/** The next or previous value of a secret that is being rotated. */
 export type OtherValue = Readonly<{
   secret: Secret
-  /** false: it must work, too. true: it must work no more. */
+  /** False: this value must also work. True: it must no longer work. */
   ended: boolean
 }>
 
-/** A role, as far as its secrets go: it names them, with their kinds. */
+/** A role's name and the secrets that it declares, with their kinds. */
 export type NamesSecrets = Readonly<{ name: string; secrets: Readonly<Record<string, SecretKind>> }>
 
-/** Gives a role its secrets. `used`: whether the role was selected, so that they must be the real ones. */
+/** Returns a role's secrets. `used`: the role was selected, so it needs the real values. */
 export type SecretsOf = (role: NamesSecrets, used: boolean) => Secrets
 
-/** Without a store, or for a role that was not selected, what has the right shape and is never written anywhere. */
+/** Without a store, or for an unselected role, returns well-formed placeholders that are never written. */
 export const handles =
   (store: Store | undefined): SecretsOf =>
   (role, used) => {
@@ -63,7 +66,7 @@ export const handles =
 
 type Text = Exclude<SecretKind, 'ca'>
 
-/** @throws CaravanError for one that a person has to give, and did not. */
+/** @throws CaravanError for a missing secret that the user must provide. */
 const otherwise = (name: string, { secrets }: NamesSecrets, isNeeded: boolean): string => {
   const kind = secrets[name] as Text
   if (isNeeded && isGiven(kind))
@@ -94,6 +97,6 @@ const authority = (stored: StoredAuthority | undefined, rotation: Rotation | und
     stored.certificate,
     ...(typeof other === 'object' && stage !== 'end' ? [other.certificate] : []),
   ]
-  // in an order that stays when the next one comes into use
+  // sorted, so that the bundle does not change when the next CA comes into use
   return { ...asAuthority(stored), trusted: certificates.sort().join('') }
 }

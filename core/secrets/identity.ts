@@ -12,7 +12,7 @@ export const identityPath = (labDir: string | undefined, env: NodeJS.ProcessEnv 
   return named === '' ? join(configDirectory(env), 'age-identity.txt') : resolve(named)
 }
 
-/** The identities of a file, as age-keygen(1) writes it. @throws CaravanError when others may read it */
+/** Reads a file in the format of age-keygen(1). @throws CaravanError if other users can read it */
 export const readIdentities = async (path: string): Promise<readonly string[] | undefined> => {
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined
@@ -32,7 +32,7 @@ export const readIdentities = async (path: string): Promise<readonly string[] | 
   return identities
 }
 
-/** Makes an identity and writes it where there is none yet, for its owner alone. Gives its recipient, `age1…`. */
+/** Writes a new identity to a new file that only its owner can read. Returns its recipient, `age1…`. */
 export const makeIdentity = async (path: string): Promise<string> => {
   const identity = await age().generateIdentity()
   const recipient = await age().identityToRecipient(identity)
@@ -47,11 +47,11 @@ export const makeIdentity = async (path: string): Promise<string> => {
   return recipient
 }
 
-/** The recipients of identities: whom a file is encrypted to so that these open it. */
+/** The public keys of these identities. */
 export const recipientsOf = (identities: readonly string[]): Promise<readonly string[]> =>
   Promise.all(identities.map((identity) => age().identityToRecipient(identity)))
 
-/** Whether a text is a recipient, with a checksum that is right. */
+/** Also verifies the recipient's checksum. */
 export const isRecipient = (text: string): boolean => {
   try {
     ;new (age().Encrypter)().addRecipient(text)

@@ -2,22 +2,25 @@ import { createPrivateKey, randomBytes, randomInt, randomUUID, X509Certificate }
 import { makeAuthority, type StoredAuthority } from './authority.ts'
 
 /**
- * How a secret is made when there is none yet: `key`: 32 random bytes in standard base64; `uuid`: a random UUID;
- * `password`: 32 letters and digits; `salt`: 16 characters for `passwordHash`; `ca`: a certificate authority, whose key
- * never leaves the store; `given`: never made, since it is the key to something of others that a person has; `pem`: the same
- * for certificates with their keys.
+ * How a missing secret is generated:
+ * - `key`: 32 random bytes in standard base64.
+ * - `uuid`: a random UUID.
+ * - `password`: 32 letters and digits.
+ * - `salt`: 16 characters for `passwordHash`.
+ * - `ca`: a certificate authority, whose key never leaves the store.
+ * - `given`: never generated. The user provides this credential for an external system.
+ * - `pem`: like `given`, for certificates with their keys.
  */
 export type SecretKind = 'key' | 'uuid' | 'password' | 'salt' | 'ca' | 'given' | 'pem'
 
-/** Kinds that a person provides. */
+/** Kinds that the user provides. */
 export const isGiven = (kind: SecretKind): kind is 'given' | 'pem' => kind === 'given' || kind === 'pem'
 
-/** What is stored of a secret: text, or an authority for the kind `ca`. */
+/** Text, or an authority for the kind `ca`. */
 export type StoredValue = string | StoredAuthority
 
 const LETTERS = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
 
-/** Makes a new secret of a kind. */
 export const makeSecret = async (name: string, kind: Exclude<SecretKind, 'given' | 'pem'>): Promise<StoredValue> => {
   switch (kind) {
     case 'key':
@@ -34,7 +37,7 @@ export const makeSecret = async (name: string, kind: Exclude<SecretKind, 'given'
   }
 }
 
-/** Why a value cannot be a secret of a kind, without the value; undefined: it can. */
+/** Why a value is invalid for a kind. The reason never includes the value. Undefined: it is valid. */
 export const unfit = (kind: SecretKind, value: unknown): string | undefined => {
   if (kind === 'ca') return unfitAuthority(value)
   if (typeof value !== 'string') return 'is not text'

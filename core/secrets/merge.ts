@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { CaravanError } from '../errors.ts'
 import type { Store } from './store.ts'
 
-/** What lets git merge `secrets.age` by what is in it; `.gitattributes` names the driver. */
+/** Sets up git to merge `secrets.age` by its content. `.gitattributes` names the driver. */
 export const TEACH_GIT = "git config merge.caravan.driver 'npx zx playbooks/secrets.mjs merge %O %A %B'"
 
 /** Merges two stores. Where both changed a secret, ours stays and theirs is `undecided`. @throws CaravanError */
@@ -33,7 +33,7 @@ export const mergeStores = (base: Store, ours: Store, theirs: Store): Store => {
 
 const orNothing = <Value>(all: Readonly<Record<string, Value>>) => (Object.keys(all).length === 0 ? undefined : all)
 
-/** Hosts have followed one of them, and a file does not say which. @throws CaravanError */
+/** Hosts followed one of the two rotations, and the files do not record which. @throws CaravanError */
 const refuseTwoRotations = (names: readonly string[]): void => {
   if (names.length === 0) return
   throw new CaravanError(`two sides have rotated ${names.join(', ')} since they parted`, {
@@ -41,7 +41,7 @@ const refuseTwoRotations = (names: readonly string[]): void => {
   })
 }
 
-/** What a store asks a person that two sides changed at once; undefined: nothing. Until it is answered no run uses it. */
+/** The error for secrets that both sides of a merge changed. No run uses the store until the user resolves them. */
 export const undecidedError = (file: string, { undecided = {} }: Store): CaravanError | undefined => {
   const names = Object.keys(undecided)
   if (names.length === 0) return undefined
@@ -69,7 +69,7 @@ const mergeValues = <Value>(
   return { merged, undecided }
 }
 
-// Whom one side shut out stays out.
+// A recipient that either side removed stays removed.
 const mergeRecipients = (base: readonly string[], ours: readonly string[], theirs: readonly string[]) =>
   [...new Set([...ours, ...theirs])].filter(
     (one) => (ours.includes(one) && theirs.includes(one)) || !base.includes(one),

@@ -10,18 +10,20 @@ import { today, type Values } from './rotation.ts'
 import { type FileKey, keyKindOf, readEncrypted, type Store, unlock } from './store.ts'
 
 export type SecretsInput = Readonly<{
-  /** By `secretsPath`. Where it turns out to be another cluster's, one with the name of ours is made beside it. */
+  /**
+   * From `secretsPath`. If the file belongs to another cluster, a file with our cluster's name is created beside it.
+   */
   file: string
-  /** The cluster's name in the inventory; undefined: the lab's, which has a directory of its own. */
+  /** The cluster's name in the inventory. Undefined: the lab, which has its own directory. */
   cluster: string | undefined
-  /** The path of the identity that opens it. */
+  /** The path of the identity that opens the file. */
   identity: string
-  /** The identity is made where there is none: the lab's. */
+  /** True: creates a missing identity. The lab uses this. */
   makesIdentity: boolean
-  /** All roles of the site, and those of them that were selected. */
+  /** All roles of the site, and the selected roles. */
   roles: readonly NamesSecrets[]
   selected: readonly NamesSecrets[]
-  /** A server that carries the mark of an established cluster, if there is one. @throws when a server cannot be asked. */
+  /** Returns a server with the mark of an established cluster, if any. @throws if a server cannot be queried. */
   established: () => Promise<string | undefined>
   /** The people who should open the file. Default: no change. */
   people?: Recipients | undefined
@@ -31,11 +33,11 @@ export type SecretsInput = Readonly<{
 
 export type OpenedSecrets = Readonly<{
   secrets: SecretsOf
-  /** Where they are from; undefined: no selected role uses one. */
+  /** The source of the secrets. Undefined: no selected role uses a secret. */
   file: SecretsFile | undefined
-  /** Those that selected roles use, with their ages. */
+  /** The secrets that the selected roles use, with their ages. */
   values: Values
-  /** Whom the file is encrypted to; with a passphrase, or where no role uses a secret, none. */
+  /** The file's recipients. Empty with a passphrase, or if no role uses a secret. */
   recipients: readonly string[]
 }>
 
@@ -109,7 +111,7 @@ const begin = async (input: SecretsInput, other?: string): Promise<Opened> => {
   return { file, ...(await newStore(identity)) }
 }
 
-/** What a file holds that is not there yet, and what it is written for. @throws CaravanError without an identity. */
+/** An empty store and its key, for a file that does not exist yet. @throws CaravanError without an identity. */
 export const newStore = async (identity: string): Promise<Omit<Opened, 'file'>> => {
   const identities = await readIdentities(identity)
   if (identities === undefined)
@@ -122,7 +124,7 @@ export const newStore = async (identity: string): Promise<Omit<Opened, 'file'>> 
   }
 }
 
-/** What opens a file that there is. */
+/** The key that opens an existing file. */
 export const fileKeyFor = async (
   { file, identity, askPassphrase }: Pick<SecretsInput, 'file' | 'identity' | 'askPassphrase'>,
   content: Uint8Array,

@@ -3,13 +3,12 @@ import { dirname, join } from 'node:path'
 import { CaravanError } from '../errors.ts'
 import type { Store } from './store.ts'
 
-/** The path of a cluster's secrets: `secrets.age` for the first of a directory, else a file with its name. */
+/** `secrets.age` for the first cluster in a directory, and `secrets-CLUSTER.age` for further clusters. */
 export const secretsPath = (dir: string, cluster: string | undefined): string => {
   const plain = join(dir, 'secrets.age')
   return cluster !== undefined && existsSync(namedBeside(plain, cluster)) ? namedBeside(plain, cluster) : plain
 }
 
-/** The file with the name of a cluster, in the directory of another file. */
 export const namedBeside = (file: string, cluster: string): string => join(dirname(file), `secrets-${cluster}.age`)
 
 /** @throws CaravanError for the secrets of another cluster. */
@@ -20,6 +19,6 @@ export const refuseForeign = (file: string, { cluster: owner }: Store, cluster: 
   })
 }
 
-/** Whether these are another cluster's secrets, as far as both say whose they are. */
+/** Whether the secrets belong to another cluster. False if either name is unknown. */
 export const isForeign = ({ cluster: owner }: Pick<Store, 'cluster'>, cluster: string | undefined): boolean =>
   owner !== undefined && cluster !== undefined && owner !== cluster

@@ -3,7 +3,7 @@ import { CaravanError } from '../errors.ts'
 import { recipientsOf } from './identity.ts'
 import type { FileKey, Store } from './store.ts'
 
-/** Age recipients, by the names of people. */
+/** A person's name → their age recipient. */
 export type Recipients = Readonly<Record<string, string>>
 
 /** The store, encrypted to these people. Recipients that never belonged to a person stay. */
@@ -21,7 +21,7 @@ export const withPeople = (store: Store, people: Recipients | undefined): Store 
 export const sameRecipients = (one: Store, other: Store): boolean =>
   isDeepStrictEqual([one.recipients, one.people], [other.recipients, other.people])
 
-/** @throws CaravanError where the key could not open the file with its new recipients */
+/** @throws CaravanError if the key could not open the file with its new recipients */
 export const requireAccess = async (file: string, { recipients }: Store, key: FileKey): Promise<void> => {
   if (key.kind === 'passphrase')
     throw new CaravanError(`${file} has a passphrase, so it cannot be encrypted to people`, {

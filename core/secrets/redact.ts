@@ -1,22 +1,22 @@
 import type { Emit } from '../events/schema.ts'
 import { type Secret, secretsIn } from './secret.ts'
 
-/** Characters below which a value is not looked for: it would be found in what is not a secret. */
+/** Shorter values are not redacted, because they would also match ordinary text. */
 const SHORTEST = 4
-/** The same of one line of several, where other texts may have such a line as well. */
+/** The same minimum for one line of a multi-line secret. Other texts may contain such a short line too. */
 const SHORTEST_LINE = 12
 
-/** Removes secrets from a text, also as JSON, URL, shell word or base64. Values below 4 characters stay. */
+/** Removes secrets from text, also in JSON, URL, shell or base64 encoding. Values under 4 characters stay. */
 export const redactor = (secrets: Iterable<Secret>): ((text: string) => string) => {
   const names = new Map<string, string>()
   for (const secret of withParts(secrets)) {
     for (const form of formsOf(secret)) if (form.length >= SHORTEST) names.set(form, secret.toJSON())
   }
   if (names.size === 0) return (text) => text
-  // the longest first, so that of a value no end is left over that another one is the begin of
+  // longest first, so that a shorter match leaves no remainder
   const forms = [...names.keys()].sort((one, other) => other.length - one.length)
   return (text) => {
-    // an expression of all forms takes longer to make than most texts to look through
+    // building a regular expression of all forms is slower than searching most texts
     const found = forms.filter((form) => text.includes(form))
     if (found.length === 0) return text
     const any = new RegExp(found.map((form) => form.replaceAll(/[\\^$.*+?()[\]{}|/-]/g, '\\$&')).join('|'), 'g')
@@ -27,7 +27,7 @@ export const redactor = (secrets: Iterable<Secret>): ((text: string) => string) 
 const withParts = (secrets: Iterable<Secret>): readonly Secret[] =>
   [...secrets].flatMap((secret) => [secret, ...withParts(secret.parts)])
 
-// A run asks again each time that it has met another secret.
+// A cache, because a run rebuilds its redactor for each new secret.
 const known = new WeakMap<Secret, readonly string[]>()
 
 const formsOf = (secret: Secret): readonly string[] => {
@@ -39,7 +39,7 @@ const formsOf = (secret: Secret): readonly string[] => {
 const formsOfValue = (secret: Secret): readonly string[] => {
   const bytes = secret.revealBytes()
   const text = new TextDecoder().decode(bytes)
-  // in what was made from secrets, such as a whole file, these alone are
+  // in text built from secrets, such as a whole file, only the parts are secret, not each line
   const lines = secret.parts.length > 0 ? [] : text.split(/\r?\n/).filter((line) => line.length >= SHORTEST_LINE)
   return [text.trim(), ...lines].flatMap((part) => [part, ...written(part)]).concat(inBase64(bytes))
 }
@@ -59,7 +59,7 @@ const written = (text: string): readonly string[] => {
   ]
 }
 
-// Inside of something longer a value may begin at any of three places of base64; what its neighbours share is left out.
+// Inside longer data, a value may start at any of three base64 offsets. Characters shared with neighbours are omitted.
 const inBase64 = (bytes: Uint8Array): readonly string[] => {
   const shifted = [0, 1, 2].map((shift) => {
     const all = Buffer.concat([Buffer.alloc(shift), bytes]).toString('base64')
@@ -70,16 +70,16 @@ const inBase64 = (bytes: Uint8Array): readonly string[] => {
   return [...all, ...all.map((form) => form.replaceAll('+', '-').replaceAll('/', '_'))]
 }
 
-// What the display and the readers of records find their way by; no value of a role gets in here.
+// Structural keys that the display and record readers depend on. They never hold a role's values.
 const NAMES = new Set(['event', 'host', 'play', 'role', 'run', 'playbook', 'kind', 'phase'])
 const isName = (key: string, value: unknown): boolean =>
   NAMES.has(key) || (/^(hosts|roles)$/.test(key) && Array.isArray(value))
 
-/** Wraps `emit` and removes the secrets within what `held` returns. */
+/** Wraps `emit` to redact all secrets found in the result of `held`. */
 export const redacting = (emit: Emit, held: () => readonly unknown[]): Emit => {
   const seen = new Set<unknown>()
   const secrets = new Map<string, Secret>()
-  // made for the first text that needs it: most events have none
+  // built lazily, because most events have no text
   let redact: ((text: string) => string) | undefined
   const inText = (text: string): string => {
     redact ??= redactor(secrets.values())

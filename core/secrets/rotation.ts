@@ -1,24 +1,27 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { StoredValue } from './kinds.ts'
 
-/** `add`: hosts take the next value too. `use`: it is in use, the former still works. `end`: the former stops. */
+/**
+ * `add`: hosts also accept the next value. `use`: it is in use, and the old one still works. `end`: the old one stops
+ * working.
+ */
 export const STAGES = ['add', 'use', 'end'] as const
 
-/** A secret that is being changed: how far it is, and its value that is not in use. */
+/** A rotation in progress: its stage, and the value that is not in use. */
 export type Rotation = Readonly<{ stage: (typeof STAGES)[number]; other: StoredValue }>
 
 export type Values = Readonly<{
   secrets: Readonly<Record<string, StoredValue>>
-  /** Secrets that are being changed: `playbooks/secrets.mjs rotate`. */
+  /** Secrets that `playbooks/secrets.mjs rotate` is rotating. */
   rotating?: Readonly<Record<string, Rotation>> | undefined
-  /** The day since which each value is in use, such as `2026-12-17`; absent: from before days were kept. */
+  /** The day on which each value came into use, such as `2026-12-17`. Absent: older than these records. */
   since?: Readonly<Record<string, string>> | undefined
 }>
 
-/** Today, as the file keeps it. */
+/** Today in the format of `since`. */
 export const today = (): string => new Date().toISOString().slice(0, 10)
 
-/** Adds the next values of secrets, which nothing uses yet. One that is being changed already goes on with its own. */
+/** Adds the next values, which nothing uses yet. A rotation in progress keeps its own next value. */
 export const beginRotation = <Store extends Values>(store: Store, next: Values['secrets']): Store => ({
   ...store,
   rotating: {
@@ -27,7 +30,7 @@ export const beginRotation = <Store extends Values>(store: Store, next: Values['
   },
 })
 
-/** Advances secrets whose values are still those of `ran`. An ended value is deleted. */
+/** Advances each rotation that still equals its entry in `ran`. An ended value is deleted. */
 export const advance = <Store extends Values>(store: Store, ran: Values['rotating'] = {}, day = today()): Store => {
   const { secrets, since, rotating = {} } = store
   const isDue = (name: string): boolean => isDeepStrictEqual(rotating[name], ran[name])

@@ -3,17 +3,17 @@ import { inspect } from 'node:util'
 import { DeclarationError } from '../errors.ts'
 import { callSite } from '../text/call-site.ts'
 
-// New in each process: what it marks can be compared within a run, and reveals nothing about a value to anybody else.
+// New in each process, so marks can be compared within a run but reveal nothing about a value outside it.
 const key = randomBytes(32)
 
 const markOf = (content: string | Uint8Array): string => createHmac('sha256', key).update(content).digest('hex')
 
-/** What is shown of a secret content: whether two are equal, within one run. Its size would reveal too much already. */
+/** Shows only whether two secret contents are equal within one run. Even the size would reveal too much. */
 export const hidden = (content: string | Uint8Array): string => `secret, mark ${markOf(content).slice(0, 8)}`
 
 /** A value that cannot be printed by accident: conversion to text throws, and inspection shows its name. */
 export class Secret {
-  // private and not a property: what lists, copies or compares properties never sees it
+  // private fields are invisible to code that lists, copies or compares properties
   readonly #value: Uint8Array
   readonly #name: string
   readonly #parts: readonly Secret[]
@@ -28,7 +28,7 @@ export class Secret {
     Object.freeze(this)
   }
 
-  /** `name` is shown in its place. `parts`: the secrets inside it. @throws DeclarationError for an empty value */
+  /** `name` is shown instead of the value. `parts`: the secrets inside it. @throws DeclarationError if empty */
   static of(name: string, value: string | Uint8Array, parts: readonly Secret[] = []): Secret {
     const fault = value.length === 0 ? 'is empty' : isTorn(value) ? 'is not valid Unicode' : undefined
     if (fault !== undefined) throw new DeclarationError(`the secret ${name} ${fault}`, { at: callSite() })
@@ -80,7 +80,7 @@ const isTorn = (value: string | Uint8Array): boolean => typeof value === 'string
 
 export const isSecret = (value: unknown): value is Secret => value instanceof Secret
 
-/** All secrets in a value, however deep in objects and lists. */
+/** All secrets in a value, at any depth. */
 export const secretsIn = (value: unknown, seen = new Set<unknown>()): readonly Secret[] => {
   if (isSecret(value)) return [value]
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || seen.has(value)) return []
@@ -92,7 +92,7 @@ export const secretsIn = (value: unknown, seen = new Set<unknown>()): readonly S
   return inner.flatMap((one) => secretsIn(one, seen))
 }
 
-/** The same value with all secrets in it revealed, for what is about to be written. */
+/** The same value with all its secrets revealed. Use it just before writing. */
 export const revealed = (value: unknown): unknown => {
   if (isSecret(value)) return value.reveal()
   if (Array.isArray(value)) return value.map(revealed)

@@ -11,23 +11,23 @@ import { age } from './encryption.ts'
 import type { StoredValue } from './kinds.ts'
 import { STAGES, type Values } from './rotation.ts'
 
-/** What opens the file and what it is written for again: identities, or a passphrase. */
+/** The key that decrypts the file and encrypts it again: identities or a passphrase. */
 export type FileKey =
   | Readonly<{ kind: 'identities'; identities: readonly string[] }>
   | Readonly<{ kind: 'passphrase'; passphrase: string }>
 
-/** What `secrets.age` holds. */
+/** The content of `secrets.age`. */
 export type Store = Values &
   Readonly<{
-    /** Whom it is encrypted to, such as `age1…`; with a passphrase none. */
+    /** Such as `age1…`. Empty with a passphrase. */
     recipients: readonly string[]
     /** The recipients that belong to people of the inventory, by name. */
     people?: Readonly<Record<string, string>> | undefined
-    /** The name of their cluster in the inventory; undefined: the lab's, or a file from before there was a name in it. */
+    /** The cluster's name in the inventory. Undefined: the lab, or an older file without a name. */
     cluster?: string | undefined
-    /** What the other side of a merge has for secrets that both had changed; a person has to choose. */
+    /** The other side's values for secrets that both sides of a merge changed. The user must choose. */
     undecided?: Readonly<Record<string, StoredValue>> | undefined
-    /** The digests of all files that it came from, the oldest first. Once it was read, that of its own file is the last. */
+    /** The digests of all earlier versions, oldest first. After reading, the file's own digest is the last. */
     history?: readonly string[] | undefined
   }>
 
@@ -65,14 +65,14 @@ const binary = (content: Uint8Array): Uint8Array => {
   return text.trimStart().startsWith('-----BEGIN AGE') ? age().armor.decode(text) : content
 }
 
-/** The bytes of the file; undefined: there is none. @throws CaravanError when it cannot be read. */
+/** Undefined: the file does not exist. @throws CaravanError if it cannot be read. */
 export const readEncrypted = (path: string): Promise<Uint8Array | undefined> =>
   readFile(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined
     throw new CaravanError(`${path} cannot be read: ${error.code}`, { hint: `ls -l ${quote(path)}` })
   })
 
-/** @throws CaravanError when the key does not open it, or what is inside is not a store; never with a value in it. */
+/** @throws CaravanError if the key is wrong or the content is not a store. The error never includes a value. */
 export const unlock = async (path: string, content: Uint8Array, key: FileKey): Promise<Store> => {
   const decrypter = new (age().Decrypter)()
   if (key.kind === 'passphrase') decrypter.addPassphrase(key.passphrase)
@@ -88,7 +88,7 @@ export const unlock = async (path: string, content: Uint8Array, key: FileKey): P
   return withDigest(storeIn(path, text), content)
 }
 
-// of what is encrypted, so that it reveals nothing of what is inside; and not of the armour, which an editor may touch
+// Hashes the ciphertext, so the digest reveals nothing. Excludes the armor, which an editor may change.
 const withDigest = (store: Store, content: Uint8Array): Store => {
   const digest = createHash('sha256').update(binary(content)).digest('hex').slice(0, 32)
   return { ...store, history: [...(store.history ?? []), digest] }
@@ -101,7 +101,7 @@ const storeIn = (path: string, text: string): Store => {
   try {
     data = parseYaml(text)
   } catch {
-    // what a parser complains of it quotes
+    // the parser's message would quote the text
     throw new CaravanError(`${inside}: it is not YAML`, { hint })
   }
   const result = schema.safeParse(data)
@@ -115,7 +115,6 @@ export const storeText = (store: Store): string => stringify(store, { lineWidth:
 
 export const parseStore = (what: string, text: string): Store => storeIn(what, text)
 
-/** Encrypts data to the recipients of the store. */
 export const encryptFor = (
   { recipients }: Pick<Store, 'recipients'>,
   key: FileKey,
@@ -127,7 +126,7 @@ export const encryptFor = (
   return encrypter.encrypt(content)
 }
 
-/** Writes the file whole: until the new one is on the disk, the old one stays. Gives the store as it is read again. */
+/** Replaces the file atomically. Returns the store as a later read would return it. */
 export const writeStore = async (path: string, store: Store, key: FileKey): Promise<Store> => {
   const content = await encryptFor(store, key, storeText(store))
   await writeWhole(path, `${age().armor.encode(content).trimEnd()}\n`, 0o600)
@@ -135,8 +134,10 @@ export const writeStore = async (path: string, store: Store, key: FileKey): Prom
 }
 
 /**
- * Changes the file under a lock. @param change returns the new store; undefined: no change.
- * @param newKey encrypts it. Default: the key that opened it. @throws CaravanError
+ * Changes the file under a lock.
+ * @param change returns the new store, or undefined for no change
+ * @param newKey encrypts the file. Default: the key that opened it.
+ * @throws CaravanError
  */
 export const changeStore = (
   path: string,

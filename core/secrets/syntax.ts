@@ -1,22 +1,22 @@
-/** Where a value stands: all that is before it and after it. In what is after, `VALUE` stands for each further value. */
+/** All text before and after a value. In `after`, `VALUE` replaces each later value. */
 export type Place = Readonly<{ before: string; after: string }>
 
-/** Writes one value where it stands, so that the parser of the file gets exactly this value. @throws Refusal */
+/** Escapes a value for its position, so that the file's parser reads exactly this value. @throws Refusal */
 export type Escaper = (value: unknown, place: Place) => string
 
-/** Stands for a value that is not written yet: the object replacement character, which is not a letter of any syntax. */
+/** The placeholder for an unwritten value: the object replacement character, which no syntax uses. */
 export const VALUE = '\ufffc'
 
-/** Why a value cannot be written, without the value: it may be a secret. Reads on from `cannot write …`. */
+/** Why a value cannot be written. The message follows `cannot write …` and omits the value, which may be secret. */
 export class Refusal extends Error {}
 
-/** What is before and after on the same line. */
+/** Limits a place to the value's own line. */
 export const lineOf = ({ before, after }: Place): Place => ({
   before: before.slice(before.lastIndexOf('\n') + 1),
   after: /^.*/.exec(after)?.[0] ?? '',
 })
 
-/** Whether the end of this text is inside quotes. Outside of quotes too, a backslash takes a quote its meaning. */
+/** Whether the text ends inside quotes. A backslash escapes a quote, even outside quotes. */
 export const endsInQuotes = (text: string, quotes: string): boolean => {
   let open = ''
   for (let at = 0; at < text.length; at++) {
@@ -28,17 +28,17 @@ export const endsInQuotes = (text: string, quotes: string): boolean => {
   return open !== ''
 }
 
-/** Whether nothing but white space touches the value. */
+/** Whether only white space touches the value. */
 export const standsAlone = ({ before, after }: Place): boolean => /(^|\s)$/.test(before) && /^(\s|$)/.test(after)
 
-/** A number in decimals: how an exponent is read differs from syntax to syntax. */
+/** A number in decimal notation, because syntaxes read exponents differently. */
 export const decimal = (value: number): string => {
   if (!/^-?\d+(\.\d+)?$/.test(String(value)) || (Number.isInteger(value) && !Number.isSafeInteger(value)))
     throw new Refusal('as a number: only what has exact decimals can be')
   return String(value)
 }
 
-/** A string or number as text on one line; not empty, and without space at its ends, which no reader keeps. */
+/** A string or number as one line of text. Rejects empty text and outer spaces, which parsers drop. */
 export const text = (value: unknown): string => {
   if (typeof value === 'number') return decimal(value)
   if (typeof value !== 'string') throw new Refusal('as text')

@@ -3,7 +3,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { caravanRoot, projectRoot } from '../local/project.ts'
 
-/** Where a template is: one of the project stands for that of Caravan with the same name. */
+/** A project's template overrides Caravan's template with the same name. */
 export const templatePath = (name: string): string => {
   const own = join(projectRoot, 'templates', name)
   return existsSync(own) ? own : join(caravanRoot, 'templates', name)
@@ -12,11 +12,11 @@ export const templatePath = (name: string): string => {
 export type OwnTemplate = Readonly<{
   /** Such as `consul/consul.hcl.ejs`. */
   name: string
-  /** Whether Caravan's has changed since this one was made from it; undefined: it does not say what it was made from. */
+  /** Whether Caravan's template has changed since it was copied. Undefined: the copy does not record its origin. */
   isBehind: boolean | undefined
 }>
 
-/** The templates of a project that stand for those of Caravan, with where they stand. */
+/** The project's templates that override Caravan's, and whether each is out of date. */
 export const ownTemplates = (project = projectRoot, caravan = caravanRoot): readonly OwnTemplate[] =>
   project === caravan
     ? []
@@ -33,6 +33,6 @@ const MADE_FROM = /^<%# made from that of Caravan, sha256 ([0-9a-f]{16}) -%>\n/
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16)
 
-/** A template as a project begins it: with a first line that says what it was made from, and leaves nothing in the file. */
+/** A project's copy of a template. Its first line records the original's digest and renders as nothing. */
 export const madeFrom = (text: string, original = text): string =>
   `<%# made from that of Caravan, sha256 ${digestOf(original)} -%>\n${text.replace(MADE_FROM, '')}`

@@ -9,11 +9,15 @@ import { type Escaper, type Place, Refusal, VALUE } from './syntax.ts'
 import { templatePath } from './template-path.ts'
 
 /**
- * Renders `templates/<name>`, of the project where it has one, else of Caravan. The extension before `.ejs` picks how `<%= %>` writes a value (`core/secrets/escape.ts`):
- * in `.hcl`, `.yaml` and `.json` whole, a string with its quotes; in `.cfg` and `Corefile` as a word; in `.service`,
- * `.timer`, `.mount` and `.socket` as its line wants it; in `.conf` and `.ini` as plain text. `<%- %>` writes text as it is.
- * With a secret anywhere in its data, the whole is a secret.
- * @throws DeclarationError when the template is missing or uses a value that is undefined or cannot be written safely.
+ * Renders `templates/<name>` from the project if it has that file, else from Caravan. The extension before `.ejs`
+ * decides how `<%= %>` writes a value (`core/secrets/escape.ts`):
+ * - `.hcl`, `.yaml`, `.json`: as a whole value, a string with its quotes.
+ * - `.cfg`, `Corefile`: as a word.
+ * - `.service`, `.timer`, `.mount`, `.socket`: as the setting requires.
+ * - `.conf`, `.ini`: as plain text.
+ *
+ * `<%- %>` writes text unescaped. If the data contains a secret, the whole result is a secret.
+ * @throws DeclarationError if the template is missing, or a value is undefined or cannot be written safely.
  */
 export const template = <const Data extends Readonly<Record<string, unknown>> = Record<never, never>>(
   name: string,
@@ -22,7 +26,7 @@ export const template = <const Data extends Readonly<Record<string, unknown>> = 
   return render(name, readTemplate(name), data ?? {}) as Rendered<Data>
 }
 
-/** Text, or a secret where the data holds one. */
+/** Text, or a secret if the data contains one. */
 export type Rendered<Data> =
   HoldsSecret<Data> extends infer Holds
     ? [Holds] extends [true]
@@ -65,7 +69,7 @@ type Compiled = (data: ejs.Data, write: Write) => string
 
 const known = new Map<string, Compiled>()
 
-/** Compiles a template once for all hosts. ejs binds its escape function at that time, so each call hands in its own. */
+/** Compiles a template once for all hosts. ejs binds its escape function then, so each call passes its own. */
 const compiled = (filename: string, source: string): Compiled => {
   const key = `${filename}\0${source}`
   const found = known.get(key)
@@ -85,12 +89,12 @@ const compiled = (filename: string, source: string): Compiled => {
   return made
 }
 
-/** As `template`, of this source. */
+/** Like `template`, but from this source text. */
 export const render = (name: string, source: string, data: Readonly<Record<string, unknown>>): string | Secret => {
   const escaper = escaperFor(name)
   const secrets = new Set(secretsIn(data))
   const values: unknown[] = []
-  // A value can be written only where it is known what stands beside it, so a mark is left for each at first.
+  // Escaping depends on the surrounding text, so the first pass leaves a mark for each value.
   const mark = `caravan-${randomBytes(8).toString('hex')}-`
   const leaveMark = (value: unknown): string => `${mark}${values.push(value) - 1};`
   const renderBy = (write: Write): string => compiled(templatePath(name), source)({ ...data }, write)
@@ -113,7 +117,7 @@ export const render = (name: string, source: string, data: Readonly<Record<strin
   }
 }
 
-/** Renders once more, up to the value that cannot be written: then ejs says on which line it stands. */
+/** Renders again up to the failing value, so that ejs reports its line. */
 const failAt = (index: number, error: unknown, renderBy: (write: () => string) => string): void => {
   let left = index
   renderBy(() => {
@@ -122,7 +126,7 @@ const failAt = (index: number, error: unknown, renderBy: (write: () => string) =
   })
 }
 
-// Each piece but the first begins with the number of the value that is before it.
+// Each piece after the first begins with the index of the value before it.
 const fill = (
   [first = '', ...pieces]: readonly string[],
   values: readonly unknown[],
@@ -147,7 +151,7 @@ const written = (value: unknown, place: Place, write: Escaper, secrets: Readonly
   }
 }
 
-// A host that complains of its file quotes a secret as the file has it.
+// A host's error message may quote a secret in its escaped form.
 const asWritten = (secrets: readonly Secret[], form: string): readonly Secret[] =>
   secrets
     .filter((secret) => !form.includes(secret.reveal()))
@@ -155,12 +159,12 @@ const asWritten = (secrets: readonly Secret[], form: string): readonly Secret[] 
 
 const renderError = (name: string, thrown: unknown, secret: boolean, source = ''): DeclarationError => {
   const { message, name: kind } = thrown instanceof Error ? thrown : new Error(String(thrown))
-  // ejs puts the place and some lines of the template before the message
+  // ejs puts the position and some template lines before the message
   const line = /^[^\n]*:(\d+)\n/.exec(message)?.[1]
   const last = message.trim().split('\n').at(-1) ?? ''
   const reason = secret && !(thrown instanceof DeclarationError) ? `${kind}, whose message may hold a secret` : last
   const at = `templates/${name}${line === undefined ? '' : `:${line}`}`
-  // which of its values it was
+  // the source line identifies the value
   const written = thrown instanceof DeclarationError ? source.split('\n')[Number(line) - 1]?.trim() : undefined
   return new DeclarationError(`template ${name}: ${reason}${written ? `, in line ${line}: ${written}` : ''}`, { at })
 }

@@ -5,11 +5,11 @@ import { unexpectedOutput } from '../common/observe.ts'
 
 export type Entry = readonly string[]
 
-/** Prints the entries that exist. `also` is further unquoted text of `sh`. Without any key getent would print all. */
+/** Prints the entries that exist. `also` is extra unquoted shell text. Without a key, getent would print all. */
 export const getent = (database: 'passwd' | 'group', names: readonly string[], also = ''): string =>
   `set -- ${words(names)} ${also}; [ $# -eq 0 ] || timeout 10 getent ${database} "$@" || [ $? -eq 2 ]`
 
-/** @throws ProbeError for a line that has not this many fields. */
+/** @throws ProbeError for a line with the wrong number of fields. */
 export const parseGetent = (type: string, text: string, fields: number): readonly Entry[] => {
   const entries = text.split('\n').filter((line) => line !== '')
   return entries.map((line) => {
@@ -18,7 +18,7 @@ export const parseGetent = (type: string, text: string, fields: number): readonl
   })
 }
 
-/** The other account that has this number already. */
+/** The other account that already has this uid or gid. */
 export const ownerOf = (entries: readonly Entry[], own: string, number: number | undefined): { owner?: string } => {
   const [owner] = entries.find(([name, , id]) => id === `${number}` && name !== own) ?? []
   return owner === undefined ? {} : { owner }
@@ -45,7 +45,7 @@ export const checkNumber = (resource: string, what: string, value: number | unde
     throw declarationError(resource, `${what} ${value} is not a number from 0 to 4294967294`)
 }
 
-/** A path that fits into /etc/passwd. @throws DeclarationError */
+/** Requires a path that is valid in /etc/passwd. @throws DeclarationError */
 export const checkPasswdPath = (resource: string, path: string | undefined): void => {
   if (path === undefined) return
   checkPath(resource, path)

@@ -1,16 +1,16 @@
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { checkName, checkNumber, type Entry, getent, ownerOf, parseGetent, refuseTaken } from './accounts.ts'
 
-/** What a group should be. */
+/** Options of `group`. */
 export type GroupOptions = Readonly<{
-  /** True: a new group gets a low number. Default false. */
+  /** True: a new group gets a low gid from the system range. Default false. */
   system?: boolean
-  /** Default: not looked at; groupadd chooses. */
+  /** Default: not checked, and groupadd chooses the gid. */
   gid?: number
 }>
 
 export type GroupWant = GroupOptions & Readonly<{ system: boolean }>
-/** `owner`: the other group that has the wanted number. */
+/** `owner`: the other group that has the wanted gid. */
 export type GroupHave = (Readonly<{ state: 'absent' }> | Readonly<{ state: 'present'; gid: number }>) &
   Readonly<{ owner?: string }>
 
@@ -47,7 +47,7 @@ else groupadd ${system ? '--system' : ''} ${number} ${id}; fi`
   },
 }
 
-/** A group of the host. It is never removed; `user(name, { groups })` adds members. @throws DeclarationError */
+/** A group on the host. It is never removed. `user(name, { groups })` adds members. @throws DeclarationError */
 export const group = (name: string, options: GroupOptions = {}): Resource<GroupWant> => {
   const resource = `group ${name}`
   checkName(resource, name)

@@ -12,18 +12,20 @@ import {
   refuseTaken,
 } from './accounts.ts'
 
-/** What a user should be. What is left out is not looked at; a new user gets it from useradd. */
+/** Options of `user`. An omitted property is not checked, and a new user gets useradd's default. */
 export type UserOptions = Readonly<{
-  /** True: a new user is a system one: low number, no ageing, no home directory made, no login shell. Default false. */
+  /** True: a new user is a system user, with a low uid and no ageing, home directory or login shell. Default false. */
   system?: boolean
   uid?: number
-  /** An absolute path; nothing is moved there. */
+  /** An absolute path. Existing files are not moved there. */
   home?: string
   /** An absolute path. */
   shell?: string
-  /** The primary group, by name; it must exist. Default for a new user: the group of its name, which is made. */
+  /**
+   * The name of an existing primary group. Default for a new user: a group with the user's name, created if missing.
+   */
   group?: string
-  /** Further groups, by name; they must exist. Membership is only added: others may have given more. */
+  /** Names of existing supplementary groups. Memberships are only added, so those from other sources stay. */
   groups?: readonly string[]
 }>
 
@@ -34,7 +36,7 @@ export type UserHave = (
   | Readonly<{ state: 'present'; uid: number; group: string; home: string; shell: string; groups: readonly string[] }>
 ) &
   Readonly<{
-    /** The other user who has the wanted number. */
+    /** The other user that has the wanted uid. */
     owner?: string
     /** Wanted groups that do not exist. */
     noGroups?: readonly string[]
@@ -87,7 +89,7 @@ ${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4
   },
 }
 
-/** A user of the host. It is never removed, and gets no password. @throws DeclarationError */
+/** A user on the host. It is never removed, and gets no password. @throws DeclarationError */
 export const user = (name: string, options: UserOptions = {}): Resource<UserWant> => {
   const resource = `user ${name}`
   for (const one of [name, options.group ?? [], options.groups ?? []].flat()) checkName(resource, one)
@@ -109,7 +111,7 @@ const haveOf = (id: string, passwd: readonly Entry[], groups: readonly Entry[]):
   return { state: 'present', uid: Number(uid), group, home, shell, groups: memberOf }
 }
 
-// usermod itself leaves out what does not change.
+// usermod skips unchanged values.
 const applyUser = (name: string, { system, uid, home, shell, group, groups }: UserWant): string => {
   const option = (flag: string, value: string | number | undefined) => (value === undefined ? [] : [flag, `${value}`])
   const shared = [

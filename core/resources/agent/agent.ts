@@ -6,25 +6,25 @@ import { checkPath, declarationError } from '../common/declared.ts'
 import { sha256Of, unexpectedOutput } from '../common/observe.ts'
 import { PROBE } from './probe.ts'
 
-/** An agent of a cluster, such as Consul's, as far as it matters who set it up. */
+/** Options of `agent`, which determine who set up an agent such as Consul's. */
 export type AgentOptions = Readonly<{
-  /** A file that only Caravan writes: where it is, Caravan set up the agent. */
+  /** A marker file that only Caravan writes. If it exists, Caravan set up the agent. */
   sign: string
-  /** The directory of its data, by our configuration. */
+  /** The agent's data directory in our configuration. */
   data: string
-  /** What is in there once an agent was started, such as `raft`. */
+  /** Entries that a started agent creates in `data`, such as `raft`. */
   state: readonly string[]
-  /** The file of its gossip keys, below `data`. */
+  /** The gossip keyring file, relative to `data`. */
   keyring: string
   /** The gossip key of our cluster. */
   key: Secret
-  /** Loopback URLs where its API may listen, also that of a foreign agent. */
+  /** Loopback URLs where the API may listen, including a foreign agent's API. */
   apis: readonly string[]
   /** Our servers as that API lists them, such as `10.33.0.2:8300`. */
   servers: readonly string[]
-  /** Whether a person wants to adopt a foreign agent. */
+  /** True: adopt a foreign agent. */
   adopt: boolean
-  /** A command line that removes the agent and its data. For people. */
+  /** A command that removes the agent and its data. It is only shown to the user. */
   wipe: string
 }>
 
@@ -32,13 +32,13 @@ export type AgentWant = Omit<AgentOptions, 'key'> & Readonly<{ name: string; key
 
 export type AgentHave = Readonly<{
   signed: boolean
-  /** The sha256 of each of its gossip keys. */
+  /** The sha256 of each gossip key. */
   keys: readonly string[]
   /** The units of agents that run in the host's own network. */
   units: readonly string[]
-  /** Directories in which an agent has kept data. */
+  /** Directories that hold agent data. */
   data: readonly string[]
-  /** The servers of its cluster; empty: it does not say. */
+  /** The servers of the agent's cluster. Empty: the agent did not report them. */
   peers: readonly string[]
 }>
 
@@ -57,7 +57,7 @@ export const agentType: ResourceType<AgentWant, AgentHave> = {
   apply: () => ':',
 }
 
-/** Requires that an agent belongs to our cluster, unless a person adopts it. @throws DeclarationError */
+/** Requires that an agent belongs to our cluster, unless the user adopts it. @throws DeclarationError */
 export const agent = (name: string, { key, ...options }: AgentOptions): Resource<AgentWant> => {
   if (!/^[a-z]+$/.test(name)) throw declarationError(`agent ${name}`, 'its name is that of a program')
   for (const path of [options.sign, options.data]) checkPath('agent', path)

@@ -12,9 +12,9 @@ export type AgentName = Readonly<{ name: string; datacenter: string }>
 
 export type NamedOptions = AgentName &
   Readonly<{
-    /** A read-only script for `sh` that prints the name and the datacenter of the agent that runs; it has 10 s. */
+    /** A read-only shell script that prints the running agent's name and datacenter. Timeout: 10 s. */
     ask: string | Secret
-    /** Its configuration file, which is read when the server does not run. */
+    /** The agent's configuration file, which is read when the server is not running. */
     config: string
   }>
 
@@ -24,7 +24,7 @@ const LINE = /^(\d+)(?: (\S+) (\S+))?$/
 
 export const namedType: ResourceType<NamedWant, AgentName | undefined> = {
   name: 'name of agent',
-  // all at once, since one that hangs would hold up the others
+  // in parallel, so that a hanging script does not delay the rest
   probe: (all) => `
 written() { sed -nE "s/^($1) *= *\\"([^\\"]+)\\".*/\\2/p" "$2" 2>/dev/null | head -n 1; }
 named() {
@@ -49,8 +49,9 @@ wait`,
 }
 
 /**
- * Requires that a working cluster knows the host by its name and datacenter in the inventory.
- * Under another name an agent is a new member, and removing the old one ends both votes. @throws DeclarationError
+ * Requires that the host's name and datacenter in a working cluster match the inventory.
+ * A renamed agent is a new member, and removing the old member ends both votes.
+ * @throws DeclarationError
  */
 export const named = (agent: string, options: NamedOptions): Resource<NamedWant> => {
   if (!/^[a-z]+$/.test(agent)) throw declarationError(`name of agent ${agent}`, 'its name is that of a program')

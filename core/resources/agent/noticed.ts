@@ -3,13 +3,13 @@ import type { HttpAccess } from '../http/access.ts'
 import { withApi } from '../http/client.ts'
 import { ready } from '../run/ready.ts'
 
-/** Waits until servers notice that an agent stopped: a member that counts as alive gets its vote again. */
+/** Waits until the servers notice that an agent stopped. A member that counts as alive would get its vote back. */
 export const noticedGone = (product: 'consul' | 'nomad', api: HttpAccess, { name, privateIp }: Host) =>
   ready(`${product} has noticed that ${name} is gone`, {
     check: withApi(
       `who is alive in ${product}`,
       api,
-      // without a leader nobody could be asked what the cluster knows
+      // without a leader, the cluster's view is not available
       `api /v1/operator/raft/configuration >/dev/null || exit
 api /v1/agent/members >/dev/null || exit
 printf %s "$answer" | grep -qE '"Addr":"${privateIp}","Port":[0-9]+,"Tags":[{][^}]*[}],"Status":("alive"|1),' || exit 0

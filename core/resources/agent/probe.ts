@@ -1,7 +1,8 @@
 /**
- * A function of `sh`, `agent NAME SIGN DATA KEYRING URLS STATE`, that prints who owns an agent. Where Caravan set it up, only its
- * keys are looked at. Else what runs is asked for the files that it has open, and what does not run for its configuration.
- * Of keys only sums leave the host. Source: proc(5), "cgroup", "fd", "ns"; cgroups(7)
+ * The shell function `agent NAME SIGN DATA KEYRING URLS STATE` prints who owns an agent. If Caravan set up the agent,
+ * it checks only the keys. Otherwise it reads the open files of a running agent, and the configuration of a stopped
+ * one. Only hashes of keys leave the host.
+ * Source: proc(5), "cgroup", "fd", "ns"; cgroups(7)
  */
 export const PROBE = `
 agent() {

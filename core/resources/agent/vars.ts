@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** The var `raftMultiplier` of Consul and of Nomad, each of which hands it to its servers. */
+/** The var `raftMultiplier` of Consul and Nomad. Each role passes it to its servers. */
 export const raftMultiplier = z
   .int()
   .min(1)
@@ -8,7 +8,7 @@ export const raftMultiplier = z
   .default(1)
   .meta({ description: 'Raft timing multiplier; 5 for slow or busy machines' })
 
-/** The var `adopt` of Consul and of Nomad: whether a person wants to adopt a foreign agent. */
+/** The var `adopt` of Consul and Nomad: whether to adopt a foreign agent. */
 export const adopt = z
   .boolean()
   .default(false)

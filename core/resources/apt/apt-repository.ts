@@ -9,13 +9,13 @@ import { aptUpdate } from './apt-update.ts'
 import { listedTwice } from './listed-twice.ts'
 import { fingerprintsOf, keyringOf } from './openpgp.ts'
 
-/** The key that signs a repository. Exactly one of `content` and `source`. */
+/** The key that signs a repository. Set exactly one of `content` and `source`. */
 export type RepositoryKey = Readonly<{
-  /** An OpenPGP keyring: text in armor, or bytes. */
+  /** An OpenPGP keyring, as armored text or bytes. */
   content?: string | Uint8Array
-  /** A file on this computer that holds it, relative to the working directory. */
+  /** A keyring file on the controller, relative to the working directory. */
   source?: string
-  /** The published fingerprint, 40 or 64 hex digits. Of several, one at least must be in the keyring, and no other. */
+  /** The published fingerprint, 40 or 64 hex digits. With a list, the keyring must hold at least one and no other. */
   fingerprint: string | readonly string[]
 }>
 
@@ -23,11 +23,11 @@ export type RepositoryKey = Readonly<{
 export type RepositoryOptions = Readonly<{
   /** Such as `['https://apt.releases.hashicorp.com']`. */
   uris: readonly string[]
-  /** Such as `['bookworm']`; one that ends with `/` is a path and has no components. */
+  /** Such as `['bookworm']`. A suite that ends with `/` is a path and has no components. */
   suites: readonly string[]
   /** Such as `['main']`. */
   components?: readonly string[]
-  /** As dpkg names them. Default: those of the host. */
+  /** dpkg's architecture names. Default: the host's architectures. */
   architectures?: readonly string[]
   key: RepositoryKey
 }>
@@ -37,12 +37,12 @@ export type RepositoryWant = Readonly<{ sources: Content; keyring: Content }>
 export type RepositoryHave = Readonly<{
   sources: PathState
   keyring: PathState
-  /** A foreign file that has the same repository. */
+  /** A foreign file that lists the same repository. */
   twice?: string
 }>
 
 const OWNERSHIP: Ownership = { owner: 'root', group: 'root', mode: '0644' }
-// Bytes of a source that differs, for the diff.
+// Size limit in bytes for the diff of a source file.
 const LIMIT = 64 * 1024
 
 const sourcesOf = (name: string): string => `/etc/apt/sources.list.d/${name}.sources`
@@ -86,7 +86,7 @@ export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
   ],
 }
 
-/** An apt repository with a key of its own, written once apt could verify it. @throws DeclarationError */
+/** An apt repository with its own key. It is written only after apt has verified it. @throws DeclarationError */
 export const aptRepository = (name: string, options: RepositoryOptions): Resource<RepositoryWant> => {
   const resource = `aptRepository ${name}`
   // apt skips files with other names
@@ -117,7 +117,7 @@ const keyOf = (resource: string, { content, source, fingerprint }: RepositoryKey
   }
 }
 
-// apt trusts every primary key in the keyring, so each must have been asked for.
+// apt trusts every primary key in the keyring, so each must be listed.
 const checkFingerprints = (resource: string, expected: readonly string[], found: readonly string[]): void => {
   if (!found.every((one) => expected.includes(one)))
     throw declarationError(

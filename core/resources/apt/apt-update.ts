@@ -5,7 +5,7 @@ import { APT_FUNCTIONS } from './apt.ts'
 
 export type RepositoryFile = Readonly<{ path: string; content: Uint8Array; put: string }>
 
-/** Installs key and source once apt could read them. Otherwise neither stays. Source: apt-get(8), apt.conf(5) */
+/** Installs key and source if apt can read them. Otherwise neither stays. Source: apt-get(8), apt.conf(5) */
 export const aptUpdate = (keyring: RepositoryFile, sources: RepositoryFile): string => `
 ${APT_FUNCTIONS}
 command -v apt-get >/dev/null || ${failWith('there is no apt-get on this host')}

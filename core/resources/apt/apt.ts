@@ -1,23 +1,23 @@
 import { words } from '../../remote/shell.ts'
 
-/** What one run of apt is to do. All names are safe words of `sh`. */
+/** The work for one apt run. All names are safe shell words. */
 export type AptWork = Readonly<{
   /** `NAME` or `NAME=VERSION`. */
   install: readonly string[]
   remove: readonly string[]
   hold: readonly string[]
   unhold: readonly string[]
-  /** A version was asked for: it may be older than the one that is there. */
+  /** An exact version is requested, which may be a downgrade. */
   pinned: boolean
-  /** Something is half there: files of what is installed are unpacked again. */
+  /** A package is half installed, so apt reinstalls the packages. */
   broken: boolean
   /** Without recommended packages. */
   minimal?: boolean
 }>
 
 /**
- * One transaction of apt for all of it. Waits up to 300 s for a lock that another holds; keeps configuration files that
- * were edited; refreshes the lists only when they are over a day old, older than the sources, or do not offer it.
+ * Does all the work in one apt transaction. Waits up to 300 s for the lock, and keeps edited configuration files.
+ * Refreshes the lists only if they are over a day old, older than the sources, or lack a package.
  * Source: apt-get(8), apt.conf(5), dpkg(1), needrestart(1)
  */
 export const aptFragment = ({ install, remove, hold, unhold, pinned, broken, minimal }: AptWork): string => `
@@ -45,7 +45,7 @@ fi
 ${hold.length === 0 ? '' : `apt-mark hold ${words(hold)}`}
 ${unhold.length === 0 ? '' : `apt-mark unhold ${words(unhold)}`}`
 
-// `explain` ends with the sentence that is shown as the reason; what apt said stands above it.
+// `explain` prints apt's output first, because the last line is shown as the reason.
 export const APT_FUNCTIONS = `
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l LC_ALL=C.UTF-8
 # without Pattern-Only a name that apt does not know is a regular expression
@@ -119,6 +119,6 @@ only_removes() {
   done
 }`
 
-/** A fragment that reads the lists of all repositories anew. */
+/** A fragment that refreshes the lists of all repositories. */
 export const REFRESH = `${APT_FUNCTIONS}
 patient apt -o APT::Update::Error-Mode=any update && touch /var/lib/apt/lists`

@@ -1,7 +1,7 @@
 import { ProbeError } from '../../errors.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 
-/** Why apt would not install a package: a rule of apt's preferences, a hold on another package, or too little space. */
+/** Why apt would not install a package: a pin in its preferences, a hold on another package, or lack of space. */
 export type Blocked = Readonly<{ by: 'pin' | 'hold' | 'space'; detail: string }>
 
 const HINTS = {
@@ -12,9 +12,10 @@ const HINTS = {
 } as const
 
 /**
- * Prints `blocked|NAME|CAUSE|DETAIL` for each of these packages that is missing and that apt would refuse to install. Apt
- * answers without its lock, and writes nothing. A failure counts only where it ends without pins or holds: else newer
- * lists may help. `$found` has the packages of the host. Source: apt-get(8), apt_preferences(5), apt-mark(8)
+ * Prints `blocked|NAME|CAUSE|DETAIL` for each missing package that apt would refuse to install. apt takes no lock and
+ * writes nothing. A failure counts only if it disappears without pins or holds, because newer lists may fix any other
+ * failure. `$found` holds the host's packages.
+ * Source: apt-get(8), apt_preferences(5), apt-mark(8)
  */
 export const findBlocked = (wanted: readonly Readonly<{ name: string; version: string | undefined }>[]): string =>
   wanted.length === 0

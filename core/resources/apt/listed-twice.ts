@@ -3,8 +3,9 @@ import { quote } from '../../remote/shell.ts'
 export type Listed = Readonly<{ path: string; text: string }>
 
 /**
- * Prints `twice:INDEX:FILE` for each foreign file that has one of these repositories too. apt refuses to read anything once
- * one repository has two keys, also where the other file names none. Source: sources.list(5)
+ * Prints `twice:INDEX:FILE` for each foreign file that also lists one of these repositories. apt reads no sources at
+ * all once a repository has two keys, even if the other file names no key.
+ * Source: sources.list(5)
  */
 export const listedTwice = (all: readonly Listed[]): string => `
 twice() {
@@ -17,7 +18,7 @@ twice() {
 }
 ${all.map(({ path, text }, index) => `twice ${index} ${quote(path)} ${quote(oneOf(text, 'URIs'))} ${quote(oneOf(text, 'Suites'))}`).join('\n')}`
 
-/** An extended regular expression for the words of a field. */
+/** An extended regular expression that matches any word of a field. */
 const oneOf = (text: string, field: string): string => {
   const [, value = ''] = new RegExp(`^${field}: (.*)$`, 'm').exec(text) ?? []
   return `(${value

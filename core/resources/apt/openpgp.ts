@@ -10,9 +10,9 @@ export const keyringOf = (key: Uint8Array): Uint8Array => {
 }
 
 /**
- * The fingerprints of all primary keys in a keyring of bytes, in capitals; who uses it trusts all of them.
+ * The upper-case fingerprints of all primary keys in a binary keyring. A user of the keyring trusts them all.
  * Source: RFC 4880 4.2, 5.5 and 12.2; RFC 9580 5.5.4; base64 armor: RFC 4880 6.2
- * @throws TypeError that says why it is not a keyring of public keys.
+ * @throws TypeError with the reason, if it is not a keyring of public keys.
  */
 export const fingerprintsOf = (key: Uint8Array): readonly string[] => {
   const found: string[] = []
@@ -51,7 +51,7 @@ const packetsOf = (bytes: Uint8Array): readonly Packet[] => {
   return packets
 }
 
-/** Bytes of the header and of the body. */
+/** `header` and `length` are the sizes of header and body in bytes. */
 const headerOf = (bytes: Buffer): Readonly<{ tag: number; header: number; length: number }> => {
   const first = bytes[0] ?? 0
   const at = (index: number): number => bytes[index] ?? refuse('it is cut off')

@@ -11,15 +11,15 @@ import { unexpectedOutput } from '../common/observe.ts'
 import { aptFragment } from './apt.ts'
 import { type Blocked, findBlocked, parseBlocked, refuseBlocked } from './blocked.ts'
 
-/** One package and what is asked of it. */
+/** A package and its options. */
 export type PackageOptions = Readonly<{
-  /** As apt knows it, such as `docker.io`, or `libc6:arm64` for one of another architecture. */
+  /** The name in apt, such as `docker.io`, or `libc6:arm64` for another architecture. */
   name: string
-  /** The exact version, such as `20.10.24+dfsg1-1+b3`; it may be a step back. Default: any that is installed. */
+  /** The exact version, such as `20.10.24+dfsg1-1+b3`. It may be a downgrade. Default: any installed version. */
   version?: string
-  /** True: apt does not upgrade it by itself; false: it may. Default: as it is. */
+  /** True: apt does not upgrade the package automatically. False: apt may upgrade it. Default: unchanged. */
   hold?: boolean
-  /** True: without the packages that it recommends, unless a package beside it needs them. Default false. */
+  /** True: skips recommended packages, if all packages in the same apt run are minimal. Default false. */
   minimal?: boolean
 }>
 
@@ -30,18 +30,18 @@ export type PackageWant =
       version?: string
       hold?: boolean
       minimal?: true
-      /** As new as the lists of its repositories have it. */
+      /** Requires the newest version in the package lists. */
       newest?: true
     }>
 
-/** `broken`: dpkg was cut off, or failed, on its way; `apt-get install` fixes it. */
+/** `broken`: dpkg was interrupted or failed. `apt-get install` fixes that. */
 export type PackageHave =
   | Readonly<{ state: 'absent'; blocked?: Blocked }>
   | Readonly<{
       state: 'installed' | 'broken'
       version: string
       hold: boolean
-      /** What apt would install; only where the newest is wanted. */
+      /** The version that apt would install. Set only with `newest`. */
       candidate?: string
     }>
 
@@ -50,7 +50,7 @@ const installsFiles = (changes: readonly Change[]): boolean =>
 
 export const packageType: ResourceType<PackageWant, PackageHave> = {
   name: 'package',
-  // a hold is dpkg's selection state, so apt-mark need not be asked; dpkg's own architecture is the host's
+  // dpkg's selection state shows holds, so apt-mark is not needed; the dpkg package has the host's architecture
   probe: (all) => `
 format='\${Package}|\${Architecture}|\${Version}|\${db:Status-Want}|\${db:Status-Status}|\${db:Status-Eflag}\\n'
 if ! command -v dpkg-query >/dev/null; then echo unknown; exit 0; fi
@@ -88,7 +88,7 @@ printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state =
   installsFiles,
   ifInstalled: ({ state }) =>
     state === 'absent' ? [{ property: 'state', from: '(another package may need it)', to: 'absent' }] : [],
-  // what is new ends nothing; another version restarts its services
+  // a new package stops nothing, but a version change restarts the package's services
   nonDisruptive: (changes) => changes.every(({ property, from }) => property === 'hold' || from === 'absent'),
 }
 
@@ -104,7 +104,7 @@ const wantedVersion = (
   have: PackageHave,
 ): string | undefined => (newest && version === undefined && have.state !== 'absent' ? have.candidate : version)
 
-/** The same resource, with its package as new as its repositories have it; one that is of an exact version, or none, stays. */
+/** Makes a package resource require the newest version. Pinned and absent packages are returned unchanged. */
 export const asNewest = (resource: Resource): Resource => {
   const want = resource.want as PackageWant
   if (resource.type.name !== packageType.name || want.state === 'absent' || want.version !== undefined) return resource
@@ -112,8 +112,9 @@ export const asNewest = (resource: Resource): Resource => {
 }
 
 /**
- * Installed packages, one resource each. The apply fails where apt would have to remove others.
- * As an input of a service, write a `Multi-Arch: same` library with its architecture. @throws DeclarationError
+ * Installed packages, one resource each. The apply fails if apt would have to remove other packages.
+ * If a `Multi-Arch: same` library is a service's input, name it with its architecture.
+ * @throws DeclarationError
  */
 export const packages = (all: readonly (string | PackageOptions)[]): readonly Resource<PackageWant>[] =>
   all.map((one) => {
@@ -126,11 +127,11 @@ export const packages = (all: readonly (string | PackageOptions)[]): readonly Re
     return declare(packageType, name, { state: 'installed', ...pinned, ...(minimal && { minimal }) })
   })
 
-/** Packages that are not installed; their configuration files stay. What else would have to go fails the apply. */
+/** Removes packages and keeps their configuration files. The apply fails if apt would remove other packages. */
 packages.absent = (names: readonly string[]): readonly Resource<PackageWant>[] =>
   names.map((name) => declare(packageType, checkName(name), { state: 'absent' }))
 
-// Source: Debian policy 5.6.1. To apt-get a final - means removal.
+// Source: Debian policy 5.6.1. apt-get reads a final - as removal.
 const checkName = (name: string): string => {
   if (!/^[a-z0-9][a-z0-9+.-]*[a-z0-9+.](:[a-z0-9]+)?$/.test(name))
     throw declarationError(`package ${name}`, 'this is not a name of a package')
@@ -180,7 +181,7 @@ const versionChange = (want: string | undefined, have: string): readonly Change[
 const holdChange = (want: boolean | undefined, have: boolean): readonly Change[] =>
   want === undefined || want === have ? [] : [{ property: 'hold', from: have ? 'on' : 'off', to: want ? 'on' : 'off' }]
 
-// Ten packages one by one cost ten runs of apt.
+// One apt run for all packages is faster than one run each.
 const applyPackages = (inputs: readonly ApplyInput<PackageWant, PackageHave>[]): string => {
   const all = inputs.map(({ id, want, have }) => ({ id, want, have: Unknown.is(have) ? undefined : have }))
   const present = all.flatMap(({ id, want, have }) =>

@@ -2,10 +2,10 @@ import { type Change, declare, type Resource, type ResourceType } from '../../de
 import { unexpectedOutput } from '../common/observe.ts'
 import { aptFragment } from './apt.ts'
 
-/** A package with a fix that waits: its name, the version that it has, and the new one. */
+/** A pending security update: the package, its installed version and the new version. */
 type Fix = Readonly<{ name: string; from: string; to: string }>
 
-/** What apt says that it would install. A line is `Inst NAME [OLD] (NEW ARCHIVE:… [ARCHITECTURE])`. Source: apt-get(8), -s */
+/** Simulates an upgrade. apt prints `Inst NAME [OLD] (NEW ARCHIVE:… [ARCHITECTURE])`. Source: apt-get(8), -s */
 const LOOK = `
 command -v apt-get >/dev/null || exit 0
 LC_ALL=C timeout 60 apt-get -s -qq --with-new-pkgs upgrade | grep -i -- '-security' |
@@ -36,5 +36,5 @@ const type: ResourceType<null, readonly Fix[]> = {
     }),
 }
 
-/** All packages of the distribution have the fixes that its security archive offers; those that are held stay. */
+/** Installs all fixes from the distribution's security archive. Held packages stay unchanged. */
 export const securityUpdates = (): Resource => declare(type, 'of the distribution', null)

@@ -19,29 +19,29 @@ import { type ArtifactFormat, checkArtifact, formatOf } from './declared.ts'
 import { artifactScript, type Installation, prefetchScript } from './script.ts'
 import { lookAtStamps, parseStamps, type Stamp, versionIn } from './stamp.ts'
 
-/** A pinned download. Mode: default `'0755'`, of each file that is installed. */
+/** A pinned download. The mode applies to each installed file. Default mode: `'0755'`. */
 export type ArtifactOptions = OwnershipOptions &
   Readonly<{
-    /** Whose path ends with `.zip`, `.tgz` or `.tar` with any compression; else it is the file itself. */
+    /** An archive if the path ends with `.zip`, `.tgz` or `.tar` with any compression. Otherwise the file itself. */
     url: string
-    /** Of what is downloaded; hex. */
+    /** The hex checksum of the download. */
     sha256: string
     /** A file, or a directory with a final `/`, such as `/opt/cni/bin/`. The directory must exist. */
     to: string
-    /** The file in the archive, such as `build/dataplaneapi`. Without it all of them are installed, below a directory. */
+    /** The file in the archive, such as `build/dataplaneapi`. Default: all files, installed into a directory. */
     member?: string
-    /** How many leading directories of their names are left out, where all are installed. Default 0. */
+    /** The number of leading directories to strip when all files are installed. Default 0. */
     strip?: number
     /** Where to download: on the host, or on the controller for hosts without a network. Default `host`. */
     by?: 'host' | 'controller'
-    /** How long the download may take. Default `'600s'`. */
+    /** The download timeout. Default `'600s'`. */
     deadline?: `${number}s`
-    /** How much may be downloaded, in bytes; a server that sends more is cut off. Default 1 GiB. */
+    /** The size limit in bytes. A larger download is aborted. Default 1 GiB. */
     maxSize?: number
-    /** Which version it is, and from which others it may take over; such as `releases` says. Default: from any. */
+    /** The version and its supported upgrade steps, as `releases` returns them. Default: any step is allowed. */
     version?: string
     upgrades?: Upgrades
-    /** True: nobody asked for this version, so that a newer one on the host is an error. Default false. */
+    /** True: the version was not requested explicitly, so a newer version on the host is an error. Default false. */
     kept?: boolean
     /** True: each probe hashes the files, instead of trusting inode, size and time. Default false. */
     paranoid?: boolean
@@ -64,7 +64,7 @@ export type ArtifactWant = Ownership &
     kept: boolean
   }>
 
-// An id is NAME PATH; no name holds a space.
+// An id is NAME PATH. Names contain no spaces.
 const artifactNameOf = (id: string): string => id.slice(0, id.indexOf(' '))
 const pathOf = (id: string): string => id.slice(id.indexOf(' ') + 1)
 
@@ -76,7 +76,7 @@ const replacesFiles = (changes: readonly Change[]): boolean =>
 export const artifactType: ResourceType<ArtifactWant, Stamp> = {
   name: 'artifact',
   identity: (id) => (id.endsWith('/') ? `artifact:${artifactNameOf(id)}` : pathIdentity(pathOf(id))),
-  // a file and a directory of one name would share a stamp
+  // a file and a directory with the same artifact name would share a stamp
   partOf: (id) => (id.endsWith('/') ? `files:${pathOf(id)}` : `artifact:${artifactNameOf(id)}`),
   probe: (all) =>
     lookAtStamps(all.map(({ id, want }) => ({ name: artifactNameOf(id), to: want.to, hash: want.paranoid }))),
@@ -100,8 +100,9 @@ export const artifactType: ResourceType<ArtifactWant, Stamp> = {
 }
 
 /**
- * A pinned, verified download. It is installed once its sha256 is right, and known by a stamp afterwards.
- * Files that a newer version lacks stay. @throws DeclarationError
+ * A pinned download. It is installed only if its sha256 matches, and a stamp identifies it afterwards.
+ * Files that a newer version lacks are not removed.
+ * @throws DeclarationError
  */
 export const artifact = (name: string, options: ArtifactOptions): Resource<ArtifactWant> => {
   const resource = `artifact ${name}`
@@ -149,7 +150,7 @@ const headerOf = ({ sha256, to, member, strip }: ArtifactWant): string => {
   return `caravan-artifact 1 ${sha256} ${layout}`
 }
 
-/** Where it is on the host once it was downloaded here. Few runs install anything, so that what it takes is loaded then. */
+/** Downloads on the controller, uploads, and returns the path on the host. Imports lazily: few runs need it. */
 const fromController = async (
   want: ArtifactWant,
   upload: (content: Uint8Array) => Promise<string>,
@@ -176,7 +177,7 @@ const contentChanges = (want: ArtifactWant, { header, url, files, present }: Sta
   return [{ property: 'content', from: changed.length > 1 ? `${from}, and ${changed.length - 1} more` : from, to }]
 }
 
-/** @throws ApplyError where versions.lock is older than what somebody else installed. */
+/** @throws ApplyError if versions.lock is older than the version that somebody else installed. */
 const refuseOlder = ({ kept, version }: ArtifactWant, installed: string | undefined): void => {
   if (!kept || version === undefined || installed === undefined || compareVersions(installed, version) <= 0) return
   throw new ApplyError(`${installed} is installed, and versions.lock has ${version}`, {

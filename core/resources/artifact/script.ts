@@ -2,33 +2,33 @@ import { quote } from '../../remote/shell.ts'
 import type { Ownership } from '../common/ownership.ts'
 import { failWith } from '../common/replace.ts'
 
-/** Where stamps are kept; CARAVAN_STATE_DIRECTORY is for tests that are not root. */
+/** The stamp directory. CARAVAN_STATE_DIRECTORY is for tests that do not run as root. */
 export const STAMPS = `\${CARAVAN_STATE_DIRECTORY:-/var/lib/caravan}/artifacts`
 
 export type Installation = Ownership &
   Readonly<{
     name: string
-    /** The first line of its stamp: equal headers, equal content. */
+    /** The first line of the stamp. Equal headers mean equal content. */
     header: string
     url: string
-    /** Where it is on the host already; undefined: the host downloads it. */
+    /** The path of the uploaded archive on the host. Undefined: the host downloads it. */
     uploaded: string | undefined
     sha256: string
     format: 'zip' | 'tar' | 'bare'
-    /** The file in the archive; undefined: all of them, below `to`. */
+    /** The file in the archive. Undefined: all files, installed below `to`. */
     member: string | undefined
-    /** How many leading parts of their names are left out. */
+    /** The number of leading directories to strip. */
     strip: number
     /** A file, or a directory with a final `/`. */
     to: string
     deadline: number
-    /** Bytes that may be downloaded. */
+    /** Download size limit in bytes. */
     maxSize: number
-    /** What is there already is known by its content too, and not by the stamp alone. */
+    /** True: hashes installed files instead of trusting the stamp. */
     paranoid: boolean
   }>
 
-// `fetched` marks a complete prefetch. It names the boot, because a power cut may keep the mark and lose the files.
+// `fetched` marks a complete prefetch. It includes the boot ID: a power cut may keep the mark and lose the files.
 const prelude = (want: Installation): string => `
 to=${quote(want.to)} url=${quote(want.url)} stamps=${STAMPS} paranoid=${want.paranoid ? 1 : 0} tmp=
 stamp=$stamps/${want.name} work=$stamps/.${want.name}.work
@@ -36,7 +36,7 @@ read -r boot </proc/sys/kernel/random/boot_id
 fetched="$work/"${quote(want.header)}" $boot"
 ${FUNCTIONS}`
 
-/** Opens `$work` for flock(1). The lock keeps a prefetch and an apply apart. */
+/** Opens `$work` for flock(1). The lock keeps a prefetch and an apply from overlapping. */
 const OPEN_WORK = `(umask 022; mkdir -p -- "$stamps")
 mkdir -p -m 0700 -- "$work"
 exec 8<"$work"`
@@ -50,7 +50,7 @@ if current ${quote(want.header)}; then exit 0; fi
 ${unpack(want)}
 : >"$fetched"`
 
-/** Installs an artifact once its sum is right, and writes the stamp last. Existing files are not downloaded again. */
+/** Installs a verified artifact and writes the stamp last. Current files are not downloaded again. */
 export const artifactScript = (want: Installation): string => `${prelude(want)}
 own() {
   chown ${quote(`${want.owner}:${want.group}`)} -- "$1"
@@ -77,7 +77,7 @@ ${putUnpacked(want)}
 chmod 0644 -- "$work/whole"
 mv -f -T -- "$work/whole" "$stamp"`
 
-// A prefetch that failed has removed `$work`.
+// A failed prefetch has removed `$work`.
 const unpack = (want: Installation): string => `if [ ! -e "$fetched" ]; then
 rm -rf -- "$work"/*
 mkdir -p -m 0700 -- "$work" "$work/out"
@@ -85,7 +85,7 @@ ${getArchive(want)}
 ${UNPACK[want.format]}
 fi`
 
-// A line of a stamp: inode, size, time of the last change, sha256, path.
+// A stamp line: inode, size, modification time, sha256, path.
 const FUNCTIONS = `
 die() { printf '%s\\n' "$*" >&2; exit 1; }
 # OpenSSL uses the processor's instructions for it, and the coreutils of Debian 12 do not
@@ -129,7 +129,7 @@ check_sum() {
   die "$url does not match its pin: expected sha256 $2, got $sum ($(($(wc -c <"$1"))) bytes$html)"
 }`
 
-// A server need not say how much it sends, so that the file itself has a limit too, in blocks of 512 bytes.
+// A server may not announce the size, so ulimit also limits the file, in blocks of 512 bytes.
 // Source: POSIX, ulimit; curl(1), --max-filesize and exit status 63
 const getArchive = (want: Installation): string =>
   want.uploaded !== undefined
@@ -152,7 +152,7 @@ said=$(
 [ -f "$archive" ] || : >"$archive"
 check_sum "$archive" ${want.sha256}`
 
-// zip is in no base system; Python is in those that cloud-init runs on
+// No base system includes unzip, but systems with cloud-init have Python.
 const UNPACK: Readonly<Record<Installation['format'], string>> = {
   bare: 'cp -- "$archive" "$work/out/file"',
   tar: `

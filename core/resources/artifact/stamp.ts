@@ -3,26 +3,26 @@ import { nameOf } from '../common/declared.ts'
 import { type Present, parseStat, unexpectedOutput } from '../common/observe.ts'
 import { STAMPS } from './script.ts'
 
-/** A file as it was when it was installed, and as it is. */
+/** An installed file, compared with its stamp. */
 export type Installed = Readonly<{
   path: string
-  /** Neither inode, size nor time of the last change differ; nor the content, where it was hashed. */
+  /** Inode, size and modification time are unchanged. So is the content, if it was hashed. */
   same: boolean
-  /** Undefined: there is no regular file any more. */
+  /** Undefined: the path is no longer a regular file. */
   state: Present | undefined
 }>
 
-/** What is known of an artifact on a host. */
+/** The state of an artifact on a host. */
 export type Stamp = Readonly<{
-  /** The first line of the stamp; undefined: there is none. */
+  /** The first line of the stamp. Undefined: there is no stamp. */
   header: string | undefined
   url: string
   files: readonly Installed[]
-  /** Without a stamp: whether something is at its destination. */
+  /** Without a stamp: whether the destination exists. */
   present: boolean
 }>
 
-/** One stamp to look at. `hash`: the files are hashed too. */
+/** A stamp to check. `hash`: also hash the files. */
 export type StampLook = Readonly<{ name: string; to: string; hash: boolean }>
 
 /** Compares files with their stamps by one stat each, as git does. A stamp over 100 kB is not ours. */
@@ -52,13 +52,13 @@ look() {
 }
 ${all.map(({ name, to, hash }) => `look ${name} ${quote(to)} ${hash ? 1 : 0}\necho end`).join('\n')}`
 
-/** A read-only fragment that prints where these artifacts came from, a line for each that there is. */
+/** A read-only fragment that prints the name and URL of each installed artifact, one per line. */
 export const releasesThere = (names: readonly string[]): string => `
 for name in ${names.map(quote).join(' ')}; do
   [ ! -f "${STAMPS}/$name" ] || printf '%s %s\\n' "$name" "$(sed -n 2p "${STAMPS}/$name")"
 done`
 
-/** Understands that: artifact → the version in the name of its archive. */
+/** Parses the output of `releasesThere`: artifact → the version in its archive's name. */
 export const releasesToldBy = (output: string): ReadonlyMap<string, string> =>
   new Map(
     output.split('\n').flatMap((line) => {
@@ -68,7 +68,7 @@ export const releasesToldBy = (output: string): ReadonlyMap<string, string> =>
     }),
   )
 
-/** `1.10.5` of `https://…/nomad_1.10.5_linux_amd64.zip`. */
+/** `https://…/nomad_1.10.5_linux_amd64.zip` → `1.10.5`. */
 export const versionIn = (url: string): string | undefined => /\d+\.\d+\.\d+/.exec(nameOf(url))?.[0]
 
 export const parseStamps = (type: string, output: string, all: readonly StampLook[]): readonly Stamp[] => {
@@ -107,7 +107,7 @@ const parseFile = (type: string, line: string, stat: string | undefined, hash: s
   if (path === undefined) return { path: line, same: false, state: undefined }
   if (stat === undefined) return { path, same: false, state: undefined }
   const [own = '', ...now] = stat.split(' ')
-  // sha256sum marks an escaped name by a backslash before the sum
+  // sha256sum puts a backslash before the checksum if it escapes the name
   const content = hash === undefined || hash.replace(/^\\/, '').slice(0, 64) === sha256
   return { path, same: now.join(' ') === facts && content, state: parseStat(type, own) }
 }

@@ -15,15 +15,15 @@ import { type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } 
 import { fixOwnership, replaceFile } from '../common/replace.ts'
 import { endOf, issue } from './issue.ts'
 
-/** What must hold of a certificate. Mode: default `'0600'`, since its key is in the same file. */
+/** Options of `certificate`. Default mode: `'0600'`, because the key is in the same file. */
 export type CertificateOptions = OwnershipOptions &
   Readonly<{
     /** The common name, such as `server.dc1.consul`. */
     subject: string
-    /** DNS names and IP addresses; all of them, and no others. */
+    /** The exact list of DNS names and IP addresses. */
     names: readonly string[]
     ca: CertificateAuthority
-    /** How long a new one is valid. Default 365. */
+    /** The lifetime of a new certificate in days. Default 365. */
     days?: number
   }>
 
@@ -32,9 +32,9 @@ export type CertificateWant = Ownership &
 
 export type CertificateHave = Readonly<{
   state: PathState
-  /** Of a regular file: the first certificate in it; undefined: there is none. */
+  /** The first certificate in a regular file. Undefined: there is none. */
   found: Found | undefined
-  /** When it was looked at, by the clock of the host, which judges it; milliseconds since the epoch, as all times here. */
+  /** The probe time by the host's clock, which decides validity. All times here are milliseconds since the epoch. */
   now: number
 }>
 
@@ -45,11 +45,11 @@ type Found = Readonly<{
   notAfter: number
   /** The wanted CA signed it. */
   byCa: boolean
-  /** A private key is in the file too. */
+  /** The file also holds a private key. */
   hasKey: boolean
 }>
 
-// A line with dashes ends a certificate, so that no line of a key is ever printed. At most 64 KiB are looked at.
+// Any line with dashes ends a certificate, so no line of a key is ever printed. Reads at most 64 KiB.
 const CERTIFICATES = `
 certificates() {
   head -c 65536 -- "$1" | LC_ALL=C awk '
@@ -105,7 +105,7 @@ export const certificateType: ResourceType<CertificateWant, CertificateHave> = {
   sensitive: () => true,
 }
 
-/** It is signed by the controller's clock: where the host's says that it is not valid, or due again, nothing is replaced. */
+/** Signing uses the controller's clock. Fails if the host's clock makes the new certificate invalid or due. */
 const refuseWrongClock = (pem: string): string => {
   const { validFromDate: from, validToDate: to } = new X509Certificate(pem)
   const [first, last] = [from.getTime() / 1000, Math.floor(dueAt(from.getTime(), to.getTime()) / 1000)]
@@ -117,12 +117,13 @@ if [ "$clock" -lt ${first} ] || [ "$clock" -gt ${last} ]; then
 fi`
 }
 
-/** A new one is due when a third of its life is left. */
+/** Renewal is due when a third of the lifetime is left. */
 const dueAt = (notBefore: number, notAfter: number): number => notAfter - (notAfter - notBefore) / 3
 
 /**
- * A certificate and its key in one PEM file, signed on this computer by the CA.
- * Renewed for other names, another CA, or when less than a third of its life is left. @throws DeclarationError
+ * A certificate and its key in one PEM file. The CA signs it on the controller.
+ * It is renewed when the names or the CA change, or when less than a third of its lifetime is left.
+ * @throws DeclarationError
  */
 export const certificate = (path: string, options: CertificateOptions): Resource<CertificateWant> => {
   const resource = `certificate ${path}`
@@ -144,7 +145,7 @@ export const certificate = (path: string, options: CertificateOptions): Resource
 }
 
 const checkAuthority = (resource: string, ca: CertificateAuthority): void => {
-  // of a role that was not selected: see core/secrets/handles.ts
+  // the placeholder for an unselected role: see core/secrets/handles.ts
   if (ca.certificate === '') return
   try {
     if (!new X509Certificate(ca.certificate).ca) throw new TypeError('it may not sign certificates')
@@ -182,7 +183,7 @@ const foundIn = (base64: string, ca: CertificateAuthority): Found | undefined =>
   }
 }
 
-// `DNS:a.example.com, IP Address:10.0.0.1`; a name with anything odd in it is in quotes, and then no name of ours.
+// Parses `DNS:a.example.com, IP Address:10.0.0.1`. A name with unusual characters is quoted, so it never matches ours.
 const namesOf = (text: string | undefined): readonly string[] =>
   (text ?? '').split(', ').map((name) => plainName(name.replace(/^(DNS|IP Address):/, '')))
 

@@ -6,17 +6,17 @@ import { type CertificateAuthority, loadX509, newKeys, pemOf } from '../../secre
 export type CertificateRequest = Readonly<{
   subject: string
   names: readonly string[]
-  /** How long it is valid; never longer than its CA. */
+  /** The lifetime in days, capped at the CA's expiry. */
   days: number
   ca: CertificateAuthority
 }>
 
 const SECOND = 1000
 const DAY = 86_400 * SECOND
-// Clocks of hosts may be a little behind ours.
+// A host's clock may be slightly behind the controller's.
 const EARLIER = 600 * SECOND
 
-/** When a CA ends. @throws ApplyError when that is within a day: then it signs nothing any more. */
+/** The CA's expiry. @throws ApplyError if that is within a day, because the CA then no longer signs. */
 export const endOf = (ca: CertificateAuthority, now: number): Date => {
   const end = new X509Certificate(ca.certificate).validToDate
   if (end.getTime() - now >= DAY) return end
@@ -26,9 +26,9 @@ export const endOf = (ca: CertificateAuthority, now: number): Date => {
 }
 
 /**
- * Makes a key (ECDSA P-256) and a certificate for servers and clients, as one PEM text: certificate, then key.
+ * Creates a key (ECDSA P-256) and a server and client certificate. Returns one PEM text: certificate, then key.
  * Source: RFC 5280 4.2; the same extensions as `consul tls cert create` and `nomad tls cert create` write.
- * @throws ApplyError when the CA ends within a day.
+ * @throws ApplyError if the CA expires within a day.
  */
 export const issue = async ({ subject, names, days, ca }: CertificateRequest): Promise<string> => {
   const now = Date.now()
@@ -39,7 +39,7 @@ export const issue = async ({ subject, names, days, ca }: CertificateRequest): P
   const certificate = await x509.X509CertificateGenerator.create({
     subject: [{ CN: [subject] }],
     issuer: issuer.subjectName,
-    // whole seconds, since X.509 has no others
+    // X.509 stores only whole seconds
     notBefore: new Date(Math.floor((now - EARLIER) / SECOND) * SECOND),
     notAfter: new Date(Math.floor(Math.min(now + days * DAY, caEnd.getTime()) / SECOND) * SECOND),
     publicKey: keys.publicKey,
@@ -60,7 +60,7 @@ export const issue = async ({ subject, names, days, ca }: CertificateRequest): P
 
 type Library = typeof import('@peculiar/x509')
 
-// It must be the identifier that the CA has, however that was made.
+// Must equal the CA's own key identifier, however that was computed.
 const authorityOf = async (x509: Library, issuer: InstanceType<Library['X509Certificate']>) => {
   const own = issuer.getExtension(x509.SubjectKeyIdentifierExtension)
   return own === null

@@ -1,10 +1,10 @@
 import type { HealthCheck } from '../../declare/health.ts'
 import { checkFilePath } from '../common/declared.ts'
 
-/** Days that must be left. A run renews a certificate of a year when four months are. */
+/** Minimum days left. A run renews a one-year certificate when four months are left. */
 const DAYS = 30
 
-/** That the certificate in a file does not end soon. Source: openssl-x509(1), "-checkend" */
+/** Checks that the certificate in a file does not expire soon. Source: openssl-x509(1), "-checkend" */
 export const certificateLasts = (path: string): HealthCheck => {
   checkFilePath('certificateLasts', path)
   return {

@@ -1,8 +1,9 @@
 import { quote } from '../../remote/shell.ts'
 
 /**
- * A check for `ready`: the server at an address shows the certificate that a file begins with. One program compares both, since
- * every run asks, and it does not load the host's CAs. Source: openssl-s_client(1)
+ * A check for `ready`: the server at an address presents the first certificate of a file.
+ * Every run checks this, so it calls openssl only once and does not load the host's CAs.
+ * Source: openssl-s_client(1)
  */
 export const servesCertificate = (address: string, path: string): string => `
 served=$(timeout 5 openssl s_client -no-CAfile -no-CApath -connect ${quote(address)} </dev/null 2>/dev/null | sed -n '/^-----BEGIN C/,/^-----END C/p' | tr -d '\\n')

@@ -1,6 +1,6 @@
 import { unexpectedOutput } from './observe.ts'
 
-/** The answer about each resource, where a probe prints one line for each, in their order. @throws ProbeError */
+/** Splits the output of a probe that prints one line per resource, in order. @throws ProbeError */
 export const answersOf = (type: string, output: string, all: readonly unknown[]): readonly string[] => {
   const lines = output.split('\n').filter((line) => line !== '')
   return lines.length === all.length
@@ -8,7 +8,7 @@ export const answersOf = (type: string, output: string, all: readonly unknown[])
     : unexpectedOutput(type, `${lines.length} answers to ${all.length} questions`)
 }
 
-/** Cuts the last lines off, where a probe prints one more for each resource at its end. */
+/** Splits off the last lines, for a probe that ends with one extra line per resource. */
 export const cutLast = (output: string, count: number): readonly [before: string, last: readonly string[]] => {
   const lines = output.split('\n')
   const last = lines.splice(-1 - count, count)

@@ -2,11 +2,11 @@ import { ACCOUNT_NAME } from '../../declare/account.ts'
 import { DeclarationError } from '../../errors.ts'
 import { callSite } from '../../text/call-site.ts'
 
-/** The error of a resource that makes no sense, with the line that declared it. `resource` is `type id`. */
+/** The error for an invalid resource, with the line that declared it. `resource` is `type id`. */
 export const declarationError = (resource: string, message: string, hint?: string): DeclarationError =>
   new DeclarationError(message, { resource, at: callSite(), hint })
 
-/** An absolute path in its shortest form, so that it can be an identity. @throws DeclarationError */
+/** Requires an absolute, normalized path, so that it can serve as an identity. @throws DeclarationError */
 export const checkPath = (type: string, path: string): string => {
   const resource = `${type} ${path}`
   if (path.includes('\0')) throw declarationError(resource, 'a path cannot hold a NUL byte')
@@ -21,7 +21,7 @@ export const checkPath = (type: string, path: string): string => {
   return path
 }
 
-/** As `checkPath`, for what is written beside its place first: the temporary name must fit into 255 bytes too. */
+/** Like `checkPath`, for a file that is written under a temporary name. That name must also fit into 255 bytes. */
 export const checkFilePath = (type: string, path: string): string => {
   checkPath(type, path)
   if (path === '/') throw declarationError(`${type} ${path}`, 'this is a directory')
@@ -30,21 +30,21 @@ export const checkFilePath = (type: string, path: string): string => {
   return path
 }
 
-/** Four octal digits. @throws DeclarationError when it is not three or four of them. */
+/** Returns four octal digits. @throws DeclarationError unless the mode has three or four. */
 export const checkMode = (resource: string, mode: string): string => {
   if (!/^[0-7]{3,4}$/.test(mode))
     throw declarationError(resource, `mode ${JSON.stringify(mode)} is not octal`, "write it as '0644'")
   return mode.padStart(4, '0')
 }
 
-/** The name of a user or group, or its number, as text. @throws DeclarationError */
+/** Returns the name or number of a user or group as text. @throws DeclarationError */
 export const checkAccount = (resource: string, what: string, name: string | number): string => {
   if (!ACCOUNT_NAME.test(`${name}`))
     throw declarationError(resource, `${what} ${JSON.stringify(name)} is not a name of a user or group`)
   return `${name}`
 }
 
-/** Text that a shell can carry. @throws DeclarationError for a NUL byte, and for half a character. */
+/** Requires text that a shell can carry. @throws DeclarationError for a NUL byte or a lone surrogate. */
 export const checkText = (resource: string, what: string, text: string): string => {
   if (text.includes('\0')) throw declarationError(resource, `${what} cannot hold a NUL byte`)
   if (!text.isWellFormed()) throw declarationError(resource, `${what} is not valid Unicode`)
@@ -55,5 +55,5 @@ export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf
 
 export const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** Where the next content of a file is written; fixed, so that the next run overwrites what a cut one left. */
+/** The temporary path for new content. It is fixed, so the next run overwrites an interrupted run's leftovers. */
 export const temporaryOf = (path: string): string => `${path.slice(0, path.lastIndexOf('/'))}/.${nameOf(path)}.caravan`

@@ -4,14 +4,14 @@ import { unexpectedOutput } from './observe.ts'
 export type FileLines = ReadonlyMap<string, readonly string[]>
 
 /**
- * Prints the lines of small files in one process; those that cannot be read are left out, and what is not a file. A shell's own `read` cannot
- * read /proc/sys: dash reads byte by byte, and the kernel then gives the first byte alone.
- * `paths` must be made of safe characters without a colon, since they are printed.
+ * Prints the lines of small files with one process. Skips unreadable files and paths that are not files.
+ * The shell's `read` does not work on /proc/sys: dash reads byte by byte, and the kernel returns only the first byte.
+ * `paths` are printed, so they must consist of safe characters and have no colon.
  */
 export const printLines = (paths: readonly string[]): string =>
   `status=0; LC_ALL=C timeout 10 grep -Hsa -D skip -d skip '' -- ${paths.join(' ')} || status=$?; [ $status -le 2 ]`
 
-/** @throws ProbeError for a line that is not of one of these files. */
+/** @throws ProbeError for a line from any other file. */
 export const parseLines = (type: string, output: string, paths: readonly string[]): FileLines => {
   const known = new Set(paths)
   const found = new Map<string, string[]>()

@@ -1,7 +1,7 @@
 import type { PlanSoFar } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 
-/** Refuses a change that lacks something, where nothing before it in this run could bring that. @throws ProbeError */
+/** Rejects a change with a missing dependency, unless an earlier change may provide it. @throws ProbeError */
 export const need = ({ nothingBefore }: PlanSoFar, there: boolean, missing: string): void => {
   if (there || !nothingBefore) return
   throw new ProbeError(`${missing}, and nothing before it in this run provides it`, {

@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto'
 import { ProbeError } from '../../errors.ts'
 import { quote, words } from '../../remote/shell.ts'
 
-/** What is at a path; symbolic links are not followed. */
+/** The state of a path. Symbolic links are not followed. */
 export type PathState = Absent | Present
 export type Absent = Readonly<{ kind: 'absent' }>
 export type Kind = 'file' | 'directory' | 'symlink' | 'FIFO' | 'socket' | 'block device' | 'character device'
 export type Present = Readonly<{
   kind: Kind
-  /** Names; `UNKNOWN` where the host knows only the number. */
+  /** Names, or `UNKNOWN` if the host has no name for the number. */
   owner: string
   group: string
   uid: string
@@ -16,23 +16,23 @@ export type Present = Readonly<{
   /** Four octal digits. */
   mode: string
   size: number
-  /** Hex; of regular files, where it was asked for. */
+  /** Hex. Set for regular files, if requested. */
   sha256?: string
-  /** Of regular files whose sha256 is not the wanted one, up to the limit. */
+  /** Set for regular files within the size limit whose sha256 differs from the wanted one. */
   content?: Buffer
 }>
 
-/** One path to look at. `wanted`: content is returned unless its sha256 is this one; undefined: never. */
+/** A path to probe. Its content is returned unless its sha256 is `wanted`. Undefined: never returned. */
 export type Look = Readonly<{ path: string; wanted?: string | undefined }>
 
-/** Matches no file: its content is always returned. */
+/** A `wanted` that matches no file, so the content is always returned. */
 export const ANY = 'any'
 
-/** What brings home no content: the type needs kind, owner and mode alone. */
+/** A limit that fetches no content, for types that need only kind, owner and mode. */
 export const NO_CONTENT = 0
 
-// Existence is tested by the shell itself; then one stat for all that exist and one sha256sum for all regular files.
-// Only these are hashed or read, since a FIFO hangs. Nothing prints a name: answers are matched by their order.
+// The shell tests existence. Then one stat covers all existing paths, and one sha256sum all regular files.
+// Only regular files are read, because a FIFO would hang. No names are printed: results are matched by order.
 const FRAGMENT = `
 kinds=
 for p do
@@ -69,7 +69,7 @@ for p do
 done
 `
 
-/** A read-only fragment that looks at all these paths. `limit`: bytes of a file up to which its content is shown. */
+/** A read-only fragment that probes these paths. `limit`: the largest file, in bytes, whose content is returned. */
 export const lookAt = (all: readonly Look[], limit: number): string => {
   const paths = `set -e\nset -- ${words(all.map(({ path }) => path))}${FRAGMENT}`
   if (limit === NO_CONTENT) return paths
@@ -77,7 +77,7 @@ export const lookAt = (all: readonly Look[], limit: number): string => {
   return `${paths}limit=${limit} wants=${quote(`${wants} `)} nl='\n'${HASHES}`
 }
 
-/** Understands what `lookAt` printed, in the order of the paths. @throws ProbeError */
+/** Parses the output of `lookAt`, in the order of the paths. @throws ProbeError */
 export const parseLook = (type: string, output: string, count: number, limit: number): readonly PathState[] => {
   const lines = output.split('\n')
   const take = (): string => lines.shift() ?? unexpectedOutput(type, 'it ends too early')
@@ -92,7 +92,7 @@ export const parseLook = (type: string, output: string, count: number, limit: nu
   return full
 }
 
-/** @throws ProbeError that says which type's probe printed what cannot be. */
+/** @throws ProbeError with the type whose probe printed the line. */
 export const unexpectedOutput = (type: string, line: string): never => {
   throw new ProbeError(`the probe of ${type} was not understood: ${JSON.stringify(line.slice(0, 100))}`, {
     hint: 'does something on the host replace or wrap the programs that a probe runs?',
@@ -123,11 +123,11 @@ const withHash = (type: string, state: Present, line: string): Present => {
   const [, sha256, base64] = /^([0-9a-f]{64})(?: ([A-Za-z0-9+/]*={0,2}))?$/.exec(line) ?? []
   if (sha256 === undefined) return unexpectedOutput(type, line)
   const content = base64 === undefined ? undefined : Buffer.from(base64, 'base64')
-  // a file that is being written while we look is shown without its content
+  // a file that changes during the probe is reported without its content
   return content !== undefined && sha256Of(content) === sha256 ? { ...state, sha256, content } : { ...state, sha256 }
 }
 
-/** A fragment that succeeds while there is at this path what was observed: its kind, and the content of a regular file. */
+/** A fragment that succeeds if the path still has the observed kind and, for a regular file, content. */
 export const stillIs = (path: string, state: PathState): string => {
   const word = quote(path)
   if (state.kind === 'absent') return `[ ! -e ${word} ] && [ ! -L ${word} ]`

@@ -26,7 +26,7 @@ export const ownershipOf = (resource: string, options: OwnershipOptions, mode: s
   mode: checkMode(resource, options.mode ?? mode),
 })
 
-/** As `ownershipOf`, of a file that may hold a secret: then its default is `'0600'`. @throws DeclarationError */
+/** Like `ownershipOf`, for a file. The default mode for a secret is `'0600'`. @throws DeclarationError */
 export const ownershipOfFile = (resource: string, options: OwnershipOptions, secret: boolean): Ownership => {
   const ownership = ownershipOf(resource, options, secret ? '0600' : '0644')
   if (secret && /[^0]$/.test(ownership.mode))
@@ -51,7 +51,7 @@ const accountChange = (property: string, want: string, name: string, number: str
 }
 
 /**
- * Gives the thing to its owner. A symbolic link is never given away; chmod comes last, since chown drops set-user-ID.
+ * Sets owner, group and mode. chown does not follow symbolic links. chmod comes last, because chown drops set-user-ID.
  * Source: GNU coreutils, "Directories and the Set-User-ID and Set-Group-ID Bits": only five digits clear these.
  */
 export const setOwnership = ({ owner, group, mode }: Ownership, word: string): string =>

@@ -2,7 +2,8 @@ import type { Resource, ResourceType } from '../../declare/resource.ts'
 import { lookAt, type PathState, parseLook } from './observe.ts'
 
 /**
- * How a type looks at one path for each resource. @param limit bytes of content to fetch; `NO_CONTENT`: none
+ * The probe for a type with one path per resource.
+ * @param limit bytes of content to fetch; `NO_CONTENT`: none
  * @param lookOf the path, and the sha256 whose content need not be fetched
  */
 export const pathProbe = <Want, Have>(

@@ -1,10 +1,10 @@
-/** What the names of our own drop-ins begin with. */
+/** The name prefix of our drop-ins. */
 export const OUR_DROP_IN = '90-caravan'
 
 /**
- * Prints a line `FILE KEY=VALUE` for each assignment that systemd reads after our drop-ins, so that it wins over them.
- * `keys`: extended regular expressions of the keys, with dots. Only where a file has one at all is systemd asked.
- * Source: systemd-analyze(1) "cat-config", sysctl.d(5): the order is that of the names, whatever directory they are in.
+ * Prints `FILE KEY=VALUE` for each assignment that systemd reads after our drop-ins, and that overrides them.
+ * `keys`: extended regular expressions for the keys, with dots. systemd is queried only if a file has such a key.
+ * Source: systemd-analyze(1) "cat-config", sysctl.d(5): files are ordered by name, whatever their directory.
  */
 export const readLater = (config: 'sysctl.d' | `systemd/${string}.conf`, keys: readonly string[]): string => {
   const drops = config.endsWith('.d') ? config : `${config}.d`

@@ -4,9 +4,9 @@ import { sha256Of } from './observe.ts'
 import { type Ownership, setOwnership } from './ownership.ts'
 
 export type Validation = Readonly<{
-  /** A command that checks the candidate `"$1"`, such as `'visudo -cf "$1"'`, in a private directory within 60 s. */
+  /** A command that checks the candidate `"$1"` in a private directory, such as `'visudo -cf "$1"'`. Timeout: 60 s. */
   validate?: string
-  /** Paths on the host of files that the validator needs beside the candidate. One that does not exist is left out. */
+  /** Files on the host that the validator needs beside the candidate. Missing files are skipped. */
   siblings?: readonly string[]
 }>
 
@@ -17,10 +17,10 @@ type Upload = (content: Uint8Array) => Promise<string>
 // Above this a script gets slow: 100 MB in a heredoc costs dash 2.3 s.
 const UPLOAD_ABOVE = 1024 * 1024
 
-/** Ends the fragment. The engine shows the last line that it printed as the reason, so this is a sentence of its own. */
+/** Ends the fragment. The engine shows the last printed line as the reason, so `message` must stand alone. */
 export const failWith = (message: string): string => `{ printf '%s\\n' ${quote(message)} >&2; exit 1; }`
 
-/** Writes a whole file: beside its place first, then validated, then renamed. A failure leaves nothing behind. */
+/** Writes a temporary file, validates it, then renames it into place. A failure leaves nothing behind. */
 export const replaceFile = async (want: Replacement, upload: Upload): Promise<string> =>
   [
     beginReplace(want.path),
@@ -30,7 +30,7 @@ export const replaceFile = async (want: Replacement, upload: Upload): Promise<st
     endReplace,
   ].join('\n')
 
-/** Lets the validator judge new content, as `replaceFile` does, and puts nothing in place. Undefined: there is none. */
+/** Validates new content like `replaceFile`, but installs nothing. Undefined: no validator, or too large. */
 export const judgeContent = ({
   path,
   content,
@@ -44,7 +44,7 @@ export const judgeContent = ({
 ${printBytes(content)}} >"$tmp"
 ${validateCandidate(path, validate, siblings)}`
 
-/** Checks that a file can be put there, and sets `path` and `tmp`; the latter is gone at the end, whatever happens. */
+/** Checks that a file can be written there, and sets `path` and `tmp`. `tmp` is always removed on exit. */
 export const beginReplace = (path: string): string => `
 path=${quote(path)} tmp=${quote(temporaryOf(path))} check=
 [ -d ${quote(parentOf(path))} ] || ${failWith(`the directory ${parentOf(path)} does not exist`)}
@@ -55,10 +55,10 @@ rm -rf -- "$tmp"
 trap 'rm -f -- "$tmp"; [ -z "$check" ] || rm -rf -- "$check"' EXIT
 umask 077`
 
-/** Takes the place of what was there; a symbolic link is replaced and not followed. */
+/** Renames `tmp` to `path`. A symbolic link is replaced, not followed. */
 export const endReplace = 'mv -f -T -- "$tmp" "$path"'
 
-// noclobber: a link that is already there is an error, and is not followed
+// noclobber: an existing link is an error and is not followed
 const inScript = (content: Uint8Array): string => `set -C\n{\n${printBytes(content)}} >"$tmp"\nset +C`
 
 const fromUpload = (content: Uint8Array, source: string): string => `
@@ -66,7 +66,7 @@ sum=$(sha256sum <${quote(source)})
 [ "\${sum%% *}" = ${sha256Of(content)} ] || ${failWith('the upload is incomplete: run again')}
 cp -- ${quote(source)} "$tmp"`
 
-// CARAVAN_RUN_DIRECTORY is for tests that are not root
+// CARAVAN_RUN_DIRECTORY is for tests that do not run as root
 const validateCandidate = (path: string, validate: string, siblings: readonly string[]): string => `
 check=\${CARAVAN_RUN_DIRECTORY:-/run/caravan}/validate
 rm -rf -- "$check"
@@ -84,7 +84,7 @@ said=$(cd -- "$check" && timeout 60 sh -c ${quote(validate)} validate "$check"/$
   exit 1
 }`
 
-/** Only owner, group and mode, of what is a regular file already. */
+/** Sets only the owner, group and mode of an existing regular file. */
 export const fixOwnership = (want: Ownership, path: string): string => `
 if [ -L ${quote(path)} ] || [ ! -f ${quote(path)} ]; then ${failWith('this is not a regular file any more: run again')}; fi
 ${setOwnership(want, quote(path))}`

@@ -1,6 +1,6 @@
 import type { Change } from '../../declare/resource.ts'
 
-/** What differs between the lines that there are and those that should be: only these are named. */
+/** Compares current and wanted lines. The change names only the lines that differ. */
 export const ruleChange = (now: readonly string[], then: readonly string[]): readonly Change[] => {
   const diff = { from: now.map((line) => `${line}\n`).join(''), to: then.map((line) => `${line}\n`).join('') }
   if (diff.from === diff.to) return []

@@ -1,10 +1,10 @@
 import { type Upgrades, wayTo } from '../../declare/upgrades.ts'
 import { ApplyError } from '../../errors.ts'
 
-/** A release that is to be there, as its provider reports it. */
+/** The wanted release, as its provider reports it. */
 export type Wanted = Readonly<{ version?: string | undefined; upgrades?: Upgrades | undefined }>
 
-/** @throws ApplyError for a step that the publisher does not allow, with the way to take instead. */
+/** @throws ApplyError for a step that the publisher does not support, with the supported upgrade path. */
 export const checkStep = ({ version, upgrades }: Wanted, from: string | undefined): void => {
   if (from === undefined || version === undefined || upgrades === undefined) return
   const way = wayTo(upgrades, from, version)

@@ -1,7 +1,7 @@
 import { checkPath, checkText, declarationError, nameOf } from './declared.ts'
 import type { Validation } from './replace.ts'
 
-/** @throws DeclarationError, also for a validator that never looks at the candidate: it could not fail. */
+/** @throws DeclarationError, also for a validator that never reads the candidate and so cannot reject it. */
 export const checkValidation = (
   resource: string,
   path: string,

@@ -12,7 +12,7 @@ export const consulApi = (token: Secret): HttpAccess => ({
   tokenHeader: 'X-Consul-Token',
 })
 
-/** A policy of Consul, identified by its name. Source: consul's API, "ACL Policies" */
+/** A Consul policy, identified by its name. Source: consul's API, "ACL Policies" */
 export const consulPolicy = (
   name: string,
   { api, description, rules }: Readonly<{ api: HttpAccess; description: string; rules: string }>,
@@ -26,14 +26,14 @@ export const consulPolicy = (
   })
 }
 
-/** A token of Consul that was made by us, for somebody. */
+/** Options for a Consul token that Caravan creates. */
 export type ConsulTokenOptions = Readonly<{
   api: HttpAccess
-  /** A UUID. Another one is another token. */
+  /** A UUID. A different secret is a different token. */
   secret: Secret
-  /** The policies that it has. */
+  /** The names of the token's policies. */
   policies?: readonly string[]
-  /** The node that it may speak for, and no other. */
+  /** The only node that the token may act for. */
   node?: Readonly<{ name: string; datacenter: string }>
 }>
 
@@ -42,10 +42,10 @@ type Listed = Readonly<{ AccessorID: string; SecretID: string; Policies?: unknow
 const withSecret = (all: unknown, secret: Secret): Listed | undefined =>
   (all as readonly Listed[]).find(({ SecretID }) => SecretID === secret.reveal())
 
-/** All tokens are listed in one answer, however many there are. Source: consul's API, "ACL Tokens" */
+/** A Consul token. The API lists all tokens in one response, without paging. Source: consul's API, "ACL Tokens" */
 export const consulToken = (description: string, options: ConsulTokenOptions): Resource => {
   const { api, secret, policies = [], node } = options
-  // its public identity is made from its secret, and reveals nothing of it
+  // the public accessor ID is derived from the secret and reveals nothing about it
   const AccessorID = derivedUuid(secret, 'accessor').reveal()
   const token = {
     SecretID: secret,
@@ -68,7 +68,7 @@ export const consulToken = (description: string, options: ConsulTokenOptions): R
   })
 }
 
-/** A token, and while its secret is being rotated also the one with the other value. */
+/** A token, plus a second token with the other value while its secret is being rotated. */
 export const consulTokens = (
   description: string,
   { other, ...options }: ConsulTokenOptions & Readonly<{ other: OtherValue | undefined }>,
@@ -80,7 +80,7 @@ export const consulTokens = (
   return [own, noConsulToken(description, options.api, secret)]
 }
 
-/** Consul has no token with this secret. */
+/** Ensures that Consul has no token with this secret. */
 export const noConsulToken = (description: string, api: HttpAccess, secret: Secret): Resource =>
   http(`no former consul token: ${description}`, {
     ...api,
@@ -93,7 +93,7 @@ const accessorIn = (have: HttpHave | undefined, secret: Secret): string =>
   (have?.kind === 'present' ? withSecret(have.body, secret)?.AccessorID : undefined) ??
   derivedUuid(secret, 'accessor').reveal()
 
-/** The request that creates or changes a thing of Consul. It creates none if `observe` now finds `mark`. */
+/** The request that creates or updates a Consul object. It creates nothing if `observe` now finds `mark`. */
 export const consulPut = (path: string, have: HttpHave | undefined, key: string, mark: string): HttpRequest => {
   const id = have?.kind === 'present' ? (have.body as Readonly<Record<string, unknown>>)[key] : undefined
   if (typeof id === 'string') return { method: 'PUT', path: `${path}/${encodeURIComponent(id)}` }

@@ -6,9 +6,9 @@ import { checkPath, declarationError } from '../common/declared.ts'
 import { lookAt, NO_CONTENT, type PathState, parseLook, stillIs } from '../common/observe.ts'
 
 export type AbsentOptions = Readonly<{
-  /** True: a directory goes with all that is in it. Default false: only when it is empty. */
+  /** True: removes a directory with its content. Default false: removes only an empty directory. */
   recursive?: boolean
-  /** True: a directory that holds something when its turn comes stays, where else that is an error. Default false. */
+  /** True: a directory that is not empty at apply time stays, without an error. Default false. */
   unlessFull?: boolean
 }>
 
@@ -36,7 +36,7 @@ ${all.map(({ id, want }) => `${keep(id, want)}\necho "\${kept:--}"`).join('\n')}
   },
   diff: ({ recursive, unlessFull }, { kind, kept }, plan) => {
     if (kind === 'absent' || (unlessFull && kept === FULL && plan.nothingBefore)) return []
-    // what is in it may be removed or unmounted before
+    // an earlier change may remove or unmount the content
     if (kept !== undefined && (![FULL, MOUNTED].includes(kept) || plan.nothingBefore)) throw new ProbeError(kept)
     const from = kind === 'directory' && recursive ? 'directory and all that is in it' : kind
     return [
@@ -65,7 +65,7 @@ fi`,
   inputs: (id) => [id],
 }
 
-/** Nothing at this path. A directory must be empty unless `recursive`, and without mounts. @throws DeclarationError */
+/** Removes a path. A directory must have no mounts, and be empty unless `recursive`. @throws DeclarationError */
 export const absent = (
   path: string,
   { recursive = false, unlessFull = false }: AbsentOptions = {},
@@ -101,7 +101,7 @@ const isShared = (path: string): boolean => SHARED.has(path) || /^\/(dev|proc|sy
 const MOUNTED = 'something is mounted on it or in it: unmount that first'
 const FULL = 'the directory is not empty, and only an empty one is removed without recursive'
 
-// Sets `kept`. A bind mount has the device number of what it shows, so --one-file-system alone would empty it.
+// Sets `kept`. A bind mount has its source's device number, so --one-file-system alone would empty it.
 const KEPT = `
 keep() {
   path=$1 kept=

@@ -7,27 +7,27 @@ import { ANY, type PathState } from '../common/observe.ts'
 import { pathProbe } from '../common/path-probe.ts'
 import { beginReplace, endReplace, failWith } from '../common/replace.ts'
 
-/** What a managed block should hold. */
+/** Options of `block`. */
 export type BlockOptions = Readonly<{
-  /** Letters, digits, `.`, `_` and `-`; the name of this block among the others in the same file. */
+  /** Identifies the block within the file. Letters, digits, `.`, `_` and `-`. */
   name: string
-  /** The lines between the markers. Secret ones are never shown; the file's own mode decides who reads them. */
+  /** The lines between the markers. A secret is never shown, but the file's own mode decides who can read it. */
   content: string | Secret
 }>
 
 export type BlockWant = Readonly<{ content: string | Secret }>
 
-/** `body`: what is between the markers, byte for byte as latin1; undefined: no such block. */
+/** `body`: the bytes between the markers, as latin1. Undefined: the block is missing. */
 export type BlockHave =
   | Readonly<{ kind: 'absent' }>
   | Readonly<{ kind: 'file'; body: string | undefined }>
   | Readonly<{ kind: 'unfit'; problem: string; hint: string }>
 
-// Bytes of the file that holds the block.
+// Size limit of the whole file in bytes.
 const LIMIT = 1024 * 1024
 const HALF_A_BLOCK = 'its markers are not one BEGIN followed by one END'
 
-// An id is PATH#NAME; no name holds a #.
+// An id is PATH#NAME. Names contain no #.
 export const pathOf = (id: string): string => id.slice(0, id.lastIndexOf('#'))
 export const markers = (id: string): Readonly<{ begin: string; end: string }> => {
   const name = id.slice(id.lastIndexOf('#') + 1)
@@ -59,7 +59,7 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
   sensitive: ({ content }) => isSecret(content),
 }
 
-/** Marked lines in a foreign file, such as /etc/hosts. All else in it stays. @throws DeclarationError */
+/** Marked lines in a foreign file, such as /etc/hosts. The rest of the file stays. @throws DeclarationError */
 export const block = (path: string, { name, content: given }: BlockOptions): Resource<BlockWant> => {
   checkFilePath('block', path)
   const resource = `block ${path}#${name}`
@@ -106,7 +106,7 @@ const lines = (text: string): string => {
   return count === 1 ? '1 line' : `${count} lines`
 }
 
-// It is found and replaced on the host, not from what was observed: other blocks in the file may have changed before.
+// Locates the block on the host at apply time, because other blocks in the file may have changed since the probe.
 const applyBlock = (id: string, want: BlockWant): string => {
   const { begin, end } = markers(id)
   return `

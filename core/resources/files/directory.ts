@@ -12,14 +12,16 @@ import {
 import { pathProbe } from '../common/path-probe.ts'
 import { failWith } from '../common/replace.ts'
 
-/** What a directory should be. Mode: default `'0755'`. */
+/** Options of `directory`. Default mode: `'0755'`. */
 export type DirectoryOptions = OwnershipOptions &
   Readonly<{
-    /** True: missing directories above it are made too, as root's, `0755`. Default false. */
+    /** True: also creates missing parent directories, owned by root with mode `0755`. Default false. */
     parents?: boolean
-    /** True: `teardown --purge` deletes it with its content. Only where just the role writes. Default false. */
+    /**
+     * True: `teardown --purge` deletes it with its content. Use it only if just this role writes there. Default false.
+     */
     purge?: boolean
-    /** True: programs keep secrets in it, so it goes with all that is in it wherever the role is removed. Default false. */
+    /** True: programs keep secrets in it, so removing the role always deletes it with its content. Default false. */
     secret?: boolean
   }>
 
@@ -57,7 +59,7 @@ ${setOwnership(want, '"$path"')}`,
   },
 }
 
-/** A directory. Its content stays; anything else in its place fails the apply. @throws DeclarationError */
+/** A directory. Its content stays. The apply fails if anything else is at the path. @throws DeclarationError */
 export const directory = (path: string, options: DirectoryOptions = {}): Resource<DirectoryWant> => {
   checkPath('directory', path)
   const ownership = ownershipOf(`directory ${path}`, options, '0755')

@@ -16,24 +16,24 @@ import { pathProbe } from '../common/path-probe.ts'
 import { fixOwnership, judgeContent, replaceFile, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 
-/** What a file should be. Exactly one of `content` and `source`. Mode: default `'0644'`, of a secret `'0600'`. */
+/** Options of `file`. Set exactly one of `content` and `source`. Default mode: `'0644'`, or `'0600'` for a secret. */
 export type FileOptions = OwnershipOptions &
   Validation &
   Readonly<{
-    /** Bytes, or text that is written as UTF-8. Of a secret nothing is ever shown. */
+    /** Bytes, or text that is written as UTF-8. A secret is never shown. */
     content?: string | Uint8Array | Secret
-    /** A file on this computer, relative to the working directory; read when the resource is declared. */
+    /** A file on the controller, relative to the working directory. It is read when the resource is declared. */
     source?: string
-    /** True: the content is a secret, however it was given. Default false. */
+    /** True: treats the content as a secret, whatever its source. Default false. */
     sensitive?: boolean
   }>
 
-/** `sha256`: of what is not a secret, since a short secret can be guessed from it. */
+/** A secret has no `sha256`, because a short secret can be guessed from its hash. */
 export type FileWant = Ownership &
   Validation &
   Readonly<{ content: Uint8Array; sha256: string } | { content: Secret; sha256: undefined }>
 
-// Bytes up to which a file that differs is returned with the probe, so that the plan can show a diff.
+// The probe returns a differing file up to this many bytes, so that the plan can show a diff.
 const DIFF_LIMIT = 64 * 1024
 
 export const fileType: ResourceType<FileWant, PathState> = {

@@ -4,7 +4,7 @@ import type { Change } from '../../declare/resource.ts'
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject
 export type JsonObject = { readonly [key: string]: Json }
 
-// TypeScript does not know these yet. Source: https://tc39.es/proposal-json-parse-with-source/
+// TypeScript has no types for these yet. Source: https://tc39.es/proposal-json-parse-with-source/
 type Reviver = (key: string, value: unknown, context: { source?: string }) => unknown
 const json = JSON as unknown as {
   parse: (text: string, reviver: Reviver) => unknown
@@ -12,7 +12,7 @@ const json = JSON as unknown as {
   isRawJSON: (value: unknown) => boolean
 }
 
-/** Parses, but keeps each number as it is written where a JavaScript number could not: others own it. */
+/** Parses JSON and keeps the text of numbers that JavaScript would change, because they are foreign values. */
 export const parseExactly = (text: string): Json =>
   json.parse(text, (_, value, { source }) =>
     typeof value === 'number' && source !== undefined && String(value) !== source ? json.rawJSON(source) : value,
@@ -21,14 +21,14 @@ export const parseExactly = (text: string): Json =>
 export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !json.isRawJSON(value)
 
-/** @throws Error for text that is not a JSON object. An empty one has nothing to lose. */
+/** Empty text counts as `{}`. @throws Error for text that is not a JSON object. */
 export const objectIn = (text: string): JsonObject => {
   const value: JsonObject = JSON.parse(text.trim() || '{}')
   if (!isObject(value)) throw new TypeError(`its top level is ${Array.isArray(value) ? 'an array' : typeof value}`)
   return value
 }
 
-/** The target with the patch in it: objects are merged, all else is replaced, and null removes. Source: RFC 7396. */
+/** Applies a patch: objects are merged, other values are replaced, and null removes a key. Source: RFC 7396. */
 export const mergePatch = (target: Json | undefined, patch: Json): Json => {
   if (!isObject(patch)) return patch
   const base = isObject(target) ? target : {}
@@ -38,7 +38,7 @@ export const mergePatch = (target: Json | undefined, patch: Json): Json => {
   ) as Json
 }
 
-/** One patch that does what both do, or undefined where they contradict each other. */
+/** Combines two patches. Undefined: they conflict. */
 export const unitePatches = (one: Json, other: Json): Json | undefined => {
   if (!isObject(one) || !isObject(other)) return isDeepStrictEqual(one, other) ? one : undefined
   const entries: [string, Json][] = []
@@ -51,14 +51,14 @@ export const unitePatches = (one: Json, other: Json): Json | undefined => {
   return Object.fromEntries(entries)
 }
 
-/** A patch that takes out of `have` what `former` put there, as far as it is still so and `patch` does not speak of it. */
+/** A patch that removes `former`'s values from `have`, if they are unchanged and `patch` does not set them. */
 export const takenBack = (former: JsonObject, patch: JsonObject, have: JsonObject): JsonObject =>
   Object.fromEntries(
     Object.entries(former).flatMap(([key, value]): [string, Json][] => {
       const [now, next] = [own(have, key), own(patch, key)]
       if (isObject(value) && isObject(now) && (next === undefined || isObject(next))) {
         const inner = takenBack(value, next ?? {}, now)
-        // an object is gone with the last thing in it
+        // remove an object together with its last key
         const empty = next === undefined && Object.keys(mergePatch(now, inner) as JsonObject).length === 0
         return empty ? [[key, null]] : [[key, inner]]
       }
@@ -66,7 +66,7 @@ export const takenBack = (former: JsonObject, patch: JsonObject, have: JsonObjec
     }),
   )
 
-/** What the patch would change, leaf by leaf: `log-opts.max-size: (absent) → "50m"`. */
+/** The changes that the patch would make, one per leaf: `log-opts.max-size: (absent) → "50m"`. */
 export const patchChanges = (patch: JsonObject, have: JsonObject, at = ''): readonly Change[] =>
   Object.entries(patch).flatMap(([key, want]) => {
     const now = own(have, key)

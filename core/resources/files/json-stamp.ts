@@ -6,15 +6,15 @@ import type { Ownership } from '../common/ownership.ts'
 import { replaceFile } from '../common/replace.ts'
 import { type Json, type JsonObject, objectIn, takenBack, unitePatches } from './json-patch.ts'
 
-/** What says which keys of a file leave it. */
+/** Options that remove keys from the file. */
 export type JsonLeaving = Readonly<{
-  /** Keys whose objects leave with another key's value: `{ 'log-opts': 'log-driver' }`. */
+  /** Keys whose objects are removed when another key's value changes: `{ 'log-opts': 'log-driver' }`. */
   belongsTo?: Readonly<Record<string, string>>
-  /** A path on the host for a copy of `merge`, so that keys removed from it leave the file. Not for secrets. */
+  /** A path on the host for a copy of `merge`. Keys dropped from `merge` then leave the file. Not for secrets. */
   stamp?: string
 }>
 
-/** The patch, and with it what leaves the file. `former`: what Caravan last wrote into it. */
+/** Extends the patch with the keys to remove. `former`: the values that Caravan last wrote. */
 export const withLeaving = (
   patch: JsonObject,
   now: JsonObject,
@@ -29,7 +29,7 @@ export const withLeaving = (
   return unitePatches(patch, takenBack({ ...former, ...Object.fromEntries(orphans) }, patch, now)) as JsonObject
 }
 
-/** What the stamp says. Without one, or with one that cannot be read, all that is in the file is of others. */
+/** Parses the stamp. If it is missing or unreadable, all keys in the file count as foreign. */
 export const formerIn = (stamp: PathState): JsonObject => {
   try {
     return objectIn(String((stamp.kind === 'file' && stamp.content) || ''))

@@ -27,19 +27,19 @@ import {
 } from './json-patch.ts'
 import { formerIn, type JsonLeaving, keepStamp, withLeaving } from './json-stamp.ts'
 
-/** What a JSON file should hold. Mode: default `'0644'`, with a secret in it `'0600'`. */
+/** Options of `json`. Default mode: `'0644'`, or `'0600'` if the file holds a secret. */
 export type JsonOptions = OwnershipOptions &
   Validation &
   JsonLeaving &
   Readonly<{
-    /** Merged key by key; null removes a key. Values are hidden if one is a secret. Source: RFC 7396 */
+    /** Merged key by key, and null removes a key. All values are hidden if one is a secret. Source: RFC 7396 */
     merge: SecretJsonObject
   }>
 
 type SecretJson = Json | Secret | readonly SecretJson[] | SecretJsonObject
 type SecretJsonObject = { readonly [key: string]: SecretJson }
 
-/** `merge`: where it holds secrets it is one, as JSON. */
+/** If `merge` holds secrets, it is stored as one secret JSON text. */
 export type JsonWant = Ownership & Validation & JsonLeaving & Readonly<{ merge: JsonObject | Secret }>
 
 export type JsonHave =
@@ -47,7 +47,7 @@ export type JsonHave =
   | Readonly<{ kind: 'file'; state: Present; text: string; former: JsonObject }>
   | Readonly<{ kind: 'unfit'; problem: string; hint: string }>
 
-// Bytes of the file.
+// Size limit of the file in bytes.
 const LIMIT = 1024 * 1024
 
 export const jsonType: ResourceType<JsonWant, JsonHave> = {
@@ -100,7 +100,7 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
   sensitive: ({ merge }) => isSecret(merge),
 }
 
-/** A JSON file whose other keys belong to others, such as Docker's daemon.json. @throws DeclarationError */
+/** Keys in a JSON file that also has foreign keys, such as Docker's daemon.json. @throws DeclarationError */
 export const json = (path: string, options: JsonOptions): Resource<JsonWant> => {
   const resource = `json ${path}`
   checkFilePath('json', path)
@@ -131,7 +131,7 @@ const patchOf = (patch: JsonObject, secrets: readonly Secret[]): JsonObject | Se
 
 const patchIn = ({ merge }: JsonWant): JsonObject => (isSecret(merge) ? JSON.parse(merge.reveal()) : merge)
 
-/** No file is made for no keys. */
+/** An empty patch creates no file. */
 const isNeedless = (want: JsonWant, { kind }: JsonHave): boolean =>
   kind === 'absent' && Object.keys(patchIn(want)).length === 0
 
@@ -163,7 +163,7 @@ const haveOf = (state: PathState, stamp: PathState, want: JsonWant): JsonHave =>
     objectIn(text)
     return { kind: 'file', state, text, former: want.stamp === undefined ? {} : formerIn(stamp) }
   } catch (error) {
-    // the message quotes the text
+    // the parser's message quotes the text
     const reason = isSecret(want.merge) ? '' : `: ${(error as Error).message}`
     return unfit(`it does not hold a JSON object${reason}`, 'fix it by hand; Caravan does not discard its content')
   }
@@ -171,7 +171,7 @@ const haveOf = (state: PathState, stamp: PathState, want: JsonWant): JsonHave =>
 
 const unfit = (problem: string, hint: string): JsonHave => ({ kind: 'unfit', problem, hint })
 
-// The new content is right too: a fragment that runs again finds its own work.
+// Also accepts the new content, so that the fragment can run twice.
 const unlessChanged = (path: string, observed: string | undefined, next: string): string => `
 path=${quote(path)} now=absent
 if [ ! -L "$path" ] && [ -f "$path" ]; then

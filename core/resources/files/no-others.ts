@@ -4,7 +4,7 @@ import { quote } from '../../remote/shell.ts'
 import { checkPath } from '../common/declared.ts'
 import { type PreconditionOptions, precondition } from '../run/precondition.ts'
 
-/** The var `keep` of a role: what others wrote for its program, and what is right all the same. */
+/** A role's var `keep`: foreign files for its program that the user accepts. */
 export const keptFiles = z
   .array(z.string().regex(/^[A-Za-z0-9_.@+-]+$/, 'must be the name of a file, without its directory'))
   .default([])
@@ -12,13 +12,13 @@ export const keptFiles = z
     description: 'Foreign files to keep in its configuration directory or unit drop-ins, such as override.conf',
   })
 
-/** Who reads a directory, and whose files may stand in it. */
+/** The program that reads a directory, and the files that are allowed there. */
 export type NoOthersOptions = Readonly<{
-  /** The role of the program; its var `keep` lets files stay. */
+  /** The program's role. Its var `keep` allows foreign files. */
   role: string
-  /** How the names of the files end that the program reads, such as `['.hcl', '.json']`. */
+  /** The suffixes of the files that the program reads, such as `['.hcl', '.json']`. */
   endings: readonly string[]
-  /** Paths of the files that roles put there, and of those that stay. */
+  /** Paths of the files that roles write, and of kept foreign files. */
   except: readonly string[]
 }>
 

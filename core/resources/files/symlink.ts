@@ -5,12 +5,12 @@ import { lookAt, NO_CONTENT, type PathState, parseLook, stillIs, unexpectedOutpu
 import { type OwnershipOptions, ownershipChanges } from '../common/ownership.ts'
 import { beginReplace, endReplace } from '../common/replace.ts'
 
-/** Who owns the link itself. A link has no mode. */
+/** The ownership of the link itself. A link has no mode. */
 export type SymlinkOptions = Pick<OwnershipOptions, 'owner' | 'group'>
 
 export type SymlinkWant = Readonly<{ target: string; owner: string; group: string }>
 
-/** `target`: bytes as they stand in the link, read as UTF-8; undefined for what is not a link. */
+/** `target`: the link's bytes, read as UTF-8. Undefined: the path is not a link. */
 export type SymlinkHave = Readonly<{ state: PathState; target: string | undefined }>
 
 // Bytes. Source: path_resolution(7), PATH_MAX with its NUL

@@ -9,28 +9,28 @@ export type HttpRequest = Readonly<{
   path: string
   /** Plain JSON, which may hold a `Secret` in place of any text. */
   body?: unknown
-  /** Of a change: nothing is done if the answer to `observe` holds this text by now, where it would make a second one. */
+  /** For a change: skip it if the `observe` response now contains this text. This prevents a duplicate. */
   unless?: string
-  /** Of a change: nothing is done if that answer does not hold this text any more, where it would be refused. */
+  /** For a change: skip it if the `observe` response no longer contains this text. The API would reject it. */
   still?: string
 }>
 
 export type HttpAccess = Readonly<{
   /** Scheme, host and port on the host's loopback, such as `https://127.0.0.1:8501`. */
   url: string
-  /** Proves who asks. It never stands in an argument or the environment of a program. */
+  /** Authenticates the request. It never appears in a program's arguments or environment. */
   token?: Secret
-  /** A file on the host whose first line is the token, where the host has one of its own. */
+  /** A file on the host whose first line is the token, for hosts that have their own token. */
   tokenFile?: string
   /** The header that carries the token, such as `X-Nomad-Token`. Default: `Authorization`, as a bearer. */
   tokenHeader?: string
-  /** Whose password the token is, where the API wants HTTP's basic authentication. */
+  /** The user for HTTP basic authentication. The token is then the password. */
   user?: string
-  /** A file on the host with the CA that signed the API's certificate. Default: those that the host trusts. */
+  /** A file on the host with the CA that signed the API's certificate. Default: the CAs that the host trusts. */
   ca?: string
 }>
 
-/** Of an API that gave this status and text instead of an answer; see `ask` for what is not a status of HTTP. */
+/** The `Unknown` for a failed request. See `ASK` for the statuses 0 and 127, which are not from HTTP. */
 export const noAnswer = (status: number, text = ''): Unknown => {
   if (status === 127) return new Unknown('curl is not installed on the host')
   if (status === 0) return new Unknown('its API does not answer')

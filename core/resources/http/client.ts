@@ -13,18 +13,19 @@ connect-timeout = 3`
 const SEPARATOR = '\x1e'
 
 /**
- * How a script asks an API on its host: functions of `sh`. `accessOf` says which API, and who asks.
+ * Shell functions that call an API on the host. `accessOf` sets the API and the credentials.
  *
- * - `ask PATH [METHOD [JSON]]` sets `answer` and `code`: the status, 000 where nothing came, or 127 without curl. An API
- *   that refuses or hangs, or takes 3 s to fail, is not asked again; a loop that waits for it sets `down=` first.
- * - `prefetch PATH…` gets the answers for the next calls of `ask`, in that order, with one curl and one connection.
- *   If one is slow or does not come, it keeps none, and `ask` asks by itself.
- * - `report` gives it to `answersIn`; `said` prints the answer in one line, and `refused` the question too.
- * - `field NAME [COUNT]` prints the first text or number of that name, or so many: for what a script must know to go on.
- *   The products here write JSON without white space.
+ * - `ask PATH [METHOD [JSON]]` sets `answer` and `code`: the HTTP status, 000 without a response, or 127 without curl.
+ *   An API that refuses the connection, hangs, or takes 3 s to fail is not called again. A wait loop sets `down=`
+ *   first.
+ * - `prefetch PATH…` fetches the responses for the next `ask` calls, in that order, with one curl and one connection.
+ *   If a response is slow or missing, it keeps none, and `ask` sends its own requests.
+ * - `report` prints the response for `answersIn`. `said` prints it on one line, and `refused` adds the request.
+ * - `field NAME [COUNT]` prints the first string or number with that name, or the first COUNT, for use in the script.
+ *   It relies on these products writing JSON without white space.
  *
- * `$through` may be a command that runs another one elsewhere. No secret is an argument: curl reads its configuration from
- * stdin, and the body from descriptor 3. In dash these are pipes, so that nothing is written to a disk.
+ * `$through` may be a wrapper command that runs curl elsewhere. No secret is an argument: curl reads its configuration
+ * from stdin and the body from descriptor 3. In dash these are pipes, so nothing is written to disk.
  * Source: curl(1), "--config" and "--write-out"
  */
 export const ASK = `
@@ -99,17 +100,17 @@ field() {
 `
 
 export type Answer = Readonly<{
-  /** The question: method and path. */
+  /** The request's method and path. */
   asked: string
   status: number
   text: string
 }>
 
-/** All that `report` gave, in its order. @throws ProbeError */
+/** Parses the output of all `report` calls, in order. @throws ProbeError */
 export const answersIn = (type: string, output: string): readonly Answer[] => {
   const answers = output.split('\0')
   const rest = answers.pop() ?? ''
-  // of JSON nothing is shown: it may hold tokens
+  // JSON is never shown, because it may contain tokens
   const odd = (text: string): never => unexpectedOutput(type, text.replace(/[[{].*/s, '…'))
   if (rest.trim() !== '') return odd(rest)
   return answers.map((answer) => {
@@ -118,7 +119,7 @@ export const answersIn = (type: string, output: string): readonly Answer[] => {
   })
 }
 
-/** Sets which API is asked from here on, and who asks. With a token the text is secret. */
+/** Sets the API and the credentials for later calls. With a token, the returned text is secret. */
 export const accessOf = (access: HttpAccess): string => {
   const { url, ca, token, tokenFile, tokenHeader = 'Authorization' } = access
   const lines = [
@@ -134,8 +135,9 @@ access="$access\${nl}header = \\"${tokenHeader}: $own\\""
 }
 
 /**
- * A script of `sh` that may ask an API on the host's loopback: `api PATH [METHOD [JSON]]` prints the answer, and fails with
- * the reason unless it is one of success; `download PATH` does so with one that is long, or no text. People see `name` in its place, since it may hold a token.
+ * A shell script that can call an API on the host's loopback. `api PATH [METHOD [JSON]]` prints the response, or fails
+ * with the reason if the status is not 2xx. `download PATH` does the same for a long or binary response.
+ * Output shows `name` instead of the script, because the script may contain a token.
  * @throws DeclarationError
  */
 export const withApi = (name: string, access: HttpAccess, script: string): Secret => {
@@ -163,5 +165,5 @@ const tokenText = ({ tokenHeader, user }: HttpAccess, token: Secret): string => 
   return tokenHeader === undefined ? `Bearer ${text}` : text
 }
 
-// Source: curl(1), "--config": quoted values know \\ and \"
+// Source: curl(1), "--config": quoted values support \\ and \"
 const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&')

@@ -12,26 +12,26 @@ import { type Answer, ASK, accessOf, answersIn } from './client.ts'
 
 export type HttpPredicate = (body: Json) => boolean
 
-/** What makes it so; a function where that depends on what there is. `undefined`: that is not known. */
+/** The request that makes the change, or a function of the observed state. `undefined`: the state is unknown. */
 export type HttpApply = HttpRequest | ((have: HttpHave | undefined) => HttpRequest)
 
-/** A thing behind an HTTP API that listens on the host's loopback. */
+/** An object behind an HTTP API on the host's loopback. */
 export type HttpOptions = HttpAccess &
   Readonly<{
-    /** What is asked in every probe: a path, such as `/v1/acl/policy/name/dns`, or a request that only reads. */
+    /** The request of every probe: a path, such as `/v1/acl/policy/name/dns`, or a read-only request. */
     observe: string | HttpRequest
-    /** Finds it where the answer is a list of many; undefined: it does not exist. */
+    /** Finds the object if the response is a list. Returns undefined if the object does not exist. */
     find?: (body: Json) => unknown
     /**
-     * The part of the answer that must be so: objects key by key, `null` where there must be no such key, all else
-     * equal; text may be a `Secret`. Keys that are not named are ignored. A predicate may stand for any value, or
-     * for the whole.
+     * The required part of the response. Objects are compared key by key, and keys that are not named are ignored.
+     * `null` requires that a key is absent. All other values must be equal, and text may be a `Secret`. A predicate may
+     * replace any value, or the whole.
      */
     want: unknown | HttpPredicate
-    /** Statuses that say that it does not exist; an answer of `null` says so too. Default `[404]`. */
+    /** Statuses that mean the object does not exist. A `null` response means the same. Default `[404]`. */
     absent?: readonly number[]
     apply: HttpApply
-    /** How long `apply` may take. Default `'60s'`. */
+    /** The timeout of `apply`. Default `'60s'`. */
     within?: `${number}s`
   }>
 
@@ -86,8 +86,9 @@ case $code in 2??${request.method === 'DELETE' ? ' | 404' : ''}) ;; *) refused >
 }
 
 /**
- * A thing behind an HTTP API on the host's loopback, such as a policy. `apply` must be safe to repeat.
- * Without an answer it cannot be observed: an error, unless an earlier change explains it. @throws DeclarationError
+ * An object behind an HTTP API on the host's loopback, such as a policy. `apply` must be safe to repeat.
+ * An API that does not respond is an error, unless an earlier change explains it.
+ * @throws DeclarationError
  */
 export const http = (name: string, options: HttpOptions): Resource<HttpWant> => {
   const resource = `http ${name}`
@@ -113,7 +114,7 @@ const questionOf = (want: HttpWant): string => `${accessOf(want)}ask ${wordsOf(w
 
 const isPlainGet = ({ observe: { method = 'GET', body } }: HttpWant): boolean => method === 'GET' && body === undefined
 
-/** Each request once, because several resources may read one list. Those that can share a curl are grouped. */
+/** Removes duplicate requests, since several resources may read one list. Groups those that can share a curl. */
 const byAccess = (all: readonly Resource<HttpWant>[]): readonly (readonly HttpWant[])[] => {
   const distinct = new Map(all.map(({ want }) => [questionOf(want), want])).values()
   return [...Map.groupBy(distinct, (want) => (isPlainGet(want) ? accessOf(want) : want)).values()]
@@ -134,7 +135,7 @@ const haveOf = ({ absent, find = (body) => body }: HttpWant, { status, text }: A
     const body = text === '' ? null : find(JSON.parse(text))
     return body === null || body === undefined ? { kind: 'absent' } : { kind: 'present', body: body as Json }
   } catch {
-    // one that was cut off may hold tokens
+    // truncated JSON may contain tokens
     const shown = /^\s*[[{]/.test(text) ? 'it is cut off' : text.slice(0, 300)
     return { kind: 'unfit', problem: `its answer is not JSON: ${shown}` }
   }
@@ -149,7 +150,7 @@ const bodyChanges = (want: unknown, body: Json): readonly Change[] => {
   return [{ property: 'answer', from: JSON.stringify(body), to: JSON.stringify(plain) }]
 }
 
-// What a predicate accepts is as wanted.
+// A value that a predicate accepts counts as the wanted value.
 const judged = (want: unknown, have: Json | undefined): Json => {
   if (typeof want === 'function') return want(have) ? (have ?? null) : 'as declared'
   if (!isObject(want)) return want as Json

@@ -10,22 +10,22 @@ export type KernelModuleWant = Readonly<Record<never, never>>
 export type KernelModuleHave = Readonly<{
   loaded: boolean
   persisted: boolean
-  /** File and line of modprobe.d by which a boot does not load it. */
+  /** The modprobe.d file and line that keep the module from loading at boot. */
   denied?: readonly [file: string, line: string]
-  /** modprobe finds no such module for the kernel that runs. */
+  /** modprobe finds no such module for the running kernel. */
   unknown?: true
 }>
 
 // Source: modules-load.d(5)
 const fileOf = (name: string): string => `/etc/modules-load.d/caravan-${name}.conf`
 
-// Both spellings are one module; the kernel's own has underscores.
+// Both spellings name the same module. The kernel uses underscores.
 const kernelName = (name: string): string => name.replaceAll('-', '_')
 
 export const kernelModuleType: ResourceType<KernelModuleWant, KernelModuleHave> = {
   name: 'kernelModule',
   identity: (name) => pathIdentity(fileOf(name)),
-  // what is built in has a directory in /sys/module only when it has parameters
+  // a built-in module has a directory in /sys/module only if it has parameters
   probe: (all) => `
 missing=
 for name in ${all.map(({ id }) => id).join(' ')}; do

@@ -9,18 +9,19 @@ import { ruleChange } from '../common/rule-change.ts'
 
 export type NftTableWant = Readonly<{ content: string }>
 
-/** Both as this host's nft writes them. `refused`: why it does not take what is wanted. */
+/** Live and wanted rules as this host's nft prints them. `refused`: why nft rejects the wanted rules. */
 export type NftTableHave = Readonly<{ live: string | undefined } & ({ wanted: string } | { refused: string })>
 
-// as Debian and Ubuntu have it; other programs have the name too
+// The path on Debian and Ubuntu. Other programs are also named nft.
 export const NFT = '/usr/sbin/nft'
 
-// without what packets have counted since
+// -s omits the packet counters
 const list = (id: string): string => `timeout 10 ${NFT} -s list table ${id}`
 
 /**
- * nft writes rules in its own words, which differ between versions. So what is wanted is loaded too, in a network of
- * its own that is gone at once, and the host's words are compared. Source: nft(8), unshare(1)
+ * nft prints rules in its own format, which differs between versions. So the probe loads the wanted rules into a
+ * temporary network namespace, and the two listings are compared.
+ * Source: nft(8), unshare(1)
  */
 const observe = ({ id, want }: Resource<NftTableWant>): string => `
 live=$(${list(id)} 2>/dev/null | base64 -w 0)
@@ -54,9 +55,9 @@ ${printBytes(Buffer.from(want.content))}} | timeout 30 ${NFT} -f -`,
 }
 
 /**
- * A table of nftables as it works now, such as `nftTable('inet web', { content })`; what loads it at boot is a `file` and a
- * `service`. `content` is for `nft -f`, replaces the whole table, and names no other one: `table inet web`, then
- * `delete table inet web`, then the table. All of it happens at once. A rule that was added or removed by hand is drift.
+ * A live nftables table, such as `nftTable('inet web', { content })`. To load it at boot, add a `file` and a `service`.
+ * `content` is input for `nft -f`. It must replace the whole table and name no other table: `table inet web`, then
+ * `delete table inet web`, then the table. The change is atomic. A rule added or removed by hand is drift.
  * @throws DeclarationError
  */
 export const nftTable = (id: string, { content }: NftTableWant): Resource<NftTableWant> => {

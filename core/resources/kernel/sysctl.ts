@@ -10,24 +10,24 @@ import { beginReplace, endReplace, failWith } from '../common/replace.ts'
 
 /** How a kernel setting is compared. */
 export type SysctlOptions = Readonly<{
-  /** True: a greater value is right too, and is never lowered. Whole numbers only. Default false. */
+  /** True: a greater value is accepted and never lowered. Whole numbers only. Default false. */
   atLeast?: boolean
 }>
 
 export type SysctlWant = Readonly<{ value: string; atLeast: boolean }>
 
-/** Undefined: the kernel has no such key; there is no file of ours, or no value in it. */
+/** Undefined `live`: the kernel has no such key. Undefined `persisted`: our file or its value is missing. */
 export type SysctlHave = Readonly<{
   live: string | undefined
   persisted: string | undefined
-  /** What a boot makes of it in the end, where a file that is read after ours says so. */
+  /** The final value at boot, if a file that is read after ours sets it. */
   overruled?: Readonly<{ by: string; value: string }>
 }>
 
 // Source: proc(5), /proc/sys
 const liveOf = (key: string): string => `/proc/sys/${key.replaceAll('.', '/')}`
 
-// One file a key, so that each has one owner. Source: sysctl.d(5)
+// One file per key, so that each file has one owner. Source: sysctl.d(5)
 const fileOf = (key: string): string => `/etc/sysctl.d/${OUR_DROP_IN}-${key}.conf`
 
 export const sysctlType: ResourceType<SysctlWant, SysctlHave> = {
@@ -62,7 +62,7 @@ later=$(${readLater(
       )
     return [
       ...difference('live', want, live, want.value),
-      // at boot our file would lower what is greater now
+      // persist a greater live value, or our file would lower it at boot
       ...difference('persisted', want, persisted, isEnough(want, live) && live !== undefined ? live : want.value),
     ]
   },
@@ -76,7 +76,11 @@ later=$(${readLater(
   inputs: (key) => [fileOf(key)],
 }
 
-/** A kernel setting, kept in `/etc/sysctl.d/90-caravan-KEY.conf`. An unknown key differs. @throws DeclarationError */
+/**
+ * A kernel setting, persisted in `/etc/sysctl.d/90-caravan-KEY.conf`.
+ * An unknown key is an error, unless an earlier change may provide it.
+ * @throws DeclarationError
+ */
 export const sysctl = (key: string, value: string | number, options: SysctlOptions = {}): Resource<SysctlWant> => {
   const resource = `sysctl ${key}`
   if (!/^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)+$/.test(key))

@@ -23,9 +23,9 @@ export type MountOptions = Readonly<{
   fsType: string
   /** Such as `['discard', 'nofail', 'x-systemd.before=nomad.service']`. With `noauto` it is not mounted now. */
   options: readonly string[]
-  /** 1: dump(8) saves it. Default 0. */
+  /** 1: dump(8) backs up the file system. Default 0. */
   dump?: 0 | 1
-  /** When fsck(8) checks it at boot: 2 for what is not the root; 0: never. Default 0. */
+  /** The fsck(8) order at boot: 2 for file systems other than root, 0 for no check. Default 0. */
   pass?: 0 | 1 | 2
 }>
 
@@ -33,15 +33,15 @@ export type MountWant = Readonly<{ fields: readonly string[] }>
 
 export type MountHave = Readonly<{
   lines: readonly string[]
-  /** What is mounted there now, on top. */
+  /** The topmost mount at the path. */
   mounted: Mounted | undefined
-  /** `MAJOR:MINOR` of the wanted source, where that is a device. */
+  /** `MAJOR:MINOR` of the wanted source, if it is a device. */
   device: string | undefined
-  /** Whether the path shows the wanted source, where that is a directory. */
+  /** Whether the path shows the wanted source, if that is a directory. */
   same: boolean
-  /** True: the wanted source is a path at which there is nothing. */
+  /** True: the wanted source is a path that does not exist. */
   noSource?: true
-  /** What at the path keeps it from being mounted. */
+  /** Why nothing can be mounted at the path. */
   hindrance?: string
 }>
 
@@ -91,7 +91,7 @@ ${all.map(lookAtMount).join('\n')}`,
     const has = (property: string) => Unknown.is(have) || changes.some((change) => change.property === property)
     return mountScript({ ...want, write: has('fstab'), remount: has('options') })
   },
-  // a bind mount shows what the path of its source leads to
+  // a bind mount follows symbolic links in its source path
   writes: (id, want) => [
     { path: '/etc/fstab', becomes: 'a file' },
     { path: id, becomes: 'a mount', parents: true },
@@ -158,7 +158,7 @@ const parseLook = (line = ''): Pick<MountHave, 'device' | 'same' | 'noSource' | 
   return { device, same: same === '1', ...(exists === '0' && { noSource: true }), ...(hindrance && { hindrance }) }
 }
 
-// What udev names by its hardware no run can bring. Source: udev's 60-persistent-storage.rules
+// No run can create a device that udev names after its hardware. Source: udev's 60-persistent-storage.rules
 const refuseMissing = ({ fields: [source = ''] }: MountWant, { noSource }: MountHave, plan: PlanSoFar): void => {
   if (noSource && /^\/dev\/disk\/by-id\/(?!dm-|lvm-|md-)/.test(source))
     throw new ProbeError(`there is no ${source}: attach the volume to this host`)
@@ -174,7 +174,7 @@ const optionsOf = ({ fields }: MountWant): readonly string[] => fields[3]?.split
 
 const isBind = (want: MountWant): boolean => optionsOf(want).some((option) => option === 'bind' || option === 'rbind')
 
-// Of a bind mount the kernel shows the device that holds the directory, so the directories themselves are compared.
+// For a bind mount the kernel reports only the underlying device, so the directories themselves are compared.
 const isSource = (want: MountWant, have: MountHave, mounted: Mounted): boolean => {
   const [source, , fsType] = want.fields
   if (isBind(want)) return have.same
@@ -190,7 +190,7 @@ const lineChange = ({ fields }: MountWant, { lines: [line] }: MountHave): readon
   return same ? [] : [{ property: 'fstab', from: line, to }]
 }
 
-// Those that the kernel shows as they are written. Source: mount(8), filesystem-independent mount options
+// Options that the kernel reports as written. Source: mount(8), filesystem-independent mount options
 const SHOWN = 'ro rw nosuid nodev noexec noatime nodiratime'.split(' ')
 
 const mountedChange = (want: MountWant, { mounted }: MountHave): readonly Change[] => {

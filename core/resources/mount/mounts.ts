@@ -1,27 +1,25 @@
 import { escapeField } from '../../remote/shell.ts'
 
-/** A line of fstab. One that begins with # would be a comment. */
+/** An fstab line. A leading # is escaped, because it would start a comment. */
 export const fstabLine = (fields: readonly string[]): string => fields.map(escapeField).join(' ').replace(/^#/, '\\043')
 
-/** The text of an escaped field. */
 export const unescapeField = (field: string): string => {
   const bytes = Buffer.from(field).toString('latin1')
   const plain = bytes.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8) & 0xff))
   return Buffer.from(plain, 'latin1').toString()
 }
 
-/** One mount, as mountinfo has it. */
 export type Mounted = Readonly<{
   /** `MAJOR:MINOR`. */
   device: string
   target: string
   source: string
   fsType: string
-  /** Of the mount and of the file system, such as `rw`, `nodev` and `errors=remount-ro`. */
+  /** Options of both the mount and the file system, such as `rw`, `nodev` and `errors=remount-ro`. */
   options: readonly string[]
 }>
 
-/** Understands one line of mountinfo; undefined for what is not one. Source: proc_pid_mountinfo(5) */
+/** Undefined for a malformed line. Source: proc_pid_mountinfo(5) */
 export const parseMountinfo = (line: string): Mounted | undefined => {
   const [before = '', after, ...more] = line.split(' - ')
   const [, , device, , target, own] = before.split(' ')

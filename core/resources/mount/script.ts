@@ -8,10 +8,10 @@ export type MountWork = Readonly<{
   remount: boolean
 }>
 
-/** Whether it is mounted now, or only when somebody asks for it. */
+/** Whether to mount now. `noauto` mounts only on request. */
 export const isNow = ([, , , options = '']: readonly string[]): boolean => !options.split(',').includes('noauto')
 
-/** `hindrance PATH now|later` sets `why`: what at the path keeps a file system from being mounted there. */
+/** `hindrance PATH now|later` sets `why` to the reason that nothing can be mounted at the path. */
 export const HINDRANCE = `
 hindrance() {
   why=
@@ -23,7 +23,7 @@ hindrance() {
   fi
 }`
 
-/** A fragment that mounts first, and only then writes the line: one that does not work would stop the next boot. */
+/** Mounts first and writes the fstab line afterwards, because a broken line would stop the next boot. */
 export const mountScript = ({ fields, write, remount }: MountWork): string => {
   const [source = '', path = '', fsType = '', options = ''] = fields
   return `
@@ -52,7 +52,7 @@ if ! is_mounted; then
   fi
 fi`
 
-// The line is found on the host and not in what was observed: another mount may have changed the file before.
+// Locates the line on the host at apply time, because another mount may have changed the file since the probe.
 const writeLine = (target: string, line: string): string => `
 ${beginReplace('/etc/fstab')}
 if [ -L "$path" ] || [ -p "$path" ]; then ${failWith('/etc/fstab is not a regular file')}; fi

@@ -3,11 +3,11 @@ import { failWith } from '../common/replace.ts'
 
 const NAME = '60-caravan.yaml'
 
-/** Where ours are kept; the same name in /run/netplan takes its place until the next boot. Source: netplan-generate(8) */
+/** Our settings. The same name in /run/netplan overrides it until the next boot. Source: netplan-generate(8) */
 export const FILE = `/etc/netplan/${NAME}`
 const TRIED = `/run/netplan/${NAME}`
 
-// Who configures an interface is what networkd says: netplan may match it by its MAC address, and name it otherwise.
+// Ask networkd which file configures an interface: netplan may match it by MAC address under another name.
 const FUNCTIONS = `
 name_of() {
   made=$(timeout 10 networkctl --no-pager --lines=0 status "$1" 2>/dev/null | sed -n 's/^ *Network File: //p')
@@ -15,7 +15,7 @@ name_of() {
 }
 live() { timeout 10 resolvectl dns "$1" 2>/dev/null | tr -s '\\n ' ' ' | sed 's/^[^)]*): *//'; }`
 
-/** A read-only fragment that prints a line for each thing that `NetplanHave` has. */
+/** A read-only fragment that prints the values of `NetplanHave`, one per line. */
 export const look = (networkInterface: string): string => `${FUNCTIONS}
 name=$(name_of ${networkInterface})
 [ -z "$name" ] || echo "name $name"
@@ -30,15 +30,16 @@ if [ -n "$name" ]; then
   done
 fi`
 
-/** Saves the configuration of networkd, and the addresses and routes by which we came in. */
+/** Saves networkd's configuration, and the addresses and routes that our connection uses. */
 export const save = (networkInterface: string): string => `
 cp -p /run/systemd/network/10-netplan-*.network .
 ip -4 address save dev ${networkInterface} >addresses
 ip -4 route save dev ${networkInterface} >routes`
 
 /**
- * Only a restart helps where networkd (252) does not get ready any more. Where its configuration was wrong already, since
- * somebody edited a file, the addresses of before let us in. Source: ip-address(8), ip-route(8)
+ * Only a restart helps if networkd (252) no longer becomes ready. A manual edit may already have broken the saved
+ * configuration. The saved addresses then restore our access.
+ * Source: ip-address(8), ip-route(8)
  */
 export const RESTORE = `
 rm -f ${TRIED}
@@ -48,7 +49,7 @@ sleep 3
 ip address restore <addresses
 ip route restore <routes`
 
-/** What was tried is there after the next boot too; a file that says nothing is none. */
+/** Makes the tested file permanent. If it has no settings, our file is removed. */
 export const KEEP = `
 if grep -q ethernets ${TRIED}; then
   cp -p ${TRIED} /etc/netplan/.${NAME}.caravan
@@ -56,7 +57,7 @@ if grep -q ethernets ${TRIED}; then
 else rm -f ${FILE}; fi
 rm ${TRIED}`
 
-/** What netplan would make of all its files, in the directory `$root`, and whether that differs in more than name servers. */
+/** Generates netplan's output in `$root`. Fails if it differs from the live one in more than name servers. */
 const tried = (generate: string, nameservers: readonly string[]): string => `
 mkdir -p $root/lib/netplan $root/etc/netplan $root/run/netplan $root/used
 for part in lib etc run; do
@@ -77,7 +78,10 @@ diff -r -I '^DNS=' $root/used $root/run/systemd/network || {
   exit 1
 }`
 
-/** That alone. The program behind `netplan generate` writes into `$root` only. Source: netplan_cli/cli/commands/generate.py of netplan */
+/**
+ * Runs only the trial. The program behind `netplan generate` writes only into `$root`.
+ * Source: netplan_cli/cli/commands/generate.py of netplan
+ */
 export const judgeNetplan = (networkInterface: string, nameservers: readonly string[]): string => `${FUNCTIONS}
 name=$(name_of ${networkInterface})
 generate=$(ls /usr/libexec/netplan/generate /lib/netplan/generate 2>/dev/null | head -n 1)
@@ -86,8 +90,8 @@ root=$CARAVAN_RUN_DIRECTORY/netplan
 ${tried('"$generate"', nameservers)}`
 
 /**
- * All files of netplan are tried in a directory first. What it makes of them may differ from what is in use by name servers
- * alone: else somebody edited a file and never applied it, and it would take effect with ours.
+ * Tries all netplan files in a scratch directory first. Only name servers may differ from the live configuration. Any
+ * other difference is an edit that was never applied, and it would take effect with ours.
  */
 export const applyNetplan = (networkInterface: string, nameservers: readonly string[]): string => `${FUNCTIONS}
 name=$(name_of ${networkInterface})
@@ -105,7 +109,7 @@ cat $root$made >$made
 networkctl reload
 ${nameservers.length === 0 ? '' : waitFor(networkInterface, nameservers)}`
 
-// networkd configures the interface anew, and then notifies systemd-resolved
+// networkd reconfigures the interface, and then notifies systemd-resolved
 const waitFor = (networkInterface: string, nameservers: readonly string[]): string => `
 tries=0
 until case "$(live ${networkInterface}) " in ${quote(`${nameservers.join(' ')} `)}*) ;; *) false ;; esac; do

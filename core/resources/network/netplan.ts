@@ -6,22 +6,22 @@ import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { applyNetplan, FILE, judgeNetplan, KEEP, look, RESTORE, save } from './netplan-script.ts'
 
-/** What netplan should say of an interface. */
+/** The netplan settings of an interface. */
 export type NetplanOptions = Readonly<{
-  /** IPv4 addresses, which are asked before all others; none: the file that names them goes. */
+  /** IPv4 addresses, queried before all other name servers. An empty list removes our file. */
   nameservers: readonly string[]
 }>
 
 export type NetplanHave = Readonly<{
-  /** The name that the interface has in the files of netplan; undefined: netplan does not configure it. */
+  /** The interface's name in the netplan files. Undefined: netplan does not configure it. */
   name: string | undefined
-  /** What our own file says, of what name; undefined: there is none. */
+  /** The interface name and name servers in our file. Undefined: there is no such file. */
   own: Readonly<{ name: string; nameservers: readonly string[] }> | undefined
-  /** Those of all files of netplan, in the order that they take effect with the next boot. */
+  /** The name servers of all netplan files, in their order after the next boot. */
   boot: readonly string[]
-  /** Those that are asked now. */
+  /** The name servers in use now. */
   live: readonly string[]
-  /** Other files that name one of them. */
+  /** Other files that list one of the `boot` name servers. */
   others: readonly (readonly [nameserver: string, path: string])[]
 }>
 
@@ -29,7 +29,7 @@ export const netplanType: ResourceType<NetplanOptions, NetplanHave> = {
   name: 'netplan',
   identity: () => pathIdentity(FILE),
   probe: (all) => all.map(({ id }) => look(id)).join('\n'),
-  // it has one owner, as its file has
+  // the file has one owner, so there is only one resource
   parse: (output) => [parseLook(output.split('\n').filter((line) => line !== ''))],
   diff: ({ nameservers }, have) => {
     const { name, own, live } = have
@@ -49,7 +49,7 @@ export const netplanType: ResourceType<NetplanOptions, NetplanHave> = {
   apply: ({ id, want }) => applyNetplan(id, want.nameservers),
 }
 
-/** Name servers of an interface, set by netplan. Undone if it cuts off the host. @throws DeclarationError */
+/** An interface's name servers, set through netplan. Undone if it cuts off the host. @throws DeclarationError */
 export const netplan = (networkInterface: string, { nameservers }: NetplanOptions): Resource<NetplanOptions> => {
   const resource = `netplan ${networkInterface}`
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,14}$/.test(networkInterface))
@@ -71,9 +71,9 @@ const isFirst = (wanted: readonly string[], all: readonly string[]): boolean =>
   isDeepStrictEqual(all.slice(0, wanted.length), wanted)
 
 /**
- * Netplan puts the servers of one file after those of the files before it, and nothing takes them away again. Ours must
- * not be the first file: netplan then matches by the name too, and an interface that `set-name` names may lose its name.
- * Source: netplan-generate(8), "Handling multiple files"; tried with 0.106 and 1.1
+ * netplan appends each file's servers to those of earlier files, and no file can remove them. Our file must not be the
+ * first: netplan then also matches by name, and an interface named by `set-name` may lose its name.
+ * Source: netplan-generate(8), "Handling multiple files"; tested with 0.106 and 1.1
  */
 const refuseOthers = (nameservers: readonly string[], { own, boot, others }: NetplanHave): void => {
   const before = boot.filter(isIPv4)

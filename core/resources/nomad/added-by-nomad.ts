@@ -2,14 +2,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { changedFields, type JobDiff, type PartDiff } from './nomad-diff.ts'
 
 /**
- * The diff of a job without what a newer Nomad adds by itself.
+ * A job's diff without the changes that a newer Nomad adds by itself.
  * @param again the diff of the running job if it were submitted unchanged
- * @param hcl the declared job, where the submitted text is unknown
+ * @param hcl the declared job, if the submitted text is unknown
  */
 export const declaredDiff = (diff: JobDiff, again: JobDiff, hcl: string | undefined): JobDiff => {
   if (diff.Type !== 'Edited') return diff
   const left = { ...without(diff, again, hcl), TaskGroups: named(diff.TaskGroups, again.TaskGroups, hcl) }
-  // Nomad may say that a job differs, and not where
+  // Nomad may report a difference without any details
   return isEmpty(left) && !isEmpty(diff) ? { Type: 'None' } : left
 }
 
@@ -30,7 +30,7 @@ const blockWithout = (block: PartDiff, own: Parts, hcl: string | undefined): rea
   const rivals = (own ?? []).filter(({ Name }) => Name === block.Name)
   const isOwn = rivals.some((rival) => isDeepStrictEqual(bare(rival), bare(block)))
   if (!isNeeded(block) && (isOwn || isImplied(block, hcl))) return []
-  // a block that is new, or gone, is one change as a whole
+  // an added or deleted block counts as one change
   if (block.Type !== 'Edited') return [block]
   const rival = rivals.find((one) => nameOf(one) === nameOf(block))
   const left = without(block, rival, hcl)
@@ -38,13 +38,13 @@ const blockWithout = (block: PartDiff, own: Parts, hcl: string | undefined): rea
 }
 
 /**
- * An identity of a task for Consul or Vault. Nomad adds it for a block `consul` or `vault`, but from 1.10 on a task that was
- * submitted before reads nothing without it, so it has to be submitted again. Those of services have `service_` in their name.
+ * A task's identity for Consul or Vault. Nomad adds it for a `consul` or `vault` block. From 1.10 on, an older task can
+ * read nothing without it, so the job must be submitted again. Service identities have `service_` in their name.
  */
 const isNeeded = (block: PartDiff): boolean =>
   block.Name === 'Identity' && block.Type === 'Added' && /^(consul|vault)_/.test(nameOf(block))
 
-/** Of groups and tasks, which have names. */
+/** Like `without`, for groups and tasks, which are matched by name. */
 const named = (parts: Parts, own: Parts, hcl: string | undefined): readonly PartDiff[] =>
   (parts ?? []).map((part) => {
     const rival = own?.find(({ Name }) => Name === part.Name)
@@ -59,7 +59,7 @@ const read = ({ Type, Fields }: PartDiff, name: string): string => {
   return (Type === 'Added' ? field?.New : field?.Old) ?? ''
 }
 
-/** What differs in a part, and no more. */
+/** Reduces a part to its differences. */
 const bare = (part: PartDiff): unknown => [
   part.Type,
   changedFields(part).map(bareField),
@@ -74,13 +74,13 @@ const isEmpty = (part: JobDiff): boolean =>
     changedFields(part).length === 0 &&
     [part.Objects, part.Tasks, part.TaskGroups].every((parts) => (parts ?? []).every(isEmpty)))
 
-/** What a job needs of a node by what it uses, and the values that releases before have written. */
+/** The attributes of Nomad's implicit constraints, and the values that earlier releases wrote. */
 const IMPLIED =
   /^\$\{attr\.(consul(\.[\w-]+)?\.version|vault(\.[\w-]+)?\.version|nomad\.(version|service_discovery)|plugins\.(cni|secrets)\..+|os\.signals)\}$/
 const WRITTEN = /^(|true|>= (0\.4\.0|0\.6\.1|1\.4\.0|1\.4\.2|1\.6\.3-dev|1\.7\.0(-a)?|1\.8\.0(-dev)?|1\.11\.0))$/
 
 /**
- * Whether Nomad adds this constraint by itself, or a former release did and this one does not any more.
+ * Whether Nomad adds this constraint by itself, or only an earlier release did.
  * Source: hashicorp/nomad, nomad/job_endpoint_hooks.go and job_endpoint_hook_implicit_identities.go, 1.4 to 2.0
  */
 const isImplied = (block: PartDiff, hcl: string | undefined): boolean => {

@@ -1,9 +1,10 @@
 /**
- * A function of `sh`, for a plain name: `inside PROGRAM …` runs a program of the host in the network of the first container of a task of
- * Nomad here, so that loopback is the container's; status 3 where there is none. Its process is `$task_pid`.
+ * Defines the shell function `inside PROGRAM …`. It runs a host program in the network of a Nomad task's first local
+ * container, so loopback is the container's. It returns 3 without a container. `$task_pid` is the container's process.
+ * `task` must be a plain name.
  *
- * Any job may have a task of this name. A script that sends the container a secret sets `$allocations` to those of its own job, as
- * `id|id`: Nomad names a container TASK-ALLOCATION, and no job has a say in that.
+ * Any job may have a task with this name. A script that sends the container a secret must set `$allocations` to its own
+ * job's allocations, as `id|id`. Nomad names a container TASK-ALLOCATION, and no job can change that.
  * Source: hashicorp/nomad, drivers/docker/driver.go; nsenter(1)
  */
 export const insideTask = (task: string): string => `

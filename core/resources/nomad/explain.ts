@@ -1,8 +1,8 @@
 import type { Answer } from '../http/client.ts'
 
 /**
- * A function of `sh`, `evidence JOB DEPLOYMENT TASKS`, that prints what may explain why a job does not get on: its
- * evaluations, and up to two allocations of the deployment that are not healthy, with the end of what their tasks print.
+ * The shell function `evidence JOB DEPLOYMENT TASKS` prints diagnostics for a stuck job: its evaluations, and up to two
+ * unhealthy allocations of the deployment with the end of their tasks' logs.
  * Source: https://developer.hashicorp.com/nomad/api-docs/deployments, /allocations and /client ("Stream Logs")
  */
 export const EVIDENCE = `
@@ -27,26 +27,26 @@ evidence() {
   done
 }`
 
-/** Why a job does not get on. */
+/** Why a job is stuck. */
 export type Explanation = Readonly<{
-  /** In short, to go on a sentence with; empty where nothing is known. */
+  /** A short cause to append to a sentence. Empty if unknown. */
   reason: string
-  /** The last events of its allocations, and what their tasks print. */
+  /** The last events of the allocations, and their tasks' logs. */
   lines: readonly string[]
-  /** Whether Nomad itself says that it does not try again. Default: no. */
+  /** Whether Nomad reports that it will not retry. Default: no. */
   isFinal?: boolean
 }>
 
 /**
- * What Nomad says of a task that it does not start again, since the driver can never run it.
+ * Nomad's event for a task that it does not restart, because the driver can never run it.
  * Source: hashicorp/nomad, client/allocrunner/taskrunner/restarts/restarts.go
  */
 export const FINAL = 'Error was unrecoverable'
 
-/** Events that follow a failure and have no cause in them. Source: the same, and client/allochealth/tracker.go */
+/** Events that follow a failure and do not name its cause. Source: the same, and client/allochealth/tracker.go */
 const CONSEQUENCES = /^(Error was unrecoverable|Unhealthy because of failed task|Exceeded allowed attempts)/
 
-/** What the driver refuses by its configuration → the var that allows it. */
+/** An error caused by the driver's configuration → the var that fixes it. */
 const ALLOWED_BY: readonly (readonly [refusal: RegExp, setting: string])[] = [
   [/volumes are not enabled/, 'nomad.dockerVolumes: true'],
 ]
@@ -61,7 +61,7 @@ type Allocation = Readonly<{
 
 type Evaluation = Readonly<{ Status: string; FailedTGAllocs?: Readonly<Record<string, Misplaced>> | null }>
 
-/** Why Nomad places no allocation of a group, as a plan and an evaluation say it. */
+/** Why Nomad cannot place a group's allocation, as plans and evaluations report it. */
 type Misplaced = Readonly<Partial<Record<(typeof CAUSES)[number], Readonly<Record<string, number>> | null>>>
 const CAUSES = ['ConstraintFiltered', 'DimensionExhausted'] as const
 
@@ -103,7 +103,7 @@ const allocationLines = (allocation: Allocation, answers: readonly Answer[]): Ex
   }
 }
 
-/** Of what a task printed the errors, or else the last lines; without the stack of a program in Java. */
+/** The errors in a task's log, or else its last lines. Omits Java stack traces. */
 const printed = (stream: string, text: string): Omit<Explanation, 'isFinal'> => {
   const lines = text
     .split('\n')

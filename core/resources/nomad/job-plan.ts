@@ -7,7 +7,7 @@ import { type JobDiff, jobChanges } from './nomad-diff.ts'
 
 /** A job, as Nomad returns it. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Read Job" */
 export type SubmittedJob = Readonly<{
-  /** It was stopped, and not started again. */
+  /** The job was stopped and not started again. */
   Stop?: boolean
   TaskGroups?:
     | readonly Readonly<{
@@ -16,21 +16,21 @@ export type SubmittedJob = Readonly<{
     | null
 }>
 
-/** What Nomad says of a job that it is shown. */
+/** Nomad's plan for a job. */
 export type JobPlan =
   | Readonly<{ kind: 'unfit'; problem: string }>
   | Readonly<{
       kind: 'planned'
       changes: readonly Change[]
-      /** The version that the plan was made against; 0: there is no such job. */
+      /** The job's modify index at plan time. 0: the job does not exist. */
       index: number
-      /** Whether Nomad says that it changes what runs in place. It may say nothing, such as right after it has started. */
+      /** Whether Nomad reports an in-place update. Nomad may report nothing, for example right after it starts. */
       inPlace: boolean
     }>
 
 /**
- * Shows a job to Nomad, and leaves its answer; `$job` is the job as JSON.
- * Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Parse Job" and "Create Job Plan": neither changes a thing.
+ * Requests a plan from Nomad. Sets `$answer` to the response and `$job` to the job as JSON.
+ * Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Parse Job" and "Create Job Plan": both are read-only.
  */
 export const planJob = (id: string, hcl: string): string => `
 step=parse
@@ -40,15 +40,14 @@ if [ "$code" = 200 ]; then
   ask ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
 fi`
 
-/** How many answers `askJob` gives. */
+/** The number of responses that `askJob` reports. */
 export const ANSWERS = 4
 
 /**
- * Asks for the job that runs, for the text that it was submitted as, and for what this Nomad would change in it if it were
- * submitted again; then it shows the declared one.
+ * Requests the running job, its submitted text, a plan for submitting it again, and a plan for the declared job.
  *
- * Without that text it is the job as Nomad keeps it. There a group has an empty block `consul` whether or not one was
- * declared, which newer releases would take for a wish.
+ * Without the submitted text, it uses the job as Nomad stores it. There each group has an empty `consul` block,
+ * declared or not. Newer releases would treat that block as declared.
  * Source: the same, "Read Job Submission", since 1.6; hashicorp/nomad, api/tasks.go, TaskGroup.Canonicalize, up to 1.9
  */
 export const askJob = (id: string, hcl: string): string => `ask ${quote(`/v1/job/${id}`)}
@@ -73,14 +72,14 @@ ${planJob(id, hcl)}
 report
 `
 
-/** The job that runs, unless it was stopped. */
+/** The job, unless it is missing or stopped. */
 export const runningIn = (reported: Answer | undefined): SubmittedJob | undefined => {
   if (reported?.status !== 200) return undefined
   const job: SubmittedJob = JSON.parse(reported.text)
   return job.Stop === true ? undefined : job
 }
 
-// Of the answers to a plan 500 means both: an error in the job, and a cluster that is not there.
+// A plan returns 500 both for an invalid job and for an unavailable cluster.
 const AWAY = /no cluster leader|no path to region|rpc error|connection|timeout|eof\b/i
 
 type Plan = Readonly<{

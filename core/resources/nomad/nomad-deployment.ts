@@ -15,7 +15,7 @@ export type NomadDeploymentWant = Readonly<{
   again: string
 }>
 
-/** The latest deployment of the job as it is now; `none`: there is none, or no such job. */
+/** The latest deployment of the job's current version. Status `none`: no such deployment or job. */
 export type NomadDeploymentHave = Explanation & Readonly<{ status: string; progress: string }>
 
 type Deployment = Readonly<{
@@ -25,7 +25,7 @@ type Deployment = Readonly<{
   TaskGroups: Readonly<Record<string, Readonly<{ HealthyAllocs: number; DesiredTotal: number }>>> | null
 }>
 
-/** Its `Status`. Source: nomad/structs/structs.go, DeploymentStatus… */
+/** Values of `Status`. Source: nomad/structs/structs.go, DeploymentStatus… */
 const UNDER_WAY = ['running', 'pending', 'initializing', 'blocked', 'unblocking', 'paused']
 
 export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploymentHave> = {
@@ -36,7 +36,7 @@ export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploym
     return all.map(({ want }) => haveOf(want, answers))
   },
   diff: ({ job, within, again }, have, plan) => {
-    // it is of the version that is about to be replaced
+    // the deployment belongs to the version that is about to be replaced
     if (plan.triggersRestart(job)) return []
     if (have.status === 'failed')
       throw new ProbeError(failureOf(job, have), {
@@ -70,7 +70,7 @@ const settles = ({ status, progress }: NomadDeploymentHave, within: number): Cha
   to: `successful, within ${within} s`,
 })
 
-// Nothing can explain what went well.
+// A successful deployment needs no diagnostics.
 const look = ({
   access,
   job: { id },
@@ -108,9 +108,9 @@ const progressOf = ({ TaskGroups }: Deployment): string => {
   return `${sum('HealthyAllocs')} of ${sum('DesiredTotal')} healthy`
 }
 
-// Time is taken from /proc/uptime: setting the clock is not a reason to give up. Nomad makes a deployment some moments
-// after it took the job; where nothing has to be placed it makes none at all. `version` and `spec` are equal when the
-// latest deployment is one of the job as it is now.
+// Uses /proc/uptime, so that a clock change does not end the wait. Nomad creates a deployment shortly after it accepts
+// the job, and creates none if nothing needs placing. `version` equals JobSpecModifyIndex when the latest deployment
+// belongs to the current job.
 const waitFor = ({ job: { id }, access, within }: NomadDeploymentWant): string => `${ASK}${accessOf(access)}
 uptime() { read -r now _ </proc/uptime; now=\${now%.*}; }
 give_up() { echo "$1" >&2; exit 1; }

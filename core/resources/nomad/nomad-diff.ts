@@ -11,12 +11,12 @@ export type PartDiff = Readonly<{
   Tasks?: readonly PartDiff[] | null
 }>
 
-/** How Nomad says that two versions of a job differ. Source: nomad/structs/diff.go */
+/** Nomad's diff between two versions of a job. Source: nomad/structs/diff.go */
 export type JobDiff = PartDiff & Readonly<{ TaskGroups?: readonly PartDiff[] | null }>
 
 const LONGEST = 200
 
-/** What differs, one change a field, such as `crate.update.MaxParallel: 1 → 2`. */
+/** One change per field, such as `crate.update.MaxParallel: 1 → 2`. */
 export const jobChanges = (diff: JobDiff): readonly Change[] => {
   if (diff.Type === 'None') return []
   if (diff.Type === 'Added') return [{ property: 'job', from: 'absent', to: 'submitted' }]
@@ -38,7 +38,7 @@ const partChanges = (at: string, part: PartDiff, named = at !== ''): readonly Ch
   ]
 }
 
-/** The fields of a part that differ: Nomad names the others too. */
+/** Nomad also lists unchanged fields. */
 export const changedFields = ({ Fields }: PartDiff): readonly FieldDiff[] =>
   (Fields ?? []).filter(({ Type }) => Type !== 'None')
 

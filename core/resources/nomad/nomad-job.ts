@@ -14,31 +14,34 @@ import { registerJob } from './register-job.ts'
 
 export type { SubmittedJob }
 
-/** A service job of Nomad. */
+/** A Nomad service job. */
 export type NomadJobOptions = NomadAccess &
   Readonly<{
-    /** The job as Nomad's HCL, as `nomad job run` takes it. Nothing secret. */
+    /** The job in HCL, as `nomad job run` accepts it. It must not contain secrets. */
     hcl: string
-    /** Its tasks whose output is shown when a deployment fails. */
+    /** The tasks whose logs are shown when a deployment fails. */
     tasks: readonly string[]
-    /** How long a deployment may take in all. */
+    /** The timeout for the whole deployment. */
     within: `${number}s`
-    /** How a person makes Nomad try once more after a deployment failed, such as `raise crate.attempt`. */
+    /** How the user can retry a failed deployment, such as `raise crate.attempt`. */
     again: string
-    /** A script that succeeds before an allocation is replaced, else prints why not. `$all`: `yes` for all at once. */
+    /**
+     * A script that must succeed before an allocation is replaced, or print why not.
+     * `$all` is `yes` if all allocations are replaced at once.
+     */
     mayReplace?: string | Secret
     /** Whether Caravan submitted the running job of this name. Default: any such job is replaced. */
     isOurs?: (job: SubmittedJob) => boolean
-    /** What it runs, such as `image('crate')`, and how to read a running job's version. Default: any step. */
+    /** The job's release, such as `image('crate')`. `of` reads a running job's version. Default: any upgrade step. */
     release?: Wanted & Readonly<{ of: (job: SubmittedJob) => string | undefined }>
-    /** Properties not worth a restart, such as `web.MaxClientDisconnect`. The job stays until more differs. */
+    /** Properties not worth a restart, such as `web.MaxClientDisconnect`. They wait until something else changes. */
     notWorthRestart?: readonly string[]
   }>
 
 export type NomadJobWant = Readonly<{ access: HttpAccess }> &
   Pick<NomadJobOptions, 'hcl' | 'mayReplace' | 'isOurs' | 'release' | 'notWorthRestart'>
 
-/** `from`: the version of what runs, where that is known. */
+/** `from`: the running version, if known. */
 export type NomadJobHave = Readonly<{ kind: 'foreign' }> | (JobPlan & Readonly<{ from?: string | undefined }>)
 
 export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
@@ -74,8 +77,9 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
 }
 
 /**
- * A service job of Nomad and its deployment: two resources for `onOne`. The diff is that of Nomad's own plan.
- * A failed deployment is an error until the job changes. @throws DeclarationError
+ * A Nomad service job and its deployment: two resources for `onOne`. The diff comes from Nomad's own plan.
+ * A failed deployment is an error until the job changes.
+ * @throws DeclarationError
  */
 export const nomadJob = (name: string, options: NomadJobOptions): readonly Resource[] => {
   const resource = `nomadJob ${name}`

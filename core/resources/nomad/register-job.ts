@@ -7,10 +7,10 @@ import { planJob } from './job-plan.ts'
 type Submission = Readonly<{ access: HttpAccess; hcl: string; mayReplace?: string | Secret }>
 
 /**
- * Submits a job, with its text: what Nomad makes of a job depends on its release, and the text does not.
- * Nodes may be getting ready only now, or what was replaced last may still be at it, so it is asked for a while.
- * CARAVAN_PAUSE is for tests that cannot wait. What Nomad says of tasks and updates: scheduler/annotate.go
- * @param index the version that the plan was made against
+ * Submits a job with its text, because the parsed job depends on Nomad's release and the text does not.
+ * Retries for a while: nodes may still be starting, or the last replacement may still be in progress.
+ * CARAVAN_PAUSE is for tests that cannot wait. Source of Nomad's task and update annotations: scheduler/annotate.go
+ * @param index the job's modify index at plan time
  */
 export const registerJob = (
   id: string,

@@ -6,15 +6,15 @@ import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 
-/** What is run, and when it need not be. */
+/** A command and its guard. */
 export type CommandOptions = Readonly<{
-  /** A command line for `sh`, run as root. A plain one is seen in the process list; what holds a secret is made by `withApi`. */
+  /** A shell command, run as root. A string is visible in the process list. Use `withApi` if it holds a secret. */
   run: string | Secret
   /** A read-only command that succeeds within 10 s when `run` is not needed. Exit status 127: unknown. */
   unless: string | Secret
-  /** How long `run` may take, in whole seconds. Default `'600s'`. */
+  /** The timeout of `run`, in whole seconds. Default `'600s'`. */
   within?: `${number}s`
-  /** Directories that `run` deletes with all that is in them. A run reports them before it asks. Default: none. */
+  /** Directories that `run` deletes with their content. They are reported before confirmation. Default: none. */
   loses?: readonly string[]
 }>
 
@@ -25,7 +25,7 @@ export type CommandWant = Readonly<{
   loses?: readonly string[]
 }>
 
-/** A command that runs it for so many seconds at most. */
+/** Runs a script under timeout(1). */
 const limited = (limits: string, script: string | Secret): string =>
   `timeout ${limits} ${isSecret(script) ? unseenShell(script.reveal()) : `sh -c ${quote(script)}`}`
 
@@ -34,7 +34,7 @@ const guard = (name: string, { unless }: Pick<CommandWant, 'unless'>): string =>
 
 export const commandType: ResourceType<CommandWant, boolean> = {
   name: 'command',
-  // all at once, since one that hangs would hold up the others
+  // in parallel, so that a hanging guard does not delay the rest
   probe: (all) => `
 guard() { status=0; "guard$1" >/dev/null 2>&1 || status=$?; echo "$1 $status"; }
 ${all.map(({ want }, index) => `${guard(`guard${index}`, want)}guard ${index} &`).join('\n')}

@@ -5,7 +5,7 @@ import { checkPath } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 
 export type LeftoversOptions = Readonly<{
-  /** A file that only this feature writes. Without it nothing is touched. It is removed last. */
+  /** A file that only this feature writes. If it is missing, nothing is changed. It is removed last. */
   marker: string
   /** Units to stop and disable. Their files in /etc/systemd/system are removed. */
   units?: readonly string[]

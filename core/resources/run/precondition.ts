@@ -5,24 +5,26 @@ import { answersOf } from '../common/answers.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 
-/** What must hold before a host is changed. */
+/** A condition that must hold before a host is changed. */
 export type PreconditionOptions = Readonly<{
-  /** A read-only script for `sh` that succeeds when it holds, else prints what stands in the way. It has 10 s. */
+  /** A read-only shell script that succeeds if the condition holds, or prints the obstacles. Timeout: 10 s. */
   check: string
-  /** What a person does about it. */
+  /** How the user can fix the problem. */
   hint: string
-  /** The lines that a change before it in the run may take away: that is waited for, where there is such a change. */
+  /**
+   * Matches output lines that an earlier change may fix. If the run has an earlier change, the apply waits for that.
+   */
   mendable?: RegExp
 }>
 
-/** What stands in the way; undefined: nothing. */
+/** The obstacles. Undefined: there are none. */
 export type PreconditionHave = string | undefined
 
 const ASK = 'timeout -k 1 10 sh -c'
 
 export const preconditionType: ResourceType<PreconditionOptions, PreconditionHave> = {
   name: 'precondition',
-  // all at once, since one that hangs would hold up the others
+  // in parallel, so that a hanging check does not delay the rest
   probe: (all) => `
 ask() {
   if found=$(${ASK} "$2" 2>&1); then echo "$1"; else printf '%s %s\\n' "$1" "$(printf '%s' "$found" | head -c 4000 | base64 -w 0)"; fi
@@ -55,7 +57,7 @@ exit 1`,
   waits: true,
 }
 
-/** Something that only a person can settle before a change, such as a foreign file. @throws DeclarationError */
+/** Stops a change on a problem that only the user can fix, such as a foreign file. @throws DeclarationError */
 export const precondition = (name: string, options: PreconditionOptions): Resource<PreconditionOptions> => {
   const resource = `precondition ${name}`
   checkText(resource, 'its name', name)

@@ -7,13 +7,13 @@ import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { printDropIns } from '../systemd/overrides.ts'
 
-/** What is waited for. */
+/** The condition to wait for. */
 export type ReadyOptions = Readonly<{
-  /** A read-only script for `sh` that succeeds when it is so. Each try is cut off after 10 s. A secret one is not shown. */
+  /** A read-only shell script that succeeds when the condition holds. Timeout per try: 10 s. A secret is not shown. */
   check: string | Secret
   /** How long to wait, in whole seconds, such as `'30s'`. */
   within: `${number}s`
-  /** The systemd unit behind it; its last journal lines are shown when it does not get ready. */
+  /** The systemd unit whose last journal lines are shown on timeout. */
   unit?: string
 }>
 
@@ -21,7 +21,7 @@ export type ReadyWant = Readonly<{ check: string | Secret; within: number; unit?
 
 export const readyType: ResourceType<ReadyWant, boolean> = {
   name: 'ready',
-  // all at once, since one that hangs would hold up the others
+  // in parallel, so that a hanging check does not delay the rest
   probe: (all) => `
 check() {
   if try$1 10 >/dev/null 2>&1; then echo "$1 up"; else echo "$1 down"; fi
@@ -56,13 +56,13 @@ const parseAnswer = (line: string, count: number): readonly [number, boolean] =>
   return [Number(index), state === 'up']
 }
 
-/** A function that makes one try; its argument is how many seconds that may take. */
+/** A shell function for one try. Its argument is the timeout in seconds. */
 const trying = (name: string, { check }: Pick<ReadyWant, 'check'>): string => `
 ${name}() { timeout -k 1 "$1" ${isSecret(check) ? unseenShell(check.reveal()) : `sh -c ${quote(check)}`}
 }
 `
 
-// Time is taken from /proc/uptime: a first boot sets the clock, and that is not a reason to give up.
+// Uses /proc/uptime, because a first boot sets the clock and that must not end the wait.
 // Most programs are ready within a second, so the first pauses are short.
 const waitFor = ({ within, unit, ...want }: ReadyWant): string => `
 ${trying('attempt', want)}

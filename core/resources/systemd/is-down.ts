@@ -9,6 +9,6 @@ export const stateOf = (unit: string): string => `{ unit=${quote(unit)}
   done
   echo "$unit is $state\${last:+: $last}"; }`
 
-/** A line for the script of a health check: it goes on only where the unit runs, and else says why not. */
+/** A line for a health check's script. If the unit is not active, it prints the unit's state and exits. */
 export const onlyIfActive = (unit: string): string =>
   `systemctl -q is-active ${quote(unit)} || { ${stateOf(unit)}; exit 3; }`

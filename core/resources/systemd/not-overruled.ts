@@ -3,7 +3,7 @@ import { quote } from '../../remote/shell.ts'
 import { readLater } from '../common/read-later.ts'
 import { type PreconditionOptions, precondition } from '../run/precondition.ts'
 
-/** Requires that no later drop-in overrides our `90-caravan.conf`. `content`: of our file. */
+/** Requires that no later drop-in overrides our `90-caravan.conf`. `content` is the text of our file. */
 export const notOverruled = (
   config: `systemd/${string}.conf`,
   content: string,

@@ -4,7 +4,7 @@ import { ProbeError } from '../../errors.ts'
 import { words } from '../../remote/shell.ts'
 import { type Neighbours, type Override, overridesOf, parseOverrides, probeOverrides } from './overrides.ts'
 
-/** A unit, as far as it was started from files that others declare. */
+/** A unit with the resources whose files it depends on. */
 type Started = Resource<
   Readonly<{ restartOn?: readonly Resource[]; reloadOn?: readonly Resource[]; needs?: readonly string[] }>
 >
@@ -17,7 +17,7 @@ export type ServiceHave = Readonly<{
   unitFile: string
   needReload: boolean
   invocation: string
-  /** Seconds since the epoch at which the unit last began to start; undefined when it never did. */
+  /** When the unit last began to start, in seconds since the epoch. Undefined: never. */
   startedAt: number | undefined
   marker: Marker | undefined
   restart: Inputs
@@ -32,14 +32,14 @@ export type Inputs = Readonly<{ digest: string; newest: { path: string; ctime: n
 const properties =
   'LoadState,ActiveState,UnitFileState,NeedDaemonReload,InvocationID,InactiveExitTimestamp,DropInPaths,TriggeredBy,Requires'
 
-/** The paths on the host whose content decides about a restart or a reload, in an order of their own. */
+/** The sorted host paths whose content triggers a restart or reload. */
 export const pathsOf = (resources: readonly Resource[] = []): readonly string[] =>
   [...new Set(resources.flatMap(({ type, id, want }) => type.inputs?.(id, want) ?? []))].sort()
 
 const allPaths = (all: readonly Pick<Started, 'want'>[]): readonly string[] =>
   [...new Set(all.flatMap(({ want }) => [...pathsOf(want.restartOn), ...pathsOf(want.reloadOn)]))].sort()
 
-/** The fragment that asks systemd for all units at once, and reads their markers and what they were started from. */
+/** A fragment that queries systemd for all units at once, and reads their markers and input files. */
 export const probeServices = (all: readonly Started[]): string => `
 shown=$(timeout 20 systemctl show --timestamp=us+utc -p ${properties} -- ${words(all.map(({ id }) => id))}) ||
   { echo 'systemctl does not answer' >&2; exit 1; }
@@ -61,7 +61,7 @@ if [ $# -gt 0 ]; then
   sha256sum -- "$@"
 fi`
 
-/** @throws ProbeError for what the fragment cannot have printed. */
+/** @throws ProbeError for unexpected output. */
 export const parseServices = (output: string, all: readonly Started[]): readonly ServiceHave[] => {
   const [shown = '', afterShown = ''] = split(output, '=overrides\n')
   const [over = '', afterOver = ''] = split(afterShown, '=markers\n')
@@ -85,7 +85,7 @@ export const parseServices = (output: string, all: readonly Started[]): readonly
 
 type Unit = Omit<ServiceHave, 'marker' | 'restart' | 'reload' | 'overrides'> & Neighbours
 
-// before its package is installed, no unit file says what it needs
+// before the package is installed, no unit file lists the dependencies
 const withNeeds = (unit: Unit, needs: readonly string[] = []): Unit => ({ ...unit, needs: [...unit.needs, ...needs] })
 
 const split = (text: string, at: string): readonly string[] => {
@@ -102,7 +102,7 @@ const parseProperties = (block: string): Unit => {
     return [line.slice(0, equals), line.slice(equals + 1)]
   })
   const known = new Map(pairs)
-  // a list without members is left out
+  // systemd omits an empty list
   const list = (key: string): readonly string[] => (known.get(key) ?? '').split(' ')
   const get = (key: string): string => {
     const value = known.get(key)
@@ -121,7 +121,7 @@ const parseProperties = (block: string): Unit => {
   }
 }
 
-// `Sun 2026-11-22 20:48:53.123456 UTC`; Date knows milliseconds only, so the fraction is kept apart.
+// Parses `Sun 2026-11-22 20:48:53.123456 UTC`. Date supports only milliseconds, so the fraction is added separately.
 const parseTimestamp = (text: string): number | undefined => {
   const parts = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)(\.\d+)? UTC/.exec(text)
   return parts === null ? undefined : Date.parse(`${parts[1]}T${parts[2]}Z`) / 1000 + Number(`0${parts[3] ?? ''}`)
@@ -141,14 +141,14 @@ const parseInputs = (paths: readonly string[], present: readonly number[], lines
     throw new ProbeError('a file that a service depends on vanished while it was read')
   return new Map(
     present.map((index, position) => {
-      // sha256sum marks an escaped name by a backslash before the sum
+      // sha256sum puts a backslash before the checksum if it escapes the name
       const hash = (lines[present.length + position] ?? '').replace(/^\\/, '').slice(0, 64)
       return [paths[index] ?? '', { ctime: Number(lines[position]), hash }]
     }),
   )
 }
 
-// The same text as `digest` in service-script.ts makes on the host.
+// Must match the shell function `digest` in script.ts.
 const digestOf = (paths: readonly string[], files: Files): Inputs => {
   const text = paths.map((path) => `${files.get(path)?.hash ?? 'absent'}\n`).join('')
   const known = paths.flatMap((path) => ({ path, ctime: files.get(path)?.ctime ?? 0 }))

@@ -1,25 +1,26 @@
 import { words } from '../../remote/shell.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 
-/** A file of somebody else's that says how a unit runs, or one that the unit cannot run without, such as its socket. */
+/** A foreign file that configures a unit, or a unit that it requires, such as its socket. */
 export type Override = Readonly<{
   path: string
-  /** As it goes on after the path: `sets User`. */
+  /** The text that follows the path in a message: `sets User`. */
   does: string
-  /** Whether it changes what roles rely on, such as the command line. Else it is a limit, a proxy or the like. */
+  /** True if it changes something that roles rely on, such as the command line. False for a limit or a proxy. */
   matters: boolean
 }>
 
-// Which program runs, as whom, if at all, where it listens, and how it says that it is ready. KillMode is what spares
-// Docker's containers.
+// These settings decide whether a program runs, which one, as which user, where it listens and how it signals
+// readiness. KillMode keeps Docker's containers running.
 const MATTERS =
   /^(Exec(Start|Reload|Stop|Condition)|Type|NotifyAccess|User|Group|DynamicUser|WorkingDirectory|RootDirectory|RootImage|KillMode|Service|(Listen|Socket|Condition|Assert)\w+)$/
 
 export const MASKS = 'is masked'
 
 /**
- * Prints what people put over units: drop-ins, with the names of their settings (values may be secret), whole units in
- * place of a package's, and masks. Read from the disk, since systemd may not have loaded it yet; `$shown` is what it says.
+ * Prints the overrides of units: drop-ins, units that replace a package's unit, and masks. Prints only the names of
+ * settings, because values may be secret. Reads the disk, because systemd may not have loaded the files yet. `$shown`
+ * is the output of `systemctl show`.
  * Source: systemd.unit(5), "Unit File Load Path".
  */
 export const probeOverrides = (units: readonly string[]): string => `
@@ -43,7 +44,7 @@ done
   !goes_on && /^[A-Za-z0-9]+[ \\t]*=/ { key = $0; sub(/[ \\t]*=.*/, "", key); print "sets\\t" FILENAME "\\t" key }
   { goes_on = /\\\\$/ }' "$@" 2>/dev/null || :`
 
-/** What the fragment printed, of all units. @throws ProbeError */
+/** Parses the output of `probeOverrides` for all units. @throws ProbeError */
 export const parseOverrides = (output: string): readonly Override[] => {
   const settings = new Map<string, Set<string>>()
   const found: Override[] = []
@@ -62,15 +63,14 @@ export const parseOverrides = (output: string): readonly Override[] => {
   return [...found, ...dropIns]
 }
 
-/** What systemd says of the surroundings of a unit. */
+/** A unit's drop-ins and dependencies, as systemd reports them. */
 export type Neighbours = Readonly<{
-  /** Paths of its drop-ins. */
   dropIns: readonly string[]
-  /** Units that start it, and units without which it does not start. */
+  /** Units that trigger it, and units that it requires. */
   needs: readonly string[]
 }>
 
-/** Those of one unit and of what it needs. Not among them are what packages bring, and what roles declare (`ours`). */
+/** The overrides of a unit and its dependencies. Excludes files from packages and from roles (`ours`). */
 export const overridesOf = (
   all: readonly Override[],
   id: string,
@@ -82,12 +82,12 @@ export const overridesOf = (
     ({ path, does }) =>
       /^\/(etc|run)\//.test(path) &&
       !ours.includes(path) &&
-      // its own mask is a matter of `enabled`
+      // `enabled` handles the unit's own mask
       !(does === MASKS && path.split('/')[4] === id) &&
       (dropIns.includes(path) || units.includes(path.split('/')[4] ?? '')),
   )
 }
 
-/** Prints the drop-ins of a unit that failed: a reason that its journal never names. */
+/** Prints a failed unit's drop-ins. They may be the cause, and the journal never names them. */
 export const printDropIns = (unit: string): string =>
   `timeout 10 systemctl show -p DropInPaths --value -- ${unit} | sed -n 's/^./its drop-ins: &/p'`

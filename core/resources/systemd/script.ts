@@ -1,13 +1,13 @@
 import { quote, words } from '../../remote/shell.ts'
 import { printDropIns } from './overrides.ts'
 
-/** Reload first, and restart only when that took effect. */
+/** Reloads first, and restarts only after the reload took effect. */
 export type ReloadFirst = Readonly<{
   /** A command that succeeds once the reload took effect. */
   check: string
-  /** How long it may take, such as `10s`. */
+  /** The timeout for `check`, such as `10s`. */
   within: `${number}s`
-  /** A command that succeeds when there is nothing that the reload would protect; then it restarts at once. */
+  /** A command that succeeds if the reload has nothing to protect. The unit then restarts at once. */
   needless: string
 }>
 
@@ -17,18 +17,18 @@ export type ServiceWork = Readonly<{
   changes: ReadonlySet<string>
   restartPaths: readonly string[]
   reloadPaths: readonly string[]
-  /** The digest of the restart inputs when the plan was made: what the invocation runs with, if it is only reloaded. */
+  /** The digest of the restart inputs at plan time. A unit that is only reloaded keeps running with these. */
   observedRestart: string | undefined
   noBlock: boolean
   reloadFirst: ReloadFirst | undefined
-  /** A command that fails where the unit would not start. */
+  /** A command that fails if the unit would not start. */
   validate: string | undefined
-  /** Seconds that systemctl may take. */
+  /** The systemctl timeout in seconds. */
   within: number
   want: Readonly<{ enabled?: boolean; running?: boolean }>
 }>
 
-/** A fragment that does what the plan decided, and writes the unit's marker from the files on disk. */
+/** A fragment that applies the planned changes, and writes the unit's marker from the files on disk. */
 export const serviceScript = (work: ServiceWork): string => {
   const { unit, changes, want } = work
   const parts = [functions(unit, work.within)]
@@ -36,7 +36,7 @@ export const serviceScript = (work: ServiceWork): string => {
   if (changes.has('enabled'))
     parts.push(
       want.enabled
-        ? // each of these lets systemd read all units again
+        ? // each of these commands makes systemd reload all units
           `case $(show LoadState):$(show UnitFileState) in
   *masked*) systemctl unmask -- "$unit"; systemctl unmask --runtime -- "$unit" ;;
 esac
@@ -45,7 +45,7 @@ systemctl enable -- "$unit"`
     )
   if (want.running === false) return [...parts, 'missing || bounded stop'].join('\n')
   if (!['running', 'restart', 'reload'].some((property) => changes.has(property))) return parts.join('\n')
-  // taken before the start: what changes in between is then found by the next run
+  // hash before the start, so that the next run detects any change in between
   parts.push(`restart=$(digest ${words(work.restartPaths)})`, `reload=$(digest ${words(work.reloadPaths)})`)
   parts.push(...starting(work), 'mark "$restart" "$reload"')
   return parts.join('\n')
@@ -53,7 +53,7 @@ systemctl enable -- "$unit"`
 
 const starting = ({ changes, noBlock, reloadFirst, validate, observedRestart }: ServiceWork): readonly string[] => {
   const options = noBlock ? '--no-block ' : ''
-  // what did not run may have been started in the meantime, by its package for one, from files that changed since
+  // always restart: a package may have started the unit since the probe, with files that have changed since
   if (changes.has('restart') || changes.has('running'))
     return [
       ...(validate === undefined ? [] : [proving(validate)]),
@@ -63,7 +63,7 @@ const starting = ({ changes, noBlock, reloadFirst, validate, observedRestart }: 
   return ['begin reload ', ...(observedRestart === undefined ? [] : [`restart=${observedRestart}`])]
 }
 
-// Without a limit of its own a unit, such as one of Type=oneshot, may hang in a job for ever.
+// A unit without its own timeout, such as a Type=oneshot unit, may hang in a job for ever.
 const functions = (unit: string, within: number): string => `
 unit=${quote(unit)}
 show() { systemctl show -p "$1" --value -- "$unit"; }

@@ -15,33 +15,38 @@ import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeSer
 import { MASKS } from './overrides.ts'
 import { type ReloadFirst, serviceScript } from './script.ts'
 
-/** How a unit shall be. A property that is left out is not looked at. */
+/** Options of `service`. An omitted property is not checked. */
 export type ServiceOptions = {
   /** Whether the unit starts at boot. */
   enabled?: boolean
-  /** Whether the unit runs; undefined: as it does now. `activating` counts as running: whether it became ready is a `ready`'s or a gate's work. */
+  /**
+   * Whether the unit runs. Default: unchanged. `activating` counts as running, so check readiness with `ready` or a
+   * gate.
+   */
   running?: boolean
-  /** The unit is restarted when one of these changes, or when it was started before they were last changed. */
+  /** Restarts the unit when one of these changes, or if the unit started before their last change. */
   restartOn?: readonly Resource[]
-  /** As `restartOn`, by a reload. A restart makes the reload needless. Prove by a `ready` that a reload took effect. */
+  /** Like `restartOn`, but reloads. A restart replaces the reload. Use `ready` to verify that a reload took effect. */
   reloadOn?: readonly Resource[]
-  /** Start without waiting until the unit says that it is ready (`systemctl --no-block`). */
+  /** Starts without waiting for the unit to report readiness (`systemctl --no-block`). */
   noBlock?: boolean
-  /** Seconds after which systemctl is given up when it starts, stops, restarts or reloads the unit. Default `'600s'`. */
+  /** The timeout for systemctl to start, stop, restart or reload the unit. Default `'600s'`. */
   within?: `${number}s`
-  /** Before a restart: reload, wait until a check holds, and only then restart; fails without restarting if it never does. */
+  /** Before a restart, reloads and waits for a check. If the check never passes, fails without restarting. */
   reloadBeforeRestart?: ReloadFirst
-  /** A command that fails where the unit would not start with its configuration. Then it is neither started nor restarted. */
+  /**
+   * A command that fails if the configuration would keep the unit from starting. It is then not started or restarted.
+   */
   validate?: string
-  /** Names of foreign drop-ins that say how it runs and are right, such as `override.conf`. Any other one is refused. */
+  /** Accepted foreign drop-ins, such as `override.conf`. Any other that changes how the unit runs is rejected. */
   keep?: readonly string[]
-  /** Units that it cannot run without, such as its socket. So a mask on one is found before the package is installed. */
+  /** Required units, such as its socket. A mask on them is then detected before the package is installed. */
   needs?: readonly string[]
 }
 
 const NO_UNIT = 'no unit'
 
-/** Restarts are state, not events: a marker holds the files that the running invocation was started from. */
+/** Restarts are state, not events: a marker records the files that the running invocation started with. */
 export const serviceType: ResourceType<ServiceOptions, Have> = {
   name: 'service',
   probe: probeServices,
@@ -62,7 +67,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
     ...(running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
   ],
   reasons: ['definition', 'running', 'restart', 'reload'],
-  // a unit that there was none of cannot have run
+  // a unit that did not exist cannot have been running
   nonDisruptive: (changes) =>
     changes.every(({ property, from }) => from === NO_UNIT || !['running', 'restart'].includes(property)),
   apply: ({ id, want, have, changes }) =>
@@ -101,7 +106,7 @@ export const service = (name: string, options: ServiceOptions): Resource<Service
 const withinOf = (name: string, { within = '600s' }: Pick<ServiceOptions, 'within'>): number =>
   checkSeconds(`service ${name}`, 'within', within)
 
-/** @throws ProbeError where foreign settings change how the unit runs: then it does not run as its role relies on. */
+/** @throws ProbeError if foreign settings change behaviour that the unit's role relies on. */
 const refuseOverrides = ({ keep }: ServiceOptions, { overrides }: Have): void => {
   const refused = overrides.filter(({ path, matters }) => matters && !keep?.includes(nameOf(path)))
   if (refused.length === 0) return
@@ -154,7 +159,7 @@ const run = (want: ServiceOptions, have: Have, plan: PlanSoFar): readonly Change
   if (restart !== undefined) return [{ property: 'restart', from: restart, to: 'restarted' }]
   const reload = because(want.reloadOn, plan) ?? stale(have, have.reload, 'reload')
   if (reload === undefined) return []
-  // systemd reloads no unit that is not ready yet, such as one that waits for its peers
+  // systemd does not reload a unit that is not ready yet, such as one that waits for its peers
   if (have.active === 'activating') return [{ property: 'restart', from: reload, to: 'restarted' }]
   return [{ property: 'reload', from: reload, to: 'reloaded' }]
 }
