@@ -153,14 +153,15 @@ const stateOf = ({ doing, idle, done, planned }: HostProgress, progress: Progres
     )
   const seconds = (performance.now() - doing.since) / 1000
   const took = seconds > LONG ? style.dim(`  ${duration(Math.floor(seconds))}`) : ''
-  const what = `${doing.kind === 'wait' ? 'waits for ' : ''}${safeLine(between[doing.text] ?? doing.text)}`
+  const waits = stopping ? 'waiting for ' : 'waits for '
+  const what = `${doing.kind === 'wait' ? waits : ''}${safeLine(between[doing.text] ?? doing.text)}`
   return stopping ? `finishes ${what}${took}${style.dim('  (Ctrl-C again leaves it alone)')}` : `${what}${took}`
 }
 
 /** Labels for the phases between changes. */
 const between: Readonly<Record<string, string>> = {
-  [phaseText.probe]: 'is compared with the inventory before the next role',
-  [phaseText.verify]: 'is compared with the inventory for the last time',
+  [phaseText.probe]: 'probing before the next role',
+  [phaseText.verify]: 'verifying all changes',
 }
 
 /** A host without work waits for the others: a play ends on all hosts before the next one begins. */

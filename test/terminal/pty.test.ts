@@ -14,10 +14,13 @@ const QUESTION = 'Apply these changes?'
 const cursorIsBack = (screen: string) => screen.lastIndexOf('\u001b[?25h') > screen.lastIndexOf('\u001b[?25l')
 
 it('a yes applies; the live display updates, then leaves a table and restores the cursor', async (t) => {
-  const { code, screen } = await watch('failing --ask --speed 2', [QUESTION, 'y'])
+  const { code, screen } = await watch(
+    'failing --ask --speed 10 --hold "applied","host":"node-1"=node-1.*package.jq --hold "phaseEnd","host":"node-1","phase":"verify"=node-1.*verifying',
+    [QUESTION, 'y'],
+  )
   t.is(code, 0)
   t.regex(screen, /node-1 {3}0\/12 {2}base › package jq/)
-  t.regex(screen, /node-1 {2}12\/12 {2}is compared with the inventory for the last time/)
+  t.regex(screen, /node-1 {2}12\/12 {2}verifying all changes/)
   t.regex(screen, /docker › package docker.io: apply failed: E: Unable to fetch/)
   const end = screen.slice(screen.lastIndexOf('\u001b[2K'))
   t.true(end.includes('host    changed  unchanged  failed  seconds'))
@@ -39,12 +42,12 @@ for (const [name, keys] of Object.entries({ n: 'n', Enter: '\r', 'Ctrl-C': CTRL_
 
 it('Ctrl-C during apply reports at once what will finish, and a second one restores the cursor', async (t) => {
   const applying = 'base › package'
-  const { screen } = await watch('apply --speed 1', [applying, CTRL_C])
+  const { screen } = await watch('apply --speed 10 --hold "applied"=finishes.base', [applying, CTRL_C])
   t.regex(screen, /finishes base › package \S+.*Ctrl-C again leaves it alone/)
   t.regex(screen, /\d+ changes? made · .*stopped: run again to resume/)
   t.true(cursorIsBack(screen))
   const twice = [[applying, CTRL_C] as const, ['finishes', CTRL_C] as const]
-  const left = await onTerminal([process.execPath, replay, 'apply', '--speed', '0.2'], twice)
+  const left = await onTerminal([process.execPath, replay, 'apply', '--hold', '"applied"=never'], twice)
   t.is(left.code, 130)
   t.true(cursorIsBack(left.screen))
 })
@@ -67,7 +70,7 @@ it('does not echo a password, and reports it as missing after Ctrl-C', async (t)
 })
 
 it('shows slow hosts in one line, and removes the line afterwards', async (t) => {
-  const { screen } = await watch('quiet --speed 0.3', ['-', ''])
+  const { screen } = await watch('quiet --hold "phaseEnd".*"probe"=probing.node-1,.node-2,.node-3', ['-', ''])
   t.true(screen.includes('0 of 3 hosts · probing node-1, node-2, node-3'))
   const end = screen.slice(screen.lastIndexOf('\r\u001b[K'))
   t.regex(end, /3 hosts · \d+ resources right · nothing to change · \d\.\d s/)
@@ -85,7 +88,7 @@ it('uses the default width and still prompts on a terminal with 0 columns', asyn
 })
 
 it('50 hosts fit on 30 rows', async (t) => {
-  const { screen } = await watch('apply --hosts 50 --speed 2', ['-', ''])
+  const { screen } = await watch('apply --hosts 50 --speed 10 --hold "applied"=and.\\d+.more', ['-', ''])
   t.regex(screen, /\d+ of 50 hosts done · \d+ at work/)
   t.regex(screen, /and \d+ more/)
   const frames = screen.split('hosts done').slice(1, -1)

@@ -1,5 +1,7 @@
 // Shows a run as a person sees it: `node test/terminal/replay.ts RUN [--hosts N] [--speed N] [--ask] [--password] [flags
 // of a playbook]`. RUN is one of test/terminal/runs/, or the path of a record or of the output of --json.
+// `--hold EVENT=SCREEN` takes two regular expressions. It delays matching events until SCREEN was printed, so that a
+// busy computer skips no frame that a test needs.
 import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -14,6 +16,7 @@ const { values, positionals } = parseArgs({
   options: {
     hosts: { type: 'string', default: '3' },
     speed: { type: 'string', default: '1' },
+    hold: { type: 'string', multiple: true, default: [] },
     ask: { type: 'boolean', default: false },
     password: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
@@ -32,6 +35,18 @@ const read = (source: string): readonly RunEvent[] => {
 const timeOf = (event: RunEvent | undefined): number =>
   event !== undefined && 'time' in event ? Date.parse(String(event.time)) : Number.NaN
 
+let printed = ''
+const write = process.stdout.write.bind(process.stdout) as (...args: unknown[]) => boolean
+process.stdout.write = (...args: unknown[]) => {
+  printed += args[0]
+  return write(...args)
+}
+
+const hold = async (event: RunEvent): Promise<void> => {
+  for (const [before = '', screen = ''] of values.hold.map((pair) => pair.split('=')))
+    if (new RegExp(before).test(JSON.stringify(event))) while (!new RegExp(screen).test(printed)) await setTimeout(50)
+}
+
 const { json, verbose, diff } = values
 const ui = createUi({ json, verbose, diff })
 const stop = stopOnInterrupt(ui)
@@ -41,7 +56,8 @@ try {
   for (const event of read(positionals[0] ?? 'apply')) {
     // as long as it took then
     await setTimeout((timeOf(event) - timeOf(last) || 0) / Number(values.speed))
-    // what was begun before Ctrl-C goes on, nothing else does
+    await hold(event)
+    // After Ctrl-C, changes in progress finish and no new ones start.
     if (stop.aborted && event.event === 'applying') continue
     ui.emit(event.event === 'summary' && stop.aborted ? { ...event, exit: 1 } : event)
     last = event
