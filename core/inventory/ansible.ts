@@ -80,10 +80,13 @@ export const refuseAnsible = (file: string, text: string, value: unknown): void 
   const groups = isGroup(value) && !('hosts' in value) ? Object.values(value) : []
   const isYaml = groups.some((group) => isGroup(group) && [group.hosts, group.children, group.hostvars].some(isGroup))
   const isIni = !isGroup(value) && /^\uFEFF?\[[\w.-]+(:\w+)?\][ \t]*([#;].*)?$|[ \t]ansible_\w+=/m.test(text)
-  if (!isYaml && !isIni) return
-  const machines = addressesOf(isYaml ? groups.flatMap(entriesInYaml) : entriesInIni(text))
+  const isHetzner =
+    isGroup(value) && /^(hetzner\.hcloud\.)?hcloud$/.test(typeof value.plugin === 'string' ? value.plugin : '')
+  if (!isYaml && !isIni && !isHetzner) return
+  const machines = isHetzner ? [] : addressesOf(isYaml ? groups.flatMap(entriesInYaml) : entriesInIni(text))
   const named = machines.length > MOST ? 'ADDRESSES' : machines.join(',') || 'ADDRESSES'
+  const flag = isHetzner ? '--hetzner NAMES_OR_LABEL' : `--hosts ${named}`
   throw new InventoryError(`${file}: this is an inventory of Ansible, which Caravan does not read`, {
-    hint: `npx zx playbooks/setup.mjs --hosts ${named} writes one of Caravan's from its machines`,
+    hint: `npx zx playbooks/setup.mjs ${flag} writes one of Caravan's from its machines`,
   })
 }

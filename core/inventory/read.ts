@@ -45,8 +45,8 @@ export const readInventory = (file: string, options: InventoryOptions): Inventor
   try {
     text = readFileSync(file, 'utf8')
   } catch (error) {
-    const reason =
-      error instanceof Error && 'code' in error && error.code === 'ENOENT' ? 'does not exist' : String(error)
+    const { code = '' } = error as NodeJS.ErrnoException
+    const reason = { ENOENT: 'does not exist', EISDIR: 'is a directory' }[code] ?? `cannot be read (${code})`
     throw new InventoryError(`${file}: ${reason}`, { hint: 'npx zx playbooks/setup.mjs writes one' })
   }
   return parseInventory(text, file, options)

@@ -18,7 +18,7 @@ export const sudoPasswordOf = async ({ name, ssh }: Host): Promise<string | unde
     const text = await file.readFile('utf8').catch((error: Error) => {
       throw refused(error.message, 'make it a file with mode 0600')
     })
-    const [line = ''] = text.split(/\r?\n/)
+    const [line = ''] = text.replace(/^\uFEFF/, '').split(/\r?\n/)
     if (line === '') throw refused('its first line is empty', 'write the password of sudo into it')
     return line
   } finally {

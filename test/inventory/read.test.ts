@@ -266,6 +266,31 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
     message,
   ]),
   [
+    'UTF-16',
+    Buffer.from('\uFEFFhosts: {}', 'utf16le').toString(),
+    'inventory.yaml:1:1: the file is UTF-16: save it as UTF-8',
+  ],
+  [
+    'line ends of classic Mac OS',
+    `hosts:\r  a:\r    slot: 0\r`,
+    'inventory.yaml:1:7: this line ends with CR alone: save the file with LF or CRLF',
+  ],
+  [
+    'a value in Latin-1',
+    Buffer.from(`# Grüße\nhosts:\n  a: { ${host}, identityFile: schlüssel }`, 'latin1').toString(),
+    /^inventory\.yaml:3:\d+: this text is not UTF-8: save the file as UTF-8$/,
+  ],
+  [
+    'a merge conflict',
+    `hosts:\n<<<<<<< HEAD\n  a: { ${host} }\n=======\n>>>>>>> other\n`,
+    'inventory.yaml:2:1: a merge conflict begins here: resolve it',
+  ],
+  [
+    'no space after a colon',
+    'hosts:\n  a:\n    address: a\n    slot:0\n    port: 22',
+    'inventory.yaml:4:5: a space is missing after "slot:"',
+  ],
+  [
     'yes for true',
     `vars: { docker: { debug: yes } }\nhosts:\n  a: { ${host} }`,
     'inventory.yaml:1:26: debug: must be true or false',
@@ -404,3 +429,8 @@ for (const [kind, text, hosts] of ANSIBLE)
     t.is(error?.message, 'inventory.yaml: this is an inventory of Ansible, which Caravan does not read')
     t.regex(error?.details.hint ?? '', new RegExp(`^npx zx playbooks/setup.mjs --hosts ${hosts} writes one`))
   })
+
+test("proposes set-up with Hetzner's servers for Ansible's hcloud plugin", (t) => {
+  const error = t.throws(() => parse('plugin: hetzner.hcloud.hcloud\n'), { instanceOf: InventoryError })
+  t.regex(error?.details.hint ?? '', /^npx zx playbooks\/setup\.mjs --hetzner /)
+})

@@ -21,6 +21,7 @@ test('uses the first line, including its spaces', async (t) => {
   t.is(await read(file('one', ' pass word \nmore\n')), ' pass word ')
   t.is(await read(file('bare', 'word')), 'word')
   t.is(await read(file('dos', 'word\r\n')), 'word')
+  t.is(await read(file('notepad', '\uFEFFword\r\n')), 'word')
   t.is(await read(undefined), undefined)
 })
 
