@@ -80,7 +80,9 @@ printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state =
     if (one.state === 'absent' || other.state === 'absent') return one.state === other.state ? one : undefined
     const contradicts = (property: 'version' | 'hold') =>
       one[property] !== undefined && other[property] !== undefined && one[property] !== other[property]
-    return contradicts('version') || contradicts('hold') ? undefined : { ...one, ...other }
+    if (contradicts('version') || contradicts('hold')) return undefined
+    const { minimal, ...both } = { ...one, ...other }
+    return one.minimal && other.minimal ? { ...both, minimal: true } : both
   },
   inputs: (id) => [`/var/lib/dpkg/info/${id}.md5sums`],
   restartIgnores: ['hold'],

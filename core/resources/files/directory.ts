@@ -55,7 +55,9 @@ ${want.parents ? `(umask 022; mkdir -p -- ${quote(parentOf(id))})` : ''}
 ${setOwnership(want, '"$path"')}`,
   merge: (one, other) => {
     const same = one.owner === other.owner && one.group === other.group && one.mode === other.mode
-    return same ? { ...one, parents: one.parents || other.parents } : undefined
+    if (!same) return undefined
+    const { purge, ...both } = { ...one, ...other, parents: one.parents || other.parents }
+    return one.purge && other.purge ? { ...both, purge: true } : both
   },
 }
 

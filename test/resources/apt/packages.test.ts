@@ -116,6 +116,13 @@ test('merge: combines a pin and a hold, and conflicts with absent', (t) => {
   t.is(packageType.merge?.(absent, absent), absent)
 })
 
+test('merge: leaves out recommended packages only if both declarations ask for that', (t) => {
+  const minimal = want({ minimal: true })
+  t.deepEqual(packageType.merge?.(minimal, minimal), minimal)
+  t.deepEqual(packageType.merge?.(minimal, want()), want())
+  t.deepEqual(packageType.merge?.(want(), minimal), want())
+})
+
 test('declares one resource per package', (t) => {
   const all = packages(['git', { name: 'docker.io', hold: true }])
   t.deepEqual(

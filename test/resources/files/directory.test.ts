@@ -46,6 +46,12 @@ test('merge: combines parents, and requires the other fields to be equal', (t) =
   t.is(directoryType.merge?.(want({ mode: '0700' }), want()), undefined)
 })
 
+test('merge: keeps secret if either declaration has it, and purge only if both have it', (t) => {
+  const [marked, secret] = [want({ purge: true, secret: true }), want({ secret: true })]
+  t.deepEqual([directoryType.merge?.(marked, want()), directoryType.merge?.(want(), marked)], [secret, secret])
+  t.deepEqual(directoryType.merge?.(marked, marked), marked)
+})
+
 for (const name of HOSTILE)
   test(`law: ${JSON.stringify(name)}`, async (t) => {
     const root = sandbox(t)
