@@ -105,11 +105,11 @@ const goingOn = (
 
 /** Removes all files listed in the artifact's stamp. */
 const withoutArtifact = (name: string): Resource => {
-  const stamp = `"${STAMPS}/${name}"`
+  const [stamp, prefetched] = [`"${STAMPS}/${name}"`, `"${STAMPS}/.${name}.work"`]
   return command(`${name} is gone`, {
-    unless: `[ ! -e ${stamp} ]`,
+    unless: `[ ! -e ${stamp} ] && [ ! -e ${prefetched} ]`,
     run: `${FILES_OF_STAMP} ${stamp} | while IFS= read -r path; do rm -f -- "$path"; done
-rm -f ${stamp}`,
+rm -rf ${stamp} ${prefetched}`,
   })
 }
 
