@@ -39,7 +39,7 @@ holes:
     CVE-2023-1782: { since: 1.5.0, fixed: [1.5.3], allows: the API of a client needs no token }
     CVE-2024-1329: { fixed: [1.5.14, 1.6.7, 1.7.4], allows: a job's author can write any file on the host }
     CVE-2024-6717: { fixed: [1.8.2], allows: data that a job takes along can write outside of its directory }
-    CVE-2024-7625: { fixed: [1.8.3], allows: a taken client can write files of the clients that get its data }
+    CVE-2024-7625: { fixed: [1.8.3], allows: a compromised client can write files of the clients that get its data }
     CVE-2024-12678: { fixed: [1.9.4], allows: anybody who may read a job can use the identity of its tasks }
     CVE-2025-4922: { fixed: [1.10.2], allows: a job named web-2 also has the rights of the job web }
     CVE-2026-6959: { fixed: [2.0.1], allows: a task can read and write any file on the host }
@@ -56,7 +56,7 @@ holes:
       { since: 1.4.1, fixed: [1.20.0], allows: a link can run a script in the browser of the person who opens it }
     CVE-2025-11374: { fixed: [1.22.0], allows: anybody with a token for keys can stop an agent }
     CVE-2025-11375: { fixed: [1.22.0], allows: anybody with a token for events can stop an agent }
-    CVE-2026-87090: { fixed: [2.0.4], allows: a taken client can remove another node and its services from the catalog }
+    CVE-2026-87090: { fixed: [2.0.4], allows: a compromised client can remove other nodes from the catalog }
     CVE-2026-105626: { fixed: [2.1.0], allows: anybody who reaches an agent's API can stop it without a token }
     CVE-2026-115804: { fixed: [2.1.0], allows: a token for one service can change the checks of others on its node }
   cni-plugins:

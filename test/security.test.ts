@@ -8,16 +8,16 @@ type Shown = readonly [file: string, title: string]
 /** Each protection that docs/security.md lists, and the tests that show it; a title may be the begin of a made one. */
 const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   [
-    'Files with secrets are for their owner alone.',
-    ['secrets/sensitive.test.ts', 'a file with a secret arrives as it is, for its owner alone, and is never told'],
+    'Only their owner can read files with secrets.',
+    ['secrets/sensitive.test.ts', 'writes a secret file unchanged for its owner alone, and never prints it'],
   ],
   [
     'No token is in an argument or the environment of a process.',
-    ['resources/http/http.test.ts', 'the token is shown, and stands in no argument and no environment'],
-    ['converge/health.test.ts', 'a secret question stands in no argument, and programs get its name'],
+    ['resources/http/http.test.ts', 'sends the token, and keeps it out of arguments and the environment'],
+    ['converge/health.test.ts', 'keeps a secret check out of arguments, and reports only its name'],
   ],
   [
-    'Root follows no link that a user puts in its way.',
+    'Root never follows a link that a user controls.',
     ['resources/links.test.ts', 'law: root follows no link of a user: '],
   ],
   [
@@ -26,19 +26,19 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
     ['secrets/password-hash.test.ts', 'the salt is random and says nothing of the password; the hash is a secret'],
   ],
   [
-    'A new machine at Hetzner gets its host key with its user-data, which every program there can read; it has another one after the first login.',
+    'A new Hetzner machine gets its host key through user-data, which every program there can read. The first login replaces that key.',
     [
       'lab/hetzner.test.ts',
       'machines.mjs makes a machine appear, whose first SSH has a known key, and which has another one then',
     ],
   ],
   [
-    "It reaches SSH, and the ports that a role has for it; containers' ports are not an exception.",
+    "The attacker reaches only SSH and the ports that roles open to the private network. This includes containers' ports.",
     ['roles/firewall.test.ts', 'for real: who reaches what, containers too'],
   ],
   [
     'The key of a certificate authority reaches no host, so that no certificate can be signed there.',
-    ['resources/certificate/certificate.test.ts', 'the key of a CA is in nothing that a host is sent'],
+    ['resources/certificate/certificate.test.ts', 'never sends the key of a CA to a host'],
   ],
   [
     "The gossip key of Nomad's servers is not there.",
@@ -49,13 +49,10 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   ],
   [
     "With all tokens that are on its disk, in its processes' environments and in what a run sends it, nobody writes to the ACLs, keys or jobs of the cluster, or registers `consul` or `nomad` on another node.",
-    [
-      'lab/least-secret.test.ts',
-      'with all that a worker has nobody writes to ACLs, keys or jobs, or to other nodes in Consul',
-    ],
+    ['lab/least-secret.test.ts', 'the secrets of a client cannot write ACLs, keys, jobs or other Consul nodes'],
   ],
   [
-    'Of `secrets.age` a server keeps a number and a digest of what is encrypted, which open nothing.',
+    'A server keeps only the generation number and a digest of `secrets.age`. Neither opens the file.',
     [
       'commands/secrets-in-a-run.test.ts',
       'a server that was established before anything was kept is given it by the next run that changes something',
@@ -63,51 +60,48 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   ],
   [
     'The key of a certificate authority is not there either.',
-    ['resources/certificate/certificate.test.ts', 'the key of a CA is in nothing that a host is sent'],
+    ['resources/certificate/certificate.test.ts', 'never sends the key of a CA to a host'],
   ],
   [
-    'Sums that the publisher did not sign are refused before any host is asked anything.',
+    "Checksums without the publisher's signature are rejected before any host is contacted.",
     ['converge/releases.test.ts', 'sums that cannot be trusted end the run before any host is asked anything'],
   ],
   [
-    'An archive that is not what its sum says is not installed, and what was there stays.',
+    'An archive with a wrong checksum is not installed, and the installed files stay.',
     ['resources/artifact/artifact.test.ts', 'fails, names the URL and what came, and leaves what is there'],
   ],
   [
-    'A package repository counts only with the key that was named.',
+    'A package repository is accepted only with the declared key.',
     [
       'resources/apt/apt-repository.test.ts',
       'a key that did not sign it, or a repository that does not answer, leaves all as it was',
     ],
   ],
   [
-    'A host whose key is not the known one gets nothing.',
+    'Nothing is sent to a host whose key differs from the known one.',
     ['remote/ssh.test.ts', 'a changed host key is refused, whatever is requested'],
     ['remote/ssh.test.ts', 'a host that shows another type of key than the known one is not new'],
   ],
   [
-    'What it prints moves no cursor and feigns no line of another host.',
-    ['terminal/ui.test.ts', 'no text of a host moves the cursor, ends a line or begins one'],
+    "A host's output cannot move the cursor or fake a line of another host.",
+    ['terminal/ui.test.ts', 'escapes control characters in host output'],
   ],
   [
-    'Answers without end, garbage and silence cost the other hosts nothing.',
+    'Endless output, garbage and silence do not affect the other hosts.',
     ['fuzz/hostile-host.test.ts', 'a hostile host: '],
   ],
   [
-    'An unclear answer makes nobody take an old cluster for a new one, and replace its secrets.',
+    'After an unclear answer, Caravan never treats a cluster as new or replaces its secrets.',
     ['commands/secrets-in-a-run.test.ts', 'no secrets are made where it is not known whether there is a cluster: '],
   ],
   [
-    'The age identity is for you alone; one that other users may read is refused.',
+    'An age identity that other users can read is rejected.',
     ['secrets/store.test.ts', 'an identity is made once, for its owner alone, where the environment says'],
-    ['secrets/store.test.ts', 'an identity that others may read, or that is none, is refused'],
+    ['secrets/store.test.ts', 'rejects an identity that is invalid or readable by other users'],
   ],
   [
     'Records of runs have no secret in them.',
-    [
-      'secrets/redact.test.ts',
-      'events lose the secrets that are held when they come, and keep the names that they are followed by',
-    ],
+    ['secrets/redact.test.ts', 'redacts the known secrets in events, and keeps their identifying names'],
   ],
   [
     'A signal that ends `secrets.mjs edit` leaves no plain text.',
@@ -119,7 +113,7 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   ],
   [
     'A forged file of secrets, or an older one, stops the next run before it plans anything.',
-    ['commands/secrets-in-a-run.test.ts', 'a file that somebody made who cannot open ours is refused'],
+    ['commands/secrets-in-a-run.test.ts', 'rejects a file forged by somebody without access to the real one'],
     [
       'commands/secrets-in-a-run.test.ts',
       'an older file stops a run before it plans anything, also under --check, and says who has the newer one',
@@ -137,7 +131,7 @@ const isTest = ([file, title]: Shown): boolean => {
 
 test('every protection that docs/security.md lists has a test', (t) => {
   const page = readFileSync(join(projectRoot, 'docs/security.md'), 'utf8')
-  const lists = [...page.matchAll(/^What holds:\n\n((?:- .*\n)+)/gm)].flatMap(([, list = '']) =>
+  const lists = [...page.matchAll(/^Protections:\n\n((?:- .*\n)+)/gm)].flatMap(([, list = '']) =>
     list.trim().split('\n'),
   )
   t.deepEqual(

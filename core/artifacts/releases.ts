@@ -98,7 +98,7 @@ const staying = (input: ReleasesInput, catalogue: Catalogue): readonly Warning[]
     return versions[program] !== undefined || own === undefined || atLeast(own, newer) ? [] : [`${program} ${own}`]
   })
   if (names.length === 0) return []
-  const hint = `npx zx playbooks/upgrade.mjs installs those of the set ${versions.set}`
+  const hint = `npx zx playbooks/upgrade.mjs installs the releases of the set ${versions.set}`
   return [{ message: `${names.join(', ')}: kept, and there are newer releases`, hint }]
 }
 

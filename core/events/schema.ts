@@ -52,7 +52,7 @@ const hostSummary = z.object({
 const error = z.object({
   message: z.string().describe('what failed'),
   host: z.string().optional().describe('on which host'),
-  role: z.string().optional().describe('the host of the resource'),
+  role: z.string().optional().describe('the role of the resource'),
   resource: z.string().optional().describe('type and id of the resource'),
   at: z.string().optional().describe('a source line, as `file:line` or `file:line:column`'),
   hint: z.string().optional().describe('what to do about it'),

@@ -43,7 +43,7 @@ export type VarFlag = Readonly<{ role: string; key: string; value: unknown }>
 const parseVar = (text: string): VarFlag => {
   const [, role, key, yaml] = /^([A-Za-z][\w-]*)\.([A-Za-z][\w-]*)=(.*)$/s.exec(text) ?? []
   if (role === undefined || key === undefined || yaml === undefined)
-    throw new UsageError(`wants ROLE.KEY=VALUE, not ${safeLine(text)}`)
+    throw new UsageError(`requires ROLE.KEY=VALUE, not ${safeLine(text)}`)
   try {
     return { role, key, value: parseYaml(yaml) }
   } catch (error) {

@@ -23,7 +23,9 @@ type Allocation = Readonly<{
  */
 export const pendingAllocations = ({ host, hosts, secrets }: HealthInput<NomadVars>): HealthCheck => {
   const servers = serversOf(hosts)
-  const share = hosts.filter((one) => !isServer(one)).filter((_, index) => servers[index % servers.length] === host)
+  const share = hosts
+    .filter((one) => !isServer(one))
+    .filter((_, index) => servers[index % servers.length]?.name === host.name)
   const names = [host, ...share].map(({ name }) => name)
   const filter = encodeURIComponent('ClientStatus == "pending" and DesiredStatus == "run"')
   return {

@@ -101,7 +101,7 @@ test('reports a server that belongs to another cluster, regardless of the files'
   }
 })
 
-test('a file that somebody made who cannot open ours is refused', async (t) => {
+test('rejects a file forged by somebody without access to the real one', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
   t.is(await secretSite(toy, { dir }).run(), 0)

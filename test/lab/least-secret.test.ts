@@ -109,7 +109,7 @@ const allRefused = async (
   )
 }
 
-slow('with all that a worker has nobody writes to ACLs, keys or jobs, or to other nodes in Consul', async (t) => {
+slow('the secrets of a client cannot write ACLs, keys, jobs or other Consul nodes', async (t) => {
   await labUp({ nodes: 4, log: t.log })
   const first = await site(['--yes', '--lock-wait', '120'])
   t.is(first.exit, 0, [first.stderr, ...first.errors].join('\n'))

@@ -72,7 +72,7 @@ test('redacts any secret from any text', (t) => {
   t.pass()
 })
 
-test('events lose the secrets that are held when they come, and keep the names that they are followed by', (t) => {
+test('redacts the known secrets in events, and keeps their identifying names', (t) => {
   const seen: RunEvent[] = []
   const held: unknown[] = []
   const emit = redacting(

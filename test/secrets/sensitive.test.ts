@@ -35,7 +35,7 @@ const changesIn = (events: readonly RunEvent[]): readonly ChangeEvent[] =>
     event.event === 'plan' ? (event.hosts['node-1'] ?? []).flatMap(({ changes }) => changes) : [],
   )
 
-test('a file with a secret arrives as it is, for its owner alone, and is never told', async (t) => {
+test('writes a secret file unchanged for its owner alone, and never prints it', async (t) => {
   const host = toyHost(t)
   const path = join(host.dir, 'join.hcl')
   const with_ = (secret: Secret) => ({ first: () => [file(path, { content: config(secret), ...me })] })

@@ -122,7 +122,7 @@ test('an identity is made once, for its owner alone, where the environment says'
   t.is(identityPath('/lab', { CARAVAN_AGE_IDENTITY: '/a/b' }), '/lab/age-identity.txt')
 })
 
-test('an identity that others may read, or that is none, is refused', async (t) => {
+test('rejects an identity that is invalid or readable by other users', async (t) => {
   const path = fresh('id')
   await makeIdentity(path)
   chmodSync(path, 0o640)

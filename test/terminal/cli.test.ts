@@ -97,9 +97,9 @@ const invalid: readonly [argv: string[], message: string][] = [
   [['--forks=1.5'], '--forks must be a whole number from 1 to 9999, not 1.5'],
   [['--forks', '2x'], '--forks must be a whole number from 1 to 9999, not 2x'],
   [['--forks', '10000'], '--forks must be a whole number from 1 to 9999, not 10000'],
-  [['--vars', 'docker'], '--vars wants ROLE.KEY=VALUE, not docker'],
-  [['--vars', 'docker=1'], '--vars wants ROLE.KEY=VALUE, not docker=1'],
-  [['--vars', '__proto__.x=1'], '--vars wants ROLE.KEY=VALUE, not __proto__.x=1'],
+  [['--vars', 'docker'], '--vars requires ROLE.KEY=VALUE, not docker'],
+  [['--vars', 'docker=1'], '--vars requires ROLE.KEY=VALUE, not docker=1'],
+  [['--vars', '__proto__.x=1'], '--vars requires ROLE.KEY=VALUE, not __proto__.x=1'],
   [['--vars', 'a.b=[1,'], '--vars a.b: the value is not YAML: Flow sequence must end with a ]'],
   [
     ['--vars', 'a.b=*x'],

@@ -59,7 +59,7 @@ const hostileRun = (): readonly RunEvent[] =>
     ]
   })
 
-test('no text of a host moves the cursor, ends a line or begins one', async (t) => {
+test('escapes control characters in host output', async (t) => {
   const screen = await rendered(hostileRun(), { diff: true, verbose: true })
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what must not be there
   t.notRegex(screen, /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/)

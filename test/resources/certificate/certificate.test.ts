@@ -265,7 +265,7 @@ for (const [title, days] of [
     t.deepEqual(snapshot(directory, { times: true }), before)
   })
 
-test('the key of a CA is in nothing that a host is sent', async (t) => {
+test('never sends the key of a CA to a host', async (t) => {
   const stored = await makeAuthority('CA')
   const path = join(sandbox(t), 'x')
   const { text } = await applyOnce(certificate(path, { ...options, ca: asAuthority(stored) }))

@@ -218,7 +218,7 @@ test('sends a large body in full', async (t) => {
   t.true(one.requests.at(-1)?.body === `${JSON.stringify(body)}\n`)
 })
 
-test('the token is shown, and stands in no argument and no environment', async (t) => {
+test('sends the token, and keeps it out of arguments and the environment', async (t) => {
   const token = Secret.of('token', `a"b\\c'd$(id)`)
   const one = await api(t, token.reveal())
   const own = at(one.url, 'x', { ID: Secret.of('id', 'hidden-value') }, { token, tokenHeader: 'X-Token' })
