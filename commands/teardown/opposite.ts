@@ -2,6 +2,7 @@ import { FILES_OF_STAMP } from '../../core/converge/orphans.ts'
 import { markPath } from '../../core/declare/mark.ts'
 import { identityOf, pathIdentity, type Resource, writtenBy } from '../../core/declare/resource.ts'
 import { quote } from '../../core/remote/shell.ts'
+import { artifactNameOf } from '../../core/resources/artifact/artifact.ts'
 import { STAMPS } from '../../core/resources/artifact/script.ts'
 import { absent } from '../../core/resources/files/absent.ts'
 import { markers, pathOf } from '../../core/resources/files/block.ts'
@@ -55,7 +56,7 @@ const OPPOSITES: Readonly<
   sysctl: withoutFiles,
   // ownership is checked here too. Purging the data also removes the cluster mark.
   agent: (resource, _, purge) => (purge ? [resource, absent(markPath(resource.id))] : [resource]),
-  artifact: ({ id }) => [withoutArtifact(id)],
+  artifact: ({ id }) => [withoutArtifact(artifactNameOf(id))],
   block: ({ id }) => [withoutBlock(id)],
   json: ({ id, want: { stamp } }) => (stamp === undefined ? [] : [json(id, { merge: {}, stamp })]),
   netplan: ({ id }) => [netplan(id, { nameservers: [] })],
@@ -103,7 +104,7 @@ const goingOn = (
   return restartOn.length === 0 ? [] : [service(resource.id, { keep: resource.want.keep, restartOn })]
 }
 
-/** Removes all files listed in the artifact's stamp. */
+/** Removes all files listed in the artifact's stamp, and a prefetch that was never installed. */
 const withoutArtifact = (name: string): Resource => {
   const [stamp, prefetched] = [`"${STAMPS}/${name}"`, `"${STAMPS}/.${name}.work"`]
   return command(`${name} is gone`, {

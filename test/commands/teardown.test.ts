@@ -1,12 +1,13 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { endedServices, oppositesOf, withoutData, withoutDirectories } from '../../commands/teardown/opposite.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { describe, type Resource } from '../../core/declare/resource.ts'
-import { block, directory, file, json, service, symlink } from '../../core/index.ts'
+import { artifact, block, directory, file, json, service, symlink } from '../../core/index.ts'
 import { plays } from '../../playbooks/plays.mjs'
-import { applyOnce, sandbox, snapshot } from '../resources/law.ts'
+import { serve, sha256 } from '../artifacts/server.ts'
+import { applyOnce, me, sandbox, snapshot } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
 import { declared, facts, inventoryOf, releasesOf, secretsOf } from '../roles/fixtures.ts'
@@ -38,6 +39,18 @@ test('removes what Caravan created, and leaves foreign resources unchanged', asy
     snapshot(room).filter((line) => !line.includes('/stamps')),
     before,
   )
+})
+
+test('removes the files of an artifact, its stamp, and what a prefetch left', async (t) => {
+  const room = sandbox(t)
+  const options = { env: { CARAVAN_STATE_DIRECTORY: room } }
+  const program = Buffer.from('program')
+  const { url } = await serve(t, new Map([['/tool', program]]))
+  const tool = artifact('tool', { url: `${url}/tool`, sha256: sha256(program), to: join(room, 'tool'), ...me })
+  t.like(await applyOnce(tool, options), { code: 0 })
+  mkdirSync(join(room, 'artifacts/.tool.work/out'), { recursive: true })
+  for (const one of oppositesOf([tool], false)) t.like(await applyOnce(one, options), { code: 0 })
+  t.deepEqual(readdirSync(room, { recursive: true }), ['artifacts'])
 })
 
 test('stops a service whose unit is removed, and restarts other services without the removed files', (t) => {

@@ -140,6 +140,8 @@ slow('a site run rebuilds the cluster after a teardown, with its data unless tha
   ] as const) {
     good(t, await site(['--yes', ...purge], undefined, [], 'teardown'))
     for (const name of NODES) t.is(await on(name, 'pgrep -l "consul|nomad|coredns|haproxy" || :'), '', name)
+    const programs = 'find /usr/local/bin /opt/cni/bin /var/lib/caravan/artifacts -type f 2>/dev/null || :'
+    for (const name of NODES) t.is(await on(name, programs), '', name)
     t.regex(await playbook('status', '--orphans'), /nothing is left/)
     await converged(t)
     const kept = await askConsul('node-2', await secret('consul-management-token'), '/v1/kv/kept')

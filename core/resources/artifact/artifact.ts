@@ -65,7 +65,7 @@ export type ArtifactWant = Ownership &
   }>
 
 // An id is NAME PATH. Names contain no spaces.
-const artifactNameOf = (id: string): string => id.slice(0, id.indexOf(' '))
+export const artifactNameOf = (id: string): string => id.slice(0, id.indexOf(' '))
 const pathOf = (id: string): string => id.slice(id.indexOf(' ') + 1)
 
 const OWNERSHIP = ['owner', 'group', 'mode']
