@@ -163,7 +163,7 @@ const LACKING: readonly (readonly [resource: Resource, script: string, words: Re
   [tmpfs('/mnt/link/a'), 'mkdir -p /mnt/real/a; ln -s real /mnt/link', /^its path leads through a symbolic link/],
   [disk('/dev/disk/by-id/scsi-0HC_Volume_1'), ':', /^there is no \/dev\/disk\/by-id\/scsi-0HC_Volume_1: attach/],
   [disk('UUID=1-2'), ':', /^there is no UUID=1-2, and nothing before/],
-  [certificate('/mnt/x.pem', { subject: 'x', names: ['x'], ca }), ':', /signs nothing any more$/],
+  [certificate('/mnt/x.pem', { subject: 'x', names: ['x'], ca }), ':', /can no longer sign$/],
 ]
 
 for (const [resource, script, words] of LACKING)

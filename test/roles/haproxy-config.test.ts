@@ -43,7 +43,7 @@ wrongTable([
   [() => haproxyConfig('etc/x', { content: '' }), /relative/],
   [() => haproxyConfig('/etc/x', { content: '\0' }), /NUL/],
   [() => haproxyConfig('/etc/x', { content: '', state: 'x' }), /relative/],
-  [() => haproxyConfig('/etc/x', { content: '', validate: 'true' }), /never looks at/],
+  [() => haproxyConfig('/etc/x', { content: '', validate: 'true' }), /never reads/],
   [() => haproxyConfig('/etc/x', { content: Secret.of('s', 'global\n'), mode: '0644' }), /read a secret/],
   [
     () => haproxyConfig('/etc/x', { content: Secret.of('s', 'user a key', [Secret.of('k', 'key')]), mode: '0640' }),

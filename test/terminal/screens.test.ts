@@ -156,7 +156,7 @@ test('warnings that a person has seen are counted, and shown again by --verbose'
   t.is(await shown({}), '1 warning as before (--verbose shows it)\n')
   t.regex(await shown({ verbose: true }), /^warning: its clock/)
   // nobody has seen the run before in a log
-  t.regex(await shown({ isTTY: false }), /^warning: nothing/)
+  t.regex(await shown({ isTTY: false }), /^warning: its clock/)
 })
 
 test('each run of a playbook begins anew', async (t) => {

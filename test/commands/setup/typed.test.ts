@@ -52,8 +52,8 @@ const names: readonly (readonly [string, number, RegExp | undefined])[] = [
   ['a-', 1, /not a DNS label/],
   ['a'.repeat(64), 1, /not a DNS label/],
   ['servers', 1, /^"servers" is a reserved name$/],
-  ['controller', 1, /means something else/],
-  ['all', 1, /means something else/],
+  ['controller', 1, /is a reserved name/],
+  ['all', 1, /is a reserved name/],
 ]
 for (const [text, wanted, problem] of names) {
   test(`names: ${text} for ${wanted}`, (t) => {

@@ -112,7 +112,7 @@ const WRONG: readonly [path: string, FileOptions, RegExp][] = [
   ['/etc/x', { content: '', owner: 'a b' }, /owner "a b"/],
   ['/etc/x', { content: '', group: '$(id)' }, /group/],
   ['/etc/x', { content: '', owner: '' }, /owner/],
-  ['/etc/x', { content: '', validate: 'true' }, /never looks/],
+  ['/etc/x', { content: '', validate: 'true' }, /never reads/],
   ['/etc/x', { content: '', validate: 'a "$1" \0' }, /NUL/],
   ['/etc/x', { content: '', validate: 'true "$1"', siblings: ['/etc/y/x'] }, /sibling/],
 ]

@@ -188,7 +188,7 @@ wrongTable([
   [() => json('/x', { merge: { a: Number.NaN } }), /plain JSON/],
   [() => json('/x', { merge: { a: undefined as never } }), /plain JSON/],
   [() => json('/x', { merge: {}, mode: '9' }), /octal/],
-  [() => json('/x', { merge: {}, validate: 'true' }), /never looks/],
+  [() => json('/x', { merge: {}, validate: 'true' }), /never reads/],
   [() => json('/x', { merge: {}, stamp: 'y' }), /relative/],
   [() => json('/x', { merge: { a: Secret.of('a', 'b') }, stamp: '/y' }), /second copy/],
 ])

@@ -106,7 +106,7 @@ wrongTable([
   ),
   [declared({ tasks: ['a.*'] }), /not a name of a job/],
   [declared({ hcl: 'a\0' }), /NUL/],
-  [declared({ hcl: Secret.of('x', 'y') as never }), /holds a secret/],
+  [declared({ hcl: Secret.of('x', 'y') as never }), /contains a secret/],
   [declared({ url: 'https://10.33.0.2:4646' }), /not the loopback/],
   [declared({ within: '20m' as '1s' }), /number of seconds/],
 ])
