@@ -31,7 +31,7 @@ const clock = ({ skew, timeSynchronised }: Vitals, maxSkew: number): readonly Fi
   if (timeSynchronised) return []
   return [
     {
-      ...{ level: 'warning', name: 'clock', message: 'its clock is not synchronised' },
+      ...{ level: 'warning', name: 'clock', message: 'the clock is not synchronised' },
       hint: 'timedatectl set-ntp true, or install chrony',
     },
   ]

@@ -78,7 +78,7 @@ const findings: [
     "error: its clock is 90.0 s behind this computer's (allowed: 1 s)",
   ],
   ['a clock that is a little off', facts.debian12, { ...fine, skew: 0.9 }],
-  ['no time service', facts.debian12, { ...fine, timeSynchronised: false }, 'warning: its clock is not synchronised'],
+  ['no time service', facts.debian12, { ...fine, timeSynchronised: false }, 'warning: the clock is not synchronised'],
   ['cgroups v1', { ...facts.debian12, cgroup: 1 }, fine, 'warning: has cgroups v1'],
   [
     'another system',

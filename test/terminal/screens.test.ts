@@ -55,7 +55,7 @@ test('50 hosts take a line per fate, not a line per host, in the plan, in the ta
   t.regex(screen, /^node-\[1,3-50\] +11 +0 +0 +\d+\.\d$/m)
   t.regex(screen, /^node-2 +7 +0 +1 +\d+\.\d$/m)
   t.regex(screen, /^50 hosts · 546 changes made · 49 waits met · failed on node-2 · /m)
-  t.regex(screen, /^warning: node-\[1-50\]: its clock is not synchronised$/m)
+  t.regex(screen, /^warning: node-\[1-50\]: the clock is not synchronised$/m)
 })
 
 test('a terminal gets colours; NO_COLOR and TERM=dumb take them away and change nothing else', async (t) => {
@@ -103,9 +103,9 @@ test('the same error of several hosts is told once', async (t) => {
 
 test('the same warning of several hosts is told once, below the plan', async (t) => {
   const warned = ['node-1', 'node-3'].map(
-    (host): RunEvent => ({ event: 'warning', host, message: 'its clock is not synchronised', hint: 'chrony' }),
+    (host): RunEvent => ({ event: 'warning', host, message: 'the clock is not synchronised', hint: 'chrony' }),
   )
-  const text = 'warning: node-1, node-3: its clock is not synchronised\n  try: chrony\n'
+  const text = 'warning: node-1, node-3: the clock is not synchronised\n  try: chrony\n'
   const [start, ...rest] = recorded('check').filter(({ event }) => event !== 'warning')
   const { ui, stdout, stderr } = capturedUi()
   for (const event of [start as RunEvent, ...warned]) ui.emit(event)
@@ -143,7 +143,7 @@ test('a changed text shows its changed lines, and hosts with the same ones share
 })
 
 test('warnings that a person has seen are counted, and shown again by --verbose', async (t) => {
-  const warned: RunEvent = { event: 'warning', message: 'its clock is not synchronised', hint: 'chrony' }
+  const warned: RunEvent = { event: 'warning', message: 'the clock is not synchronised', hint: 'chrony' }
   const recordDir = mkdtempSync(join(tmpdir(), 'caravan-'))
   t.teardown(() => rmSync(recordDir, { recursive: true }))
   const shown = async (options: Partial<UiOptions>) => {
@@ -152,11 +152,11 @@ test('warnings that a person has seen are counted, and shown again by --verbose'
     await ui.close()
     return stderr()
   }
-  t.is(await shown({}), 'warning: its clock is not synchronised\n  try: chrony\n')
+  t.is(await shown({}), 'warning: the clock is not synchronised\n  try: chrony\n')
   t.is(await shown({}), '1 warning as before (--verbose shows it)\n')
-  t.regex(await shown({ verbose: true }), /^warning: its clock/)
+  t.regex(await shown({ verbose: true }), /^warning: the clock/)
   // nobody has seen the run before in a log
-  t.regex(await shown({ isTTY: false }), /^warning: its clock/)
+  t.regex(await shown({ isTTY: false }), /^warning: the clock/)
 })
 
 test('each run of a playbook begins anew', async (t) => {
