@@ -131,6 +131,8 @@ for (const group of ['clients', 'servers'])
   })
 
 slow('a site run rebuilds the cluster after a teardown, with its data unless that was purged', async (t) => {
+  // Other tests leave orphans, such as the backup program.
+  await labReset({ nodes: NODES.length, log: t.log })
   await converged(t)
   const put = await askConsul('node-1', await secret('consul-management-token'), '/v1/kv/kept', '-X PUT -d 1')
   t.regex(put, /200$/)
