@@ -42,11 +42,12 @@ mkdir -p -m 0700 -- "$work"
 exec 8<"$work"`
 
 /** Downloads, verifies and unpacks an artifact into `$work`, where its apply finds it. */
+// A failure leaves the empty directory, because an apply may be about to lock it.
 export const prefetchScript = (want: Installation): string => `${prelude(want)}
 ${OPEN_WORK}
 flock -n 8
-trap '[ -e "$fetched" ] || rm -rf -- "$work"' EXIT
-if current ${quote(want.header)}; then exit 0; fi
+if current ${quote(want.header)}; then rm -rf -- "$work"; exit 0; fi
+trap '[ -e "$fetched" ] || rm -rf -- "$work"/*' EXIT
 ${unpack(want)}
 : >"$fetched"`
 
@@ -77,10 +78,9 @@ ${putUnpacked(want)}
 chmod 0644 -- "$work/whole"
 mv -f -T -- "$work/whole" "$stamp"`
 
-// A failed prefetch has removed `$work`.
 const unpack = (want: Installation): string => `if [ ! -e "$fetched" ]; then
 rm -rf -- "$work"/*
-mkdir -p -m 0700 -- "$work" "$work/out"
+mkdir -m 0700 -- "$work/out"
 ${getArchive(want)}
 ${UNPACK[want.format]}
 fi`

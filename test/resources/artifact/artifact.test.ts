@@ -275,7 +275,7 @@ test('ignores a prefetch of another release, of another boot, or with a wrong su
   const [old, newer] = [at('/x.zip', { member: 'nomad' }), at('/x2.zip', { member: 'nomad' })]
   const work = join(directory, 'state/artifacts/.x.work')
   t.like(await prefetch(at('/x.zip', { member: 'nomad', sha256: A }), env), { code: 1 })
-  t.false(existsSync(work))
+  t.deepEqual(readdirSync(work), [], 'an apply may be about to lock the directory')
   await prefetch(old, env)
   await law(t, world, newer)
   t.is(execFileSync(join(bin, 'x')).toString(), '2\n')
