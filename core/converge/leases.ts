@@ -13,6 +13,7 @@ import {
   type Taken,
   takeLease,
 } from '../remote/lease.ts'
+import { limiter } from '../remote/limiter.ts'
 import { active, type HostRun, leaveRun, type RunInput } from './host-run.ts'
 
 export type Leases = Readonly<{
@@ -21,47 +22,65 @@ export type Leases = Readonly<{
   lapse: (host: Host, work: () => Promise<boolean>) => Promise<boolean>
 }>
 
+/** The number of leases that are taken one by one. They decide which of two runs gets all. */
+const IN_ORDER = 10
+/** The most hosts whose leases are taken, renewed or released at once. Each needs a process. */
+const AT_ONCE = 50
+
+/** Runs `work` for each host. After a failure it starts no more, and throws when the running ones have ended. */
+const forAll = async (hosts: readonly Host[], work: (host: Host) => Promise<unknown>): Promise<void> => {
+  const limit = limiter(AT_ONCE)
+  const errors: unknown[] = []
+  await Promise.all(
+    hosts.map((host) => limit(async () => errors.length > 0 || work(host).catch((error) => errors.push(error)))),
+  )
+  if (errors.length > 0) throw errors[0]
+}
+
 /**
- * Takes and renews the lease of every reachable host, in inventory order, so that one of two runs gets all.
- * A host that another run changed meanwhile is observed again. @throws LeaseError after `lockWait` seconds
+ * Takes and renews the lease of every reachable host. A host that another run changed meanwhile is observed again.
+ * @throws LeaseError after `lockWait` seconds
  */
 export const takeLeases = async (hostRuns: readonly HostRun[], input: RunInput): Promise<Leases> => {
   const claim = { run: input.id, holder: ownName(), process: processName() }
   const reachable = await reachableHosts(hostRuns, input)
   const taken: Host[] = []
   const deadline = Date.now() + input.lockWait * 1000
-  try {
-    for (const host of reachable) {
-      const hostRun = hostRuns.find((candidate) => candidate.host === host)
-      try {
-        const { applied, over } = await takeUntil(host, claim, deadline, input)
-        taken.push(host)
-        if (over !== undefined)
-          input.emit({
-            event: 'warning',
-            host: host.name,
-            message: `took over the lease of ${over}, whose run has ended`,
-          })
-        if (hostRun !== undefined && applied !== hostRun.applied) hostRun.stale = true
-      } catch (error) {
-        // A foreign lease stops the whole run. An unreachable host only leaves the run.
-        if (error instanceof LeaseError) throw error
-        if (hostRun !== undefined) leaveRun(hostRun, error, input.emit)
-      }
+  const take = async (host: Host): Promise<void> => {
+    const hostRun = hostRuns.find((candidate) => candidate.host === host)
+    try {
+      const { applied, over } = await takeUntil(host, claim, deadline, input)
+      taken.push(host)
+      const message = `took over the lease of ${over}, whose run has ended`
+      if (over !== undefined) input.emit({ event: 'warning', host: host.name, message })
+      if (hostRun !== undefined && applied !== hostRun.applied) hostRun.stale = true
+    } catch (error) {
+      // A foreign lease stops the whole run. An unreachable host only leaves the run.
+      if (error instanceof LeaseError) throw error
+      if (hostRun !== undefined) leaveRun(hostRun, error, input.emit)
     }
-  } catch (error) {
-    await giveBack(taken, claim, input)
-    throw error
   }
   const lapsed = new Set<Host>()
   const held = () => taken.filter((host) => !lapsed.has(host))
-  const timer = setInterval(() => void renew(held(), claim, hostRuns, input), (LEASE_SECONDS / 3) * 1000)
+  const ended = new AbortController()
+  // Taking all leases may last longer than one lease does.
+  const timer = setInterval(() => void renew(held(), claim, hostRuns, input, ended.signal), (LEASE_SECONDS / 3) * 1000)
   timer.unref()
+  const release = async (): Promise<void> => {
+    clearInterval(timer)
+    ended.abort()
+    // An unreachable host keeps its lease until it expires.
+    await forAll(taken, (host) => dropLease(input.fleet.transport(host), claim).catch(() => {}))
+  }
+  try {
+    for (const host of reachable.slice(0, IN_ORDER)) await take(host)
+    await forAll(reachable.slice(IN_ORDER), take)
+  } catch (error) {
+    await release()
+    throw error
+  }
   return {
-    release: async () => {
-      clearInterval(timer)
-      await giveBack(taken, claim, input)
-    },
+    release,
     lapse: async (host, work) => {
       lapsed.add(host)
       const isBack = await work()
@@ -111,26 +130,20 @@ const takeUntil = async (host: Host, claim: Claim, deadline: number, { fleet, em
 }
 
 // If a renewal fails, the next apply script detects a lost lease and changes nothing.
-const renew = async (
+const renew = (
   hosts: readonly Host[],
   claim: Claim,
   hostRuns: readonly HostRun[],
   { fleet, emit }: RunInput,
-): Promise<void> => {
-  await Promise.all(
-    hosts.map(async (host) => {
-      const hostRun = hostRuns.find((candidate) => candidate.host === host)
-      if (hostRun !== undefined && hostRun.failures.length > 0) return
-      const renewed = await renewLease(host.name, fleet.transport(host), claim).catch(asCaravanError)
-      if (renewed === true) return
-      if (renewed === false && hostRun !== undefined) return leaveRun(hostRun, leaseLost(), emit)
-      const { message } = renewed === false ? leaseLost() : renewed
-      emit({ event: 'warning', host: host.name, message: `its lease was not renewed: ${message}` })
-    }),
-  )
-}
-
-const giveBack = async (hosts: readonly Host[], claim: Claim, { fleet }: RunInput): Promise<void> => {
-  // An unreachable host keeps its lease until it expires.
-  await Promise.all(hosts.map((host) => dropLease(fleet.transport(host), claim).catch(() => {})))
-}
+  ended: AbortSignal,
+): Promise<void> =>
+  forAll(hosts, async (host) => {
+    const hostRun = hostRuns.find((candidate) => candidate.host === host)
+    if (ended.aborted || (hostRun !== undefined && hostRun.failures.length > 0)) return
+    const renewed = await renewLease(host.name, fleet.transport(host), claim).catch(asCaravanError)
+    // A renewal that arrives after the release finds no lease.
+    if (renewed === true || ended.aborted) return
+    if (renewed === false && hostRun !== undefined) return leaveRun(hostRun, leaseLost(), emit)
+    const { message } = renewed === false ? leaseLost() : renewed
+    emit({ event: 'warning', host: host.name, message: `its lease was not renewed: ${message}` })
+  })

@@ -178,6 +178,39 @@ test.serial('extends a lease that expired while its run slept, if no other run t
   t.is(readFileSync(join(two.dir, 'b'), 'utf8'), '2')
 })
 
+test.serial('renews the first leases while it still takes the later ones', async (t) => {
+  mock.timers.enable({ apis: ['setInterval'] })
+  t.teardown(() => mock.timers.reset())
+  const [one, two] = [toyHost(t, 'node-1'), toyHost(t, 'node-2')]
+  let renewals = 0
+  const run: typeof one.transport.run = (script, options) => {
+    if (script.endsWith('echo renewed')) renewals++
+    return one.transport.run(script, options)
+  }
+  two.before((script) => script.includes("printf 'taken") && mock.timers.tick((LEASE_SECONDS / 3) * 1000))
+  t.is((await toyRun([{ ...one, transport: { ...one.transport, run } }, two], roles)).exit, 0)
+  t.is(renewals, 1)
+})
+
+test('takes ten leases in order and the rest at once, and releases all when one is foreign', async (t) => {
+  const toys = Array.from({ length: 13 }, (_, index) => toyHost(t, `node-${index + 1}`))
+  write(toys[11]?.dir ?? '', 'other', soon())
+  const leased = () => toys.filter(({ dir }) => existsSync(join(dir, 'run/lease'))).length - 1
+  const before: number[] = []
+  let open = 0
+  const hosts = toys.map((toy) => {
+    const run: typeof toy.transport.run = (script, options) => {
+      if (!script.includes("printf 'taken")) return toy.transport.run(script, options)
+      before.push(open++)
+      return toy.transport.run(script, options).finally(() => open--)
+    }
+    return { ...toy, transport: { ...toy.transport, run } }
+  })
+  await t.throwsAsync(toyRun(hosts, roles), { message: /^mary@desk/ })
+  t.deepEqual(before, [...Array(11).fill(0), 1, 2])
+  t.is(leased(), 0)
+})
+
 test('an apply changes nothing when its lease is gone', async (t) => {
   const host = toyHost(t)
   host.before((script) => {

@@ -5,12 +5,13 @@ import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
+import { run as converge } from '../../core/converge/run.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import { ConnectError } from '../../core/errors.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 import { ready } from '../../core/resources/run/ready.ts'
 import { createUi } from '../../core/terminal/ui.ts'
-import { broken, memoryCache, note, type ToyHost, toyHost, toyRun } from '../converge/toy.ts'
+import { broken, memoryCache, note, type ToyHost, toyHost, toyInput } from '../converge/toy.ts'
 
 const [, , count = '3', columns = '80'] = process.argv
 const ends: (() => unknown)[] = []
@@ -28,6 +29,8 @@ const there = ({ dir }: ToyHost, name: string): string => join(dir, 'run/etc', n
 
 const toys = Array.from({ length: Number(count) }, (_, index) => toyHost(t, `node-${index + 1}`))
 for (const toy of toys) {
+  // a toy host keeps its scripts, which a real run does not
+  toy.before((_, round) => toy.scripts.fill('', round - 1))
   mkdirSync(there(toy, ''), { recursive: true })
   for (const [name, text] of Object.entries(FILES)) writeFileSync(there(toy, name), text)
 }
@@ -74,7 +77,8 @@ const run = async (title: string, check: boolean): Promise<number> => {
   process.stdout.write(`=== ${title}\n`)
   const ui = createUi({ json: false, verbose: false, diff: false, isTTY: false, columns: Number(columns), env: {} })
   const began = process.cpuUsage()
-  await toyRun(toys, { base, docker }, { check, forks: 20, cache, emit: ui.emit, fleet: fleetOf() })
+  const { input } = toyInput(toys, { base, docker }, { check, forks: 20, cache, fleet: fleetOf() })
+  await converge({ ...input, emit: ui.emit })
   await ui.close()
   const { user, system } = process.cpuUsage(began)
   return (user + system) / 1e6
