@@ -6,6 +6,7 @@
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { prepareCatalogue } from '../core/artifacts/catalogue.ts'
 import { bundle } from './bundle.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -23,6 +24,7 @@ for (const path of ['lab', 'playbooks', 'docs'])
   cpSync(join(root, path), join(dist, path), { recursive: true, filter: copied })
 for (const path of ['starter', 'templates', 'inventory.schema.json', 'inventory.yaml', 'versions.yaml'])
   cpSync(join(root, path), join(dist, path), { recursive: true })
+prepareCatalogue(join(dist, 'versions.yaml'))
 for (const path of ['README.md', 'CHANGELOG.md', 'LICENSE']) copyFileSync(join(root, path), join(dist, path))
 
 const {

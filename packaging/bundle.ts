@@ -7,6 +7,9 @@ const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'smol-tom
 /** The lab starts them as processes. */
 const PROGRAMS = ['lab/apt-proxy.ts', 'lab/mirror/server.ts']
 
+/** A site run loads these and their imports. They become one file, because Node spends about 1 ms on each. */
+const SITE = /^(index\.ts|playbooks\/plays\.mjs|roles\/[^/]+\/index\.ts)$/
+
 /** The bundler follows only the global `require`, which also keeps the loading lazy. */
 const globalRequire: Plugin = {
   name: 'global require',
@@ -36,6 +39,7 @@ export const bundle = async (
       entryFileNames: '[name]',
       // same depth as core/local/project.ts, which finds the package root relative to itself
       chunkFileNames: 'core/bundle/[name]-[hash].js',
+      codeSplitting: { groups: [{ name: 'site', test: (id) => SITE.test(relative(root, id)) }] },
       comments: false,
       // errors use the maps to report their source line (core/text/call-site.ts)
       sourcemap: true,

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { z } from 'zod'
 import {
   fingerprintsSchema,
@@ -98,7 +98,18 @@ export type Catalogue = z.infer<typeof catalogueSchema>
 export const parseCatalogue = (text: string, file: string): Catalogue =>
   parseYamlFile(text, file, catalogueSchema, `git checkout ${quote(file)}`)
 
-export const readCatalogue = (file: string): Catalogue => parseCatalogue(readFileSync(file, 'utf8'), file)
+/** Saves the parsed catalogue beside its file. The package does this once, because parsing is slow. */
+export const prepareCatalogue = (file: string): void => {
+  const text = readFileSync(file, 'utf8')
+  writeFileSync(`${file}.json`, JSON.stringify({ text, catalogue: parseCatalogue(text, file) }))
+}
+
+/** Uses the result of `prepareCatalogue` unless the file was edited since. @throws CaravanError */
+export const readCatalogue = (file: string): Catalogue => {
+  const text = readFileSync(file, 'utf8')
+  const prepared = existsSync(`${file}.json`) ? JSON.parse(readFileSync(`${file}.json`, 'utf8')) : undefined
+  return prepared?.text === text ? prepared.catalogue : parseCatalogue(text, file)
+}
 
 export const programIn = ({ products, images }: Pick<Catalogue, 'products' | 'images'>, name: Program) =>
   ({ ...products, ...images })[name]

@@ -27,7 +27,8 @@ export const checkSchema = <T>(
   schema: z.ZodType<T>,
   value: unknown,
 ): { data: T; problems: readonly [] } | { data: undefined; problems: readonly SchemaProblem[] } => {
-  const result = schema.safeParse(value)
+  // compiling a schema takes longer than the few values that it checks
+  const result = schema.safeParse(value, { jitless: true })
   if (result.success) return { data: result.data, problems: [] }
   return { data: undefined, problems: result.error.issues.flatMap((issue) => problemsOf(schema, value, issue)) }
 }

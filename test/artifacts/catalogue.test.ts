@@ -1,14 +1,32 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import test from 'ava'
-import { licenceOf, parseCatalogue, programIn, readCatalogue } from '../../core/artifacts/catalogue.ts'
+import {
+  licenceOf,
+  parseCatalogue,
+  prepareCatalogue,
+  programIn,
+  readCatalogue,
+} from '../../core/artifacts/catalogue.ts'
 import { refuse } from '../../core/artifacts/choose.ts'
 import { offerOf } from '../../core/artifacts/offer.ts'
 import { vulnerabilitiesOf } from '../../core/artifacts/vulnerabilities.ts'
 import { PRODUCTS, PROGRAMS, SETS } from '../../core/declare/products.ts'
 import { CaravanError } from '../../core/errors.ts'
+import { sandbox } from '../resources/law.ts'
 
 const text = readFileSync('versions.yaml', 'utf8')
 const catalogue = readCatalogue('versions.yaml')
+
+test('reads a prepared catalogue without parsing, unless its file was edited', (t) => {
+  const file = `${sandbox(t)}/versions.yaml`
+  writeFileSync(file, text)
+  prepareCatalogue(file)
+  t.deepEqual(readCatalogue(file), catalogue)
+  writeFileSync(`${file}.json`, JSON.stringify({ text, catalogue: 'prepared' }))
+  t.is<unknown, string>(readCatalogue(file), 'prepared')
+  writeFileSync(file, `${text}# edited\n`)
+  t.deepEqual(readCatalogue(file), catalogue)
+})
 
 test('the sets contain no refused version, and all their URLs are complete', (t) => {
   for (const set of SETS) {
