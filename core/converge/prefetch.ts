@@ -5,6 +5,9 @@ import type { Plan } from './plan.ts'
 /** Seconds. Each fragment has its own, shorter timeout. */
 const TIMEOUT = 3600
 
+/** Leaves the CPU to the current play. Linux may schedule each session as a group. Source: sched(7), "autogroup" */
+const LOW_PRIORITY = '{ renice -n 19 -p $$; echo 19 >/proc/self/autogroup; } >/dev/null 2>&1'
+
 /**
  * Starts an approved plan's downloads in the background, one at a time per host. Failures are ignored: the apply
  * fetches anything that is missing, and reports the error.
@@ -17,7 +20,7 @@ export const startPrefetch = (hostRuns: readonly HostRun[], plan: Plan, { forks,
       if (script === undefined) continue
       await limit(async () => {
         if (hostRun.failures.length > 0 || play <= hostRun.play || stop.aborted) return
-        await hostRun.transport.run(`set -e\n${script}`, { timeout: TIMEOUT }).catch(() => undefined)
+        await hostRun.transport.run(`${LOW_PRIORITY}\nset -e\n${script}`, { timeout: TIMEOUT }).catch(() => undefined)
       })
     }
   }

@@ -21,7 +21,7 @@ export type AptWork = Readonly<{
  * Source: apt-get(8), apt.conf(5), dpkg(1), needrestart(1)
  */
 export const aptFragment = ({ install, remove, hold, unhold, pinned, broken, minimal }: AptWork): string => `
-${APT_FUNCTIONS}
+${APT_FUNCTIONS}${TRANSACT}
 installs='${install.join(' ')}'
 removes=${remove.length === 0 ? '' : `$(installed ${words(remove)})`}
 set -- ${pinned ? '--allow-downgrades' : ''} ${broken ? '--reinstall' : ''}${minimal && install.length > 0 ? ' --no-install-recommends' : ''} install $installs
@@ -30,20 +30,33 @@ if [ -n "$installs$removes" ]; then
   after_cloud_init
   mend_dpkg
   fresh_enough && refreshed= || { refresh; refreshed=yes; }
-  # a simulation takes seconds, and is needed only where apt would fail or remove something
-  if ! apt --print-uris --no-remove --allow-change-held-packages "$@" >/dev/null 2>&1; then
+  held=${install.length === 0 ? '' : `$(apt-mark showhold ${words(install.map((one) => one.replace(/=.*/, '')))})`}
+  transact "$@"
+fi
+${hold.length === 0 ? '' : `apt-mark hold ${words(hold)}`}
+${unhold.length === 0 ? '' : `apt-mark unhold ${words(unhold)}`}`
+
+// Each start of apt takes a second, so a plain installation is tried at once. With --no-remove, apt stops before it
+// removes anything. A simulation is needed only where apt finds no such solution.
+const TRANSACT = `
+transact() {
+  status=0
+  if [ -z "$held$removes" ]; then
+    apt --no-remove "$@" && return || status=$?
+    [ -z "$(dpkg --audit 2>&1)" ] || exit $status
+  fi
+  if apt --print-uris --no-remove --allow-change-held-packages "$@" >/dev/null 2>&1; then
+    [ $status = 0 ] || exit $status
+  else
     plan=$(simulate "$@") || { [ -z "$refreshed" ] && refresh && plan=$(simulate "$@"); } || explain
     only_removes "$plan"
   fi
-  held=${install.length === 0 ? '' : `$(apt-mark showhold ${words(install.map((one) => one.replace(/=.*/, '')))})`}
   [ -z "$held$removes" ] || apt-mark unhold $held $removes
   status=0
   apt "$@" || status=$?
   [ -z "$held" ] || apt-mark hold $held
   [ $status = 0 ] || exit $status
-fi
-${hold.length === 0 ? '' : `apt-mark hold ${words(hold)}`}
-${unhold.length === 0 ? '' : `apt-mark unhold ${words(unhold)}`}`
+}`
 
 // `explain` prints apt's output first, because the last line is shown as the reason.
 export const APT_FUNCTIONS = `

@@ -36,10 +36,11 @@ export const serviceScript = (work: ServiceWork): string => {
   if (changes.has('enabled'))
     parts.push(
       want.enabled
-        ? // each of these commands makes systemd reload all units
+        ? // `enable` makes systemd reload all units, and a package has often enabled the unit already
           `case $(show LoadState):$(show UnitFileState) in
   *masked*) systemctl unmask -- "$unit"; systemctl unmask --runtime -- "$unit" ;;
 esac
+[ "$(systemctl is-enabled -- "$unit" 2>/dev/null)" = enabled ] ||
 systemctl enable -- "$unit"`
         : 'missing || systemctl disable -- "$unit"',
     )

@@ -157,6 +157,8 @@ package caravan-aa 1 ''
 package caravan-aa 2 ''
 package caravan-bb 1 'Depends: caravan-aa\\n'
 package caravan-cc 1 'Conflicts: caravan-aa\\n'
+mkdir -p work/DEBIAN && printf '#!/bin/sh\\nexit 1\\n' >work/DEBIAN/postinst && chmod 755 work/DEBIAN/postinst
+package caravan-dd 1 ''
 # apt and dpkg read the files of all installed packages each time, so only dpkg itself is installed here
 dpkg-query -s dpkg | sed '/^\\(Pre-\\)\\?Depends:/d' >/mnt/dpkg && echo >>/mnt/dpkg && cat /mnt/dpkg >/var/lib/dpkg/status
 rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/*
@@ -245,6 +247,18 @@ test('fails: unknown names, and a removal that would remove other packages', asy
   await applyOnce(one('caravan-bb'), world.options)
   t.regex((await reason(gone('caravan-aa'))) ?? '', /^apt would also remove caravan-bb, which nothing asks for/)
   t.regex((await reason(one('caravan-cc'))) ?? '', /^apt would also remove caravan-(aa|bb), which nothing asks for/)
+})
+
+test('fails: reports a failed download or package script, without a second attempt', async (t) => {
+  const world = await repository(t)
+  if (world === undefined) return
+  await sh('rm /mnt/repository/caravan-cc_1.deb', world.options)
+  const download = await applyOnce(one('caravan-cc'), world.options)
+  t.not(download.code, 0)
+  t.is(download.stderr.match(/^E: Failed to fetch/gm)?.length, 1, download.stderr)
+  const script = await applyOnce(one('caravan-dd'), world.options)
+  t.not(script.code, 0)
+  t.is(script.stdout.match(/^Setting up caravan-dd/gm)?.length, 1, script.stdout)
 })
 
 test('refreshes the lists only when they are old or lack the package', async (t) => {
