@@ -27,13 +27,16 @@ printf 'arch %s\\n' "$(dpkg --print-architecture 2>/dev/null || uname -m)"
 printf 'cpus %s\\n' "$(nproc)"
 if [ -e /sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq ] || grep -q '^cpu MHz' /proc/cpuinfo; then echo 'speed yes'; else echo 'speed no'; fi
 while read -r key value unit; do [ "$key" != MemTotal: ] || printf 'memory %s\\n' "$value"; done </proc/meminfo
-v=$(timeout 20 systemctl --version 2>/dev/null); v=\${v#systemd }; printf 'systemd %s\\n' "\${v%% *}"
+v=$(systemctl --version 2>/dev/null); v=\${v#systemd }; printf 'systemd %s\\n' "\${v%% *}"
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo 'cgroup 2'; else echo 'cgroup 1'; fi
 if [ -x /lib/systemd/systemd-resolved ]; then echo 'resolved yes'; else echo 'resolved no'; fi
 ${hostsTemplateFragment}
 ip -o -4 addr show | while read -r n name family address more; do printf 'address %s %s\\n' "$name" "\${address%/*}"; done
 for d in /sys/class/net/*; do read -r mtu <"$d/mtu" && printf 'mtu %s %s\\n' "\${d##*/}" "$mtu"; done
-for v in 4 6; do ip -o -$v route show default | sed -n "s/^default .*dev \\([^ ]*\\).*/default \\1 $v/p"; done
+for v in 4 6; do
+  route=$(ip -o -$v route show default | sed -n "s/^default .*dev \\([^ ]*\\).*/default \\1 $v/p")
+  [ -z "$route" ] || { printf '%s\\n' "$route"; break; }
+done
 printf 'ssh %s\\n' "\${SSH_CONNECTION:--}"
 sync=no; [ ! -e /run/systemd/timesync/synchronized ] || sync=yes
 [ $sync = yes ] || ! timeout 20 systemctl is-active -q chrony chronyd ntpsec ntp 2>/dev/null || sync=yes

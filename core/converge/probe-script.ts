@@ -1,4 +1,5 @@
 import type { Resource, ResourceType } from '../declare/resource.ts'
+import { fetchAll } from '../remote/requests.ts'
 import { waitForDeadMen } from './dead-man.ts'
 import { prelude } from './frames.ts'
 import { probePlaces } from './obstacles.ts'
@@ -27,11 +28,17 @@ export const frameNames = (batches: readonly Batch[]): readonly string[] => [
   'paths',
 ]
 
-const laneOf = (batch: Batch | undefined): number => (batch?.type.asksProgram ? 2 : batch?.type.waits ? 1 : 0)
+const laneOf = (type: Batch['type'] | undefined): number =>
+  type?.asksProgram ? 2 : type?.waits || type?.requests ? 1 : 0
+
+/** Runs both in parallel, and prints the output of `earlier` first. */
+const beside = (earlier: string, later: string): string =>
+  earlier === '' || later === '' ? earlier + later : `{\n${later}} | {\n${earlier}cat\n}\n`
 
 /**
  * One read-only script that prints the facts and observes all resources. Three lanes run in parallel: host state,
- * waits, and queries to programs. Pipes keep their output in order, so no temporary file is needed.
+ * waits, and queries to programs. The last two share their API requests. Pipes keep the output in order, so no
+ * temporary file is needed.
  */
 export const probeScript = (nonce: string, facts: string, batches: readonly Batch[]): string => {
   const all = batches.flatMap(({ resources }) => resources)
@@ -40,22 +47,24 @@ export const probeScript = (nonce: string, facts: string, batches: readonly Batc
   const timers = `
 caravan_began() { read -r caravan_from _ </proc/uptime; }
 caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} output; echo "$1 $caravan_from $caravan_to"; }`
-  const framed = fragments.map(
-    (fragment, index) =>
-      `caravan_began\nframe ${index} begin\n(\n${fragment}\n) </dev/null\nframe ${index} end $?\ncaravan_took ${index}\n`,
+  const timed = (index: number, text: string): string => `caravan_began\n${text}\ncaravan_took ${index}\n`
+  const framed = fragments.map((fragment, index) =>
+    timed(index, `frame ${index} begin\n(\n${fragment}\n) </dev/null\nframe ${index} end $?`),
   )
-  const lanes = [0, 1, 2]
-    .map((lane) => framed.filter((_, index) => laneOf(batches[index - 1]) === lane).join(''))
-    .filter((lane) => lane !== '')
-    .reduce((earlier, lane) => `{\n${lane}} | {\n${earlier}cat\n}\n`)
-  return [prelude(nonce), waitForApply, waitForDeadMen, timers, lanes].join('\n')
+  const lane = (number: number) => framed.filter((_, index) => laneOf(batches[index - 1]?.type) === number).join('')
+  const fetching = fetchAll(all.flatMap(({ type, id, want }) => type.requests?.(id, want) ?? []))
+  const asking = `${fetching && timed(fragments.length, fetching)}${beside(lane(1), lane(2))}`
+  return [prelude(nonce), waitForApply, waitForDeadMen, timers, beside(lane(0), asking)].join('\n')
 }
 
 /** Parses the last frame into seconds per frame name. The host's clock has a resolution of 10 ms. */
 export const parseTimes = (output: string, names: readonly string[]): Readonly<Record<string, number>> =>
   Object.fromEntries(
     [...output.matchAll(/^(\d+) (\d{1,12}\.\d\d) (\d{1,12}\.\d\d)$/gm)].flatMap(([, index, from, to]) => {
-      const [name, seconds] = [names[Number(index)], Math.round((Number(to) - Number(from)) * 100) / 100]
+      const [name, seconds] = [
+        [...names, 'API requests'][Number(index)],
+        Math.round((Number(to) - Number(from)) * 100) / 100,
+      ]
       return name !== undefined && seconds > 0 ? [[name, seconds]] : []
     }),
   )

@@ -77,6 +77,9 @@ export type ApplyInput<Want, Have> = Readonly<{
   upload: (content: Uint8Array) => Promise<string>
 }>
 
+/** A GET request to an API on the host. `config` has the lines of curl's configuration that authenticate it. */
+export type ApiRequest = Readonly<{ url: string; path: string; config: string }>
+
 /** The controller's access to the run's hosts, for changes that could cut it off. */
 export type Reach = Readonly<{
   /** The SSH connections as the hosts see them. Undefined if the run has no hosts. */
@@ -108,6 +111,8 @@ export type ResourceType<Want, Have> = Readonly<{
   partOf?: (id: string) => string
   /** One read-only fragment for all these resources. It must not hang: run slow programs under `timeout`. */
   probe: (all: readonly Resource<Want>[]) => string
+  /** The requests that the fragment always sends. A probe sends those of all types at once, each only once. */
+  requests?: (id: string, want: Want) => readonly ApiRequest[]
   /** Parses the fragment's stdout. @throws ProbeError for unexpected output */
   parse: (output: string, all: readonly Resource<Want>[]) => Observed<Have>
   /** The differences, in the order in which they are changed. Empty: nothing to do. */

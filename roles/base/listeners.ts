@@ -23,10 +23,10 @@ public() {
     sub(/".*/, "", program)
     if (program == foreign) program = "another " program
     print program " listens on " $1 "/" port " of " (address ~ /^(\\*|0\\.0\\.0\\.0|\\[::\\])$/ ? "all addresses" : address)
-  }' | sort -u
+  }'
 }
 # to name programs takes longer
 [ -n "$(ss -Hlntu | public)" ] || exit 0
 [ -n "$(ip -o addr show scope global | awk '{ sub(/\\/.*/, "", $4); print "tcp - - -", $3 == "inet6" ? "[" $4 "]:0" : $4 ":0" }' | public)" ] || exit 0
-ss -Hlntup | public
+ss -Hlntup | public | sort -u
 exit 1`

@@ -18,7 +18,8 @@ export const letsNodesIn = (host: HostWithFacts, { network }: Cluster): Resource
   const containers = containersOf(varsOf(host, NomadVars))
   return precondition('its firewall lets the cluster in', {
     check: `
-by=$(sed -n 's/^ENABLED=yes$/ufw/p' /etc/ufw/ufw.conf 2>/dev/null)
+by=
+[ ! -f /etc/ufw/ufw.conf ] || by=$(sed -n 's/^ENABLED=yes$/ufw/p' /etc/ufw/ufw.conf)
 { nft -s list ruleset || iptables -S; } 2>/dev/null | awk -v by="\${by:-nft list ruleset shows it}" '
   function names(pattern) { return $0 ~ "(^|[^0-9A-Za-z.])(" pattern ")([^0-9A-Za-z]|$)" }
   function report(open, who) { if (shut && !open) { print "a firewall (" by ") drops what comes from " who; failed = 1 } }

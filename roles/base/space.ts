@@ -24,16 +24,20 @@ const ownDirectories = (host: Host): readonly string[] => {
  * Source: df(1)
  */
 const shortOf = (host: Host, limit: string): string => `
-list() { timeout 4 df -k --output=avail,pcent,ipcent,target "$@" 2>/dev/null | sed 1d; }
+list() { timeout 4 df -k --output=avail,pcent,ipcent,target "$@" 2>/dev/null; }
 short=$({
-  list -l -x squashfs -x iso9660 -x erofs |
-    grep -E ' /((boot|etc|opt|run|tmp|usr|var)(/.*)?)?$' |
-    grep -vE ' /run/(credentials|lock|netns|snapd|user)|/alloc/| /var/(snap|lib/(docker|containerd|containers|kubelet)/.)'
+  list -l -x squashfs -x iso9660 -x erofs
+  echo own
   ${ownDirectories(host)
     .map((path) => `list -- '${path.replaceAll("'", "'\\''")}'`)
     .join('\n  ')}
-} | sort -u | awk '
+} | awk '
+  $0 == "own" { own = 1 }
+  $1 !~ /^-?[0-9]+$/ { next }
+  !own && !/ \\/((boot|etc|opt|run|tmp|usr|var)(\\/.*)?)?$/ { next }
+  !own && / \\/run\\/(credentials|lock|netns|snapd|user)|\\/alloc\\/| \\/var\\/(snap|lib\\/(docker|containerd|containers|kubelet)\\/.)/ { next }
   { left = $1 / 1024; used = $2 + 0; inodes = $3 + 0; at = $0; sub(/^ *[^ ]+ +[^ ]+ +[^ ]+ /, "", at) }
+  seen[at]++ { next }
   ${limit} { printf "%s has %d MB left (%d %% used), and %d %% of its inodes are used\\n", at, left, used, inodes }')
 [ -z "$short" ] || { printf '%s\\n' "$short"; exit 1; }`
 

@@ -24,8 +24,8 @@ export const consulCluster: ClusterRole = {
     withApi(
       'how healthy a server of consul is',
       managed(secrets),
-      `prefetch '/v1/operator/raft/configuration?stale' /v1/agent/members
-seconds=5; api '/v1/operator/raft/configuration?stale' || exit 0; echo; api /v1/agent/members`,
+      `seconds=5; api '/v1/operator/raft/configuration?stale' || exit 0; echo; api /v1/agent/members`,
+      ['/v1/operator/raft/configuration?stale', '/v1/agent/members'],
     ),
   parse: (output, { privateIp }) => {
     const [raft, reported] = output.split('\n').map(parsed)

@@ -1,4 +1,13 @@
-import { agent, consulApi, named, type Resource, type RoleInput, serversOf, withApi } from '../../core/index.ts'
+import {
+  agent,
+  consulApi,
+  named,
+  nameOfMember,
+  type Resource,
+  type RoleInput,
+  serversOf,
+  withApi,
+} from '../../core/index.ts'
 import { PORT } from './cluster.ts'
 import { CONFIG, DATA, JOIN } from './files.ts'
 import type { ConsulVars } from './vars.ts'
@@ -24,7 +33,7 @@ export const agentOwnership = ({ hosts, vars, secrets }: RoleInput<ConsulVars>):
   })
 
 /**
- * Checks the agent's name, taken from the alive member (status 1) at its address. Source: consul's API, "List Members"
+ * Checks the agent's name, taken from the alive member at its address. Source: consul's API, "List Members"
  */
 export const agentIdentity = ({ host, cluster: { datacenter }, secrets }: RoleInput<ConsulVars>): Resource =>
   named('consul', {
@@ -35,7 +44,8 @@ export const agentIdentity = ({ host, cluster: { datacenter }, secrets }: RoleIn
       'how consul calls the host',
       consulApi(secrets.value('consul-dns-token')),
       `api /v1/agent/members >/dev/null || exit
-answer=$(printf %s "$answer" | grep -oE '\\{"Name":"[^"]*","Addr":"${host.privateIp.replaceAll('.', '\\.')}",[^}]*\\},"Status":1,')
-echo "$(field Name) $(field dc)"`,
+${nameOfMember(host.privateIp)}
+echo "$name $datacenter"`,
+      ['/v1/agent/members'],
     ),
   })

@@ -87,9 +87,9 @@ const tokensAreRead = (generation: number): Resource => {
   return command('consul has read its tokens', {
     unless: isRead,
     run: `systemctl kill -s HUP --kill-who=main consul.service || exit
-for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do
+for pause in 0.1 0.2 0.3 0.4 1 1 1 1 1 1 1 1 1 1 1; do
   ! { ${isRead}; } || exit 0
-  sleep 1
+  sleep $pause
 done
 journalctl -q -n 10 -u consul.service
 echo 'it did not take consul-tokens.hcl'
@@ -112,6 +112,7 @@ const withoutSharedToken = (secrets: Secrets): readonly Resource[] => {
 case $answer in *${SHARED}*) ;; *) exit 0 ;; esac
 api '/v1/catalog/nodes?filter=%22caravan_token%22%20not%20in%20Meta' >/dev/null || exit
 [ "$answer" = '[]' ] || { echo "$(field Node 9 | paste -sd ' ' -) still need it: run again with these hosts"; exit 1; }`,
+        ['/v1/acl/tokens'],
       ),
       within: '180s',
     }),

@@ -10,17 +10,27 @@ const DAEMON = '/etc/docker/daemon.json'
  * Source: systemd.service(5), "Command lines".
  */
 const FLAGS = `set -f
-shown=$(systemctl show -p EnvironmentFiles,Environment,ExecStart docker.service) || :
-show() { printf '%s\\n' "$shown" | sed -n "s/^$1=//p"; }
 flags() {
-  files=$(show EnvironmentFiles | sed 's/ (ignore_errors=.*//')
-  given=$(show Environment | xargs -rn 1 printf '%s\\n'; [ -z "$files" ] || cat $files 2>/dev/null)
-  for word in $(show ExecStart | sed -n 's/.* argv\\[\\]=[^ ]* \\(.*\\) ; ignore_errors=.*/\\1/p'); do
-    name=
-    [ "\${word#[$]}" = "$word" ] || name=$(printf '%s\\n' "$word" | sed -n 's/^\\$[{]*\\([A-Za-z0-9_]*\\)[}]*$/\\1/p')
-    if [ -z "$name" ]; then printf '%s\\n' "$word"
-    else printf '%s\\n' "$given" | sed -n "s/^ *$name=//p" | tail -n 1 | tr -d "\\"'" | tr ' ' '\\n'; fi
-  done
+  systemctl show -p EnvironmentFiles,Environment,ExecStart docker.service | awk '
+    function assign(text,   name) {
+      gsub(/^ +|["\\047]/, "", text); name = text
+      if (sub(/=.*/, "", name)) value[name] = substr(text, length(name) + 2)
+    }
+    sub(/^Environment=/, "") {
+      while (match($0, /([^ "]|"([^"\\\\]|\\\\.)*")+/)) { word = substr($0, RSTART, RLENGTH); $0 = substr($0, RSTART + RLENGTH); assign(word) }
+      next
+    }
+    sub(/^EnvironmentFiles=/, "") { sub(/ \\(ignore_errors=.*/, ""); files[++count] = $0; next }
+    sub(/^ExecStart=.* argv\\[\\]=[^ ]* /, "") && sub(/ ; ignore_errors=.*/, "") { given = given " " $0 }
+    END {
+      for (at = 1; at <= count; at++) while ((getline line < files[at]) > 0) assign(line)
+      count = split(given, words, " ")
+      for (at = 1; at <= count; at++) {
+        word = words[at]
+        if (word ~ /^\\$[{]*[A-Za-z0-9_]+[}]*$/) { gsub(/[\${}]/, "", word); word = value[word]; gsub(/ /, "\\n", word) }
+        print word
+      }
+    }'
 }`
 
 /**
@@ -71,8 +81,17 @@ const settingsOf = (host: HostWithFacts, { logMaxSize, logMaxFiles, settings }: 
 const notTwice = (keys: readonly string[]): Resource =>
   precondition('dockerd is told nothing twice', {
     check: `${FLAGS}
-given=$(flags | sed -n -E 's/^-H.*/--host/; s/^-D$/--debug/; s/^-l.*/--log-level/; s/^-s.*/--storage-driver/; s/^-b.*/--bridge/; s/^-G.*/--group/; s/^--([a-z0-9-]+).*/\\1/p')
-twice=$(printf '%s\\n' "$given" | sed 'p; s/y$/ie/; s/$/s/' | grep -Fx ${keys.map((key) => `-e ${key}`).join(' ')})
+twice=
+for flag in $(flags); do
+  case $flag in
+    -H*) flag=host ;; -D) flag=debug ;; -l*) flag=log-level ;; -s*) flag=storage-driver ;; -b*) flag=bridge ;; -G*) flag=group ;;
+    --*) flag=\${flag#--}; flag=\${flag%%=*} ;;
+    *) continue ;;
+  esac
+  for key in ${keys.join(' ')}; do
+    case $key in "$flag" | "$flag"s | "\${flag%y}"ies) twice="$twice $key" ;; esac
+  done
+done
 [ -z "$twice" ] || { echo "dockerd has" $twice "on its command line too, and does not start with both"; exit 1; }`,
     hint: 'systemctl cat docker.service shows where, /etc/default/docker too: take it out there; or leave it to that: vars: { docker: { settings: { KEY: null } } }',
   })

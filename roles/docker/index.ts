@@ -1,8 +1,24 @@
-import { defineRole, directory, ready, service } from '../../core/index.ts'
+import { defineRole, directory, ready, service, withApi } from '../../core/index.ts'
+import { API, LEADER } from '../nomad/api.ts'
 import { daemonFile } from './daemon.ts'
 import { dockerHealth } from './health.ts'
 import { install } from './install.ts'
 import { DockerVars } from './vars.ts'
+
+const nomadIsBack = withApi(
+  'whether nomad is back',
+  API,
+  `seconds=3; ask '${LEADER}'
+case $code in 000 | 127) ;; *) exit 0 ;; esac
+# any certificate will do, because the nomad role replaces it later
+curl -q -sk -o /dev/null --noproxy '*' --max-time 3 '${API.url}${LEADER}' && exit
+state() { systemctl show -p "$1" --value nomad.service; }
+# one that does not run, or cannot, is fixed later
+case $(state Job):$(state ActiveState):$(state SubState) in
+  :active:* | :activating:start* | [1-9]*) echo 'nomad does not answer'; exit 1 ;;
+esac`,
+  [LEADER],
+)
 
 /** Docker, with restarts that do not touch running containers. Source: dockerd(8), daemon.json. */
 export default defineRole(
@@ -35,20 +51,17 @@ export default defineRole(
           needless: '[ -z "$(docker ps -q)" ]',
         },
       }),
-      // without is-active, `docker info` would start a stopped Docker through its socket
+      // Without is-active, a request would start a stopped Docker through its socket.
+      // curl sends the request of `docker info` in a third of its time.
       ready('docker answers', {
-        check: 'systemctl -q is-active docker.service && docker info',
+        check: `systemctl -q is-active docker.service && command -v docker >/dev/null &&
+  { curl -q -sf -o /dev/null --noproxy '*' --unix-socket /run/docker.sock http://localhost/info 2>/dev/null || docker info; }`,
         within: '30s',
         unit: 'docker.service',
       }),
       // Nomad stops and starts with Docker, and the next host must wait for it
       ready('nomad is back, where it runs', {
-        check: `curl -q -sk -o /dev/null --noproxy '*' --max-time 3 'https://127.0.0.1:4646/v1/status/leader?stale' && exit
-state() { systemctl show -p "$1" --value nomad.service; }
-# one that does not run, or cannot, is fixed later
-case $(state Job):$(state ActiveState):$(state SubState) in
-  :active:* | :activating:start* | [1-9]*) echo 'nomad does not answer'; exit 1 ;;
-esac`,
+        check: nomadIsBack,
         within: '60s',
         unit: 'nomad.service',
       }),

@@ -107,7 +107,7 @@ export const runsConfig = (input: Input, { revision }: ConfigText): string => {
     const { address, port } = endpointOf(bind)
     const filter = address === '*' ? `sport = :${port}` : `src ${address}:${port}`
     const [place = ''] = bind.split(' ')
-    return `! grep -qE '^ *bind ${place.replaceAll(/[*.[\]]/g, '\\$&')}( |$)' ${CONFIG} || ss -Hltn '${filter}' | grep -q . || { echo 'nothing listens on ${place}'; exit 1; }`
+    return `[ -n "$(ss -Hltn '${filter}')" ] || ! grep -qE '^ *bind ${place.replaceAll(/[*.[\]]/g, '\\$&')}( |$)' ${CONFIG} || { echo 'nothing listens on ${place}'; exit 1; }`
   })
   return [
     `loaded=$(curl -qsS --noproxy '*' --max-time 3 http://127.0.0.1:${STATS_PORT}/caravan) || exit`,

@@ -27,10 +27,11 @@ export const nomadCluster: ClusterRole = {
 api '/v1/status/leader?stale' || exit 0
 [ "$answer" != '""' ] || exit 0
 echo
-prefetch /v1/operator/raft/configuration /v1/agent/members
 api /v1/operator/raft/configuration || api /v1/status/peers || exit 0
 echo
 api /v1/agent/members`,
+      // the first request waits for an election, so the leader is read after it
+      ['/v1/operator/raft/configuration', '/v1/status/leader?stale', '/v1/agent/members'],
     ),
   parse: (output, host) => {
     const [leader, servers, reported] = output

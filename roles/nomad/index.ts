@@ -11,11 +11,12 @@ import {
   servesCertificate,
   service,
   symlink,
+  withApi,
 } from '../../core/index.ts'
 import { guarded } from '../firewall/guarded.ts'
 import { FirewallVars } from '../firewall/vars.ts'
 import { afterBoot } from './after-boot.ts'
-import { API } from './api.ts'
+import { API, LEADER } from './api.ts'
 import { cpuTools } from './cpu.ts'
 import {
   CERTIFICATE,
@@ -108,8 +109,14 @@ const startedWithDocker = (): readonly Resource[] => [
 // a replaced certificate.
 const answers = (): Resource =>
   ready('nomad answers, with the certificate of its file', {
-    check: `curl -q -sS -o /dev/null --noproxy '*' --cacert ${API.ca} '${API.url}/v1/status/leader?stale' || exit 1
+    check: withApi(
+      'whether nomad answers',
+      API,
+      `ask '${LEADER}'
+case $code in 000 | 127) refused; exit 1 ;; esac
 ${servesCertificate('127.0.0.1:4646', CERTIFICATE)}`,
+      [LEADER],
+    ),
     within: '60s',
     unit: 'nomad.service',
   })

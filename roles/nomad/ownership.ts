@@ -1,4 +1,13 @@
-import { agent, isServer, named, type Resource, type RoleInput, serversOf, withApi } from '../../core/index.ts'
+import {
+  agent,
+  isServer,
+  named,
+  nameOfMember,
+  type Resource,
+  type RoleInput,
+  serversOf,
+  withApi,
+} from '../../core/index.ts'
 import { ASK_NODE, asManager, asOwnNode } from './api.ts'
 import { PORT } from './cluster.ts'
 import { CONFIG, DATA, JOIN } from './files.ts'
@@ -46,7 +55,6 @@ export const agentOwnership = ({ hosts, vars, secrets }: RoleInput<NomadVars>): 
 export const agentIdentity = (input: RoleInput<NomadVars>): Resource => {
   const { host, cluster, secrets } = input
   const asked = 'how nomad calls the host'
-  const own = host.privateIp.replaceAll('.', '\\.')
   return named('nomad', {
     name: host.name,
     datacenter: cluster.datacenter,
@@ -56,8 +64,9 @@ export const agentIdentity = (input: RoleInput<NomadVars>): Resource => {
           asked,
           asManager(secrets),
           `api /v1/agent/members >/dev/null || exit
-answer=$(printf %s "$answer" | grep -oE '\\{"Name":"[^"]*","Addr":"${own}",[^}]*\\},"Status":"alive"')
-echo "$(field Name | sed 's/\\.[^.]*$//') $(field dc)"`,
+${nameOfMember(host.privateIp)}
+echo "\${name%.*} $datacenter"`,
+          ['/v1/agent/members'],
         )
       : withApi(
           asked,

@@ -6,7 +6,6 @@ import { identityOf, type Resource } from '../../core/declare/resource.ts'
 import { packages } from '../../core/resources/apt/packages.ts'
 import { absent } from '../../core/resources/files/absent.ts'
 import { file } from '../../core/resources/files/file.ts'
-import { ASK } from '../../core/resources/http/client.ts'
 import { nftTable } from '../../core/resources/kernel/nft-table.ts'
 import { nomadJob } from '../../core/resources/nomad/nomad-job.ts'
 import { ready } from '../../core/resources/run/ready.ts'
@@ -95,7 +94,7 @@ test('no API resource type of the site treats a rejection as final', (t) => {
       inventory,
       providers,
     )) {
-      if (!resource.type.probe([resource]).includes(ASK)) continue
+      if (!resource.type.probe([resource]).includes('ask() {')) continue
       if (!resource.type.asksProgram) asking.add(resource.type.name)
     }
   // the first refuses only who an agent is, which no release changes; the others refuse nothing

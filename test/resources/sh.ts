@@ -44,7 +44,7 @@ export const sh = (script: string, { nobody = false, env = {}, inside }: ShOptio
 export const patient = (script: string): string =>
   script
     .replaceAll(/\b(curl [^\n|]*?)(?:--max-time|-m) \d+/g, '$1--max-time 100')
-    .replace('max-time = 2\n', 'max-time = 100\n')
+    .replaceAll('max-time = 2\n', 'max-time = 100\n')
 
 /** Runs a fragment as the engine does: in a subshell of its own under `set -e`, with nothing on its stdin. */
 export const fragment = (text: string, options: ShOptions = {}): Promise<Ran> =>

@@ -49,6 +49,21 @@ test('nomad identifies a server as the alive member at its address, without the 
   t.is(stdout, 'alpha dc1\n')
 })
 
+test('nomad identifies a server whose response has sorted keys, as in 1.11', async (t) => {
+  const sorted = (Name: string, Addr: string, Status: string) => ({
+    ...{ Addr, DelegateCur: 4, Name, Port: 4648, ProtocolMin: 1, Status, Tags: { dc: 'dc1', role: 'nomad' } },
+  })
+  const Members = [
+    sorted('old.global', '10.33.0.2', 'left'),
+    sorted('other.global', '10.33.0.22', 'alive'),
+    sorted('alpha.global', '10.33.0.2', 'alive'),
+  ]
+  const { stdout } = await againstApi(t, nomadApi, askOf(nomad, server), {
+    '/v1/agent/members': [200, JSON.stringify({ Members, ServerDC: 'dc1', ServerName: 'x' })],
+  })
+  t.is(stdout, 'alpha dc1\n')
+})
+
 // the first as 1.6.2 answers, the second in the order of its source
 const nodes: readonly string[] = [
   '{"Datacenter":"dc1","HostNetworks":{"loopback":{"Name":"loopback"}},"ModifyIndex":16,"Name":"alpha","NodeClass":""}',

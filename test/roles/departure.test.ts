@@ -108,11 +108,12 @@ test('refuses to remove a host that holds CrateDB data', (t) => {
   t.deepEqual(on(sparedByCrate({ ...gone, slot: 3 })), [])
 })
 
-for (const [role, path, status] of [
-  [failedInConsul, 'consul', { alive: 1, failed: 4 }],
-  [failedInNomad, 'nomad', { alive: 'alive', failed: 'failed' }],
+for (const [role, path, status, keys] of [
+  [failedInConsul, 'consul', { alive: 1, failed: 4 }, 'unsorted'],
+  [failedInNomad, 'nomad', { alive: 'alive', failed: 'failed' }, 'unsorted'],
+  [failedInNomad, 'nomad', { alive: 'alive', failed: 'failed' }, 'sorted'],
 ] as const)
-  test(`${path} waits until a stopped host counts as failed`, async (t) => {
+  test(`${path} waits until a stopped host counts as failed, in a response with ${keys} keys`, async (t) => {
     const [first] = on(role(gone))
     const port = path === 'consul' ? 8500 : 4646
     const scheme = path === 'consul' ? 'http' : 'https'
@@ -128,7 +129,8 @@ for (const [role, path, status] of [
     })
     const asked = async (status: unknown) => {
       const members = [member('10.33.0.2', status === 4 ? 1 : 'alive'), member('10.33.0.4', status)]
-      const text = JSON.stringify(path === 'consul' ? members : { Members: members })
+      const order = keys === 'sorted' ? ['Members', 'Addr', 'Name', 'Port', 'Status', 'Tags', 'id'] : undefined
+      const text = JSON.stringify(path === 'consul' ? members : { Members: members }, order)
       const raft = '/v1/operator/raft/configuration'
       return againstApi(t, access, first?.want.check, { [raft]: [200, '{}'], '/v1/agent/members': [200, text] })
     }

@@ -1,6 +1,7 @@
 import type { ClusterRole, ServerHealth } from '../../declare/cluster.ts'
 import type { Host } from '../../declare/host.ts'
 import { declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
+import { requestsOf } from '../../remote/requests.ts'
 import { quote } from '../../remote/shell.ts'
 import type { Secrets } from '../../secrets/handles.ts'
 import { revealed, type Secret } from '../../secrets/secret.ts'
@@ -37,6 +38,7 @@ const understand = ({ cluster, host }: Want, output: string): ObservedServer => 
 const type: ResourceType<Want, ObservedServer> = {
   name: 'server health',
   probe: (all) => all.map(({ want }) => look(want)).join('\n'),
+  requests: (_, { question }) => requestsOf(question),
   parse: (output, all) => {
     const parts = output.split(`${END}\n`)
     return all.map(({ want }, index) => understand(want, parts[index] ?? ''))

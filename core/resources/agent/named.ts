@@ -1,11 +1,13 @@
 import { markPath } from '../../declare/mark.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
-import { quote, unseenShell, words } from '../../remote/shell.ts'
-import { revealed, type Secret } from '../../secrets/secret.ts'
+import { requestsOf } from '../../remote/requests.ts'
+import { words } from '../../remote/shell.ts'
+import type { Secret } from '../../secrets/secret.ts'
 import { answersOf } from '../common/answers.ts'
 import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
+import { RUN, together } from '../common/together.ts'
 
 /** The names that identify an agent in its cluster. */
 export type AgentName = Readonly<{ name: string; datacenter: string }>
@@ -24,17 +26,24 @@ const LINE = /^(\d+)(?: (\S+) (\S+))?$/
 
 export const namedType: ResourceType<NamedWant, AgentName | undefined> = {
   name: 'name of agent',
-  // in parallel, so that a hanging script does not delay the rest
   probe: (all) => `
 written() { sed -nE "s/^($1) *= *\\"([^\\"]+)\\".*/\\2/p" "$2" 2>/dev/null | head -n 1; }
-named() {
-  reported=$(ask$1 2>/dev/null) || reported=
-  [ -n "$reported" ] || [ ! -e "$2" ] || reported="$(written 'node_name|name' "$3") $(written datacenter "$3")"
+{${together(
+    all.map(({ want }) => want.ask),
+    `reported=$( ${RUN} 2>/dev/null) || reported=; printf '%s %s\\n' "$1" "$reported"`,
+    ' ',
+  )}
+} | while IFS= read -r line; do
+  index=\${line%% *} reported=\${line#* }
+  case $index in
+    ${all.map(({ want }, index) => `${index}) set -- ${words([markPath(want.agent), want.config])} ;;`).join('\n')}
+    *) printf '%s\\n' "$line"; continue ;;
+  esac
+  [ -n "$reported" ] || [ ! -e "$1" ] || reported="$(written 'node_name|name' "$2") $(written datacenter "$2")"
   case $reported in ' '* | *' ' | *' '*' '*) reported= ;; esac
-  echo "$1\${reported:+ $reported}"
-}
-${all.map(({ want }, index) => `${asking(`ask${index}`, want)}named ${index} ${words([markPath(want.agent), want.config])} &`).join('\n')}
-wait`,
+  echo "$index\${reported:+ $reported}"
+done`,
+  requests: (_, { ask }) => requestsOf(ask),
   parse: (output, all) => {
     const reported = new Map(answersOf('name of agent', output, all).map(parseLine))
     return all.map((_, index) =>
@@ -57,9 +66,6 @@ export const named = (agent: string, options: NamedOptions): Resource<NamedWant>
   if (!/^[a-z]+$/.test(agent)) throw declarationError(`name of agent ${agent}`, 'its name is that of a program')
   return declare(namedType, agent, { ...options, agent })
 }
-
-const asking = (name: string, { ask }: NamedWant): string =>
-  `${name}() { timeout -k 1 10 ${typeof ask === 'string' ? `sh -c ${quote(ask)}` : unseenShell(revealed(ask) as string)}\n}\n`
 
 const parseLine = (line: string): readonly [number, AgentName | undefined] => {
   const [, index, name, datacenter] = LINE.exec(line) ?? unexpectedOutput('name of agent', line)

@@ -2,6 +2,7 @@ import type { Host } from '../../declare/host.ts'
 import type { HttpAccess } from '../http/access.ts'
 import { withApi } from '../http/client.ts'
 import { ready } from '../run/ready.ts'
+import { aliveMember } from './member.ts'
 
 /** Waits until the servers notice that an agent stopped. A member that counts as alive would get its vote back. */
 export const noticedGone = (product: 'consul' | 'nomad', api: HttpAccess, { name, privateIp }: Host) =>
@@ -12,7 +13,7 @@ export const noticedGone = (product: 'consul' | 'nomad', api: HttpAccess, { name
       // without a leader, the cluster's view is not available
       `api /v1/operator/raft/configuration >/dev/null || exit
 api /v1/agent/members >/dev/null || exit
-printf %s "$answer" | grep -qE '"Addr":"${privateIp}","Port":[0-9]+,"Tags":[{][^}]*[}],"Status":("alive"|1),' || exit 0
+${aliveMember(privateIp)} >/dev/null || exit 0
 echo '${name} counts as alive'
 exit 1`,
     ),

@@ -7,7 +7,8 @@
 export const PROBE = `
 agent() {
   for key in $(grep -oE '[A-Za-z0-9+/]{20,}={0,2}' "$4" 2>/dev/null); do
-    echo "key $(printf %s "$key" | sha256sum | cut -c -64)"
+    sum=$(printf %s "$key" | sha256sum)
+    echo "key \${sum%% *}"
   done
   if [ -e "$2" ]; then echo 'signed yes'; else others "$@"; fi
   echo end

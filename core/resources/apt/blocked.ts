@@ -21,11 +21,12 @@ export const findBlocked = (wanted: readonly Readonly<{ name: string; version: s
   wanted.length === 0
     ? ''
     : `
-nl='
-' missing=
-present=$(printf '%s\\n' "$found" | sed -n 's/|.*|installed|ok$//p')
+missing= present=
+for line in $found; do
+  case $line in *'|installed|ok') present="$present \${line%%|*}" ;; esac
+done
 for one in ${wanted.map(({ name, version }) => (version === undefined ? name : `${name}=${version}`)).join(' ')}; do
-  case $nl$present$nl in *"$nl\${one%%=*}$nl"*) ;; *) missing="$missing $one" ;; esac
+  case "$present " in *" \${one%%=*} "*) ;; *) missing="$missing $one" ;; esac
 done
 # as nobody, since apt touches its directories even where it only answers
 try() {

@@ -27,9 +27,10 @@ export type StampLook = Readonly<{ name: string; to: string; hash: boolean }>
 
 /** Compares files with their stamps by one stat each, as git does. A stamp over 100 kB is not ours. */
 export const lookAtStamps = (all: readonly StampLook[]): string => `
+large=$(find ${STAMPS}/ -maxdepth 1 -type f -size +100000c -printf '/%f/' 2>/dev/null) || :
 look() {
   stamp=${STAMPS}/$1 hash=$3
-  if [ -L "$stamp" ] || [ ! -f "$stamp" ] || [ "$(wc -c <"$stamp")" -gt 100000 ]; then
+  if [ -L "$stamp" ] || [ ! -f "$stamp" ] || [ "\${large#*"/$1/"}" != "$large" ]; then
     if [ -e "$2" ] || [ -L "$2" ]; then echo present; else echo absent; fi
     return
   fi

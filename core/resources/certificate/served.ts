@@ -6,6 +6,18 @@ import { quote } from '../../remote/shell.ts'
  * Source: openssl-s_client(1)
  */
 export const servesCertificate = (address: string, path: string): string => `
-served=$(timeout 5 openssl s_client -no-CAfile -no-CApath -connect ${quote(address)} </dev/null 2>/dev/null | sed -n '/^-----BEGIN C/,/^-----END C/p' | tr -d '\\n')
-[ -n "$served" ] || { echo 'it shows no certificate'; exit 1; }
-case $(tr -d '\\n' <${quote(path)}) in "$served"*) ;; *) echo 'it serves another certificate'; exit 1 ;; esac`
+served=$(timeout 5 openssl s_client -no-CAfile -no-CApath -connect ${quote(address)} </dev/null 2>/dev/null) || :
+case $served in *'-----BEGIN C'*) ;; *) echo 'it shows no certificate'; exit 1 ;; esac
+first_certificate() {
+  text=
+  while IFS= read -r line || [ -n "$line" ]; do
+    case $text$line in '-----BEGIN C'*) text=$text$line ;; *) [ "$1" = anywhere ] || break ;; esac
+    case $line in '-----END C'*) break ;; esac
+  done
+}
+first_certificate anywhere <<CARAVAN_SERVED
+$served
+CARAVAN_SERVED
+served=$text text=
+first_certificate first <${quote(path)}
+[ "$text" = "$served" ] || { echo 'it serves another certificate'; exit 1; }`

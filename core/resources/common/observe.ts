@@ -40,13 +40,14 @@ for p do
   kinds=$kinds$k
 done
 echo "$kinds"
-(
+stats=$(
   for p do
     shift
     if [ -L "$p" ] || [ -e "$p" ]; then set -- "$@" "$p"; fi
   done
-  [ $# -eq 0 ] || stat -c '%f:%u:%g:%s:%U:%G' -- "$@"
+  [ $# -eq 0 ] || exec stat -c '%f:%u:%g:%s:%U:%G' -- "$@"
 )
+[ -z "$stats" ] || printf '%s\\n' "$stats"
 `
 const HASHES = `
 sums=$(
@@ -54,17 +55,21 @@ sums=$(
     shift
     if [ ! -L "$p" ] && [ -f "$p" ]; then set -- "$@" "$p"; fi
   done
-  [ $# -eq 0 ] || timeout 60 sha256sum -- "$@"
+  [ $# -eq 0 ] || exec timeout 60 sha256sum -- "$@"
 )
 for p do
   want=\${wants%% *} wants=\${wants#* }
+  [ -L "$p" ] || [ -e "$p" ] || continue
+  size=\${stats#*:*:*:} stats=\${stats#*"$nl"}
   if [ -L "$p" ] || [ ! -f "$p" ]; then continue; fi
   sum=\${sums%%"$nl"*} sums=\${sums#*"$nl"}
   sum=\${sum#\\\\} sum=\${sum%% *}
-  if [ "$want" = - ] || [ "$want" = "$sum" ] || [ "$(stat -c %s -- "$p")" -gt "$limit" ]; then
+  if [ "$want" = - ] || [ "$want" = "$sum" ] || ! [ "\${size%%:*}" -le "$limit" ]; then
     echo "$sum"
   else
-    echo "$sum $(timeout 10 head -c "$limit" -- "$p" | base64 -w 0)"
+    printf '%s ' "$sum"
+    timeout 10 base64 -w 0 -- "$p" || :
+    echo
   fi
 done
 `

@@ -11,7 +11,9 @@ export const readLater = (config: 'sysctl.d' | `systemd/${string}.conf`, keys: r
   const files = ['/etc', '/run', '/usr/local/lib', '/usr/lib'].map((root) => `${root}/${drops}/*.conf`).join(' ')
   const key = `(${keys.join('|')})`
   return `
-if grep -lsE -D skip -d skip '^[[:blank:]]*-?${key.replaceAll('\\.', '[./]')}[[:blank:]]*=' ${files} | grep -qv '/${OUR_DROP_IN}[^/]*$'; then
+others=$(grep -lsE -D skip -d skip '^[[:blank:]]*-?${key.replaceAll('\\.', '[./]')}[[:blank:]]*=' ${files} |
+  while IFS= read -r file; do case \${file##*/} in ${OUR_DROP_IN}*) ;; *) echo yes ;; esac; done)
+if [ -n "$others" ]; then
   LC_ALL=C timeout 10 systemd-analyze cat-config ${config} | awk '
     /^# \\/[^ ]*\\.conf$/ { file = substr($0, 3); name = file; sub(/.*\\//, "", name); next }
     /^[[:blank:]]*[^#;[:blank:]].*=/ {

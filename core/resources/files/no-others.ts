@@ -31,8 +31,8 @@ export const noOthersIn = (
   const read = endings.map((ending) => `-name ${quote(`*${ending}`)}`).join(' -o ')
   const known = except.map((path) => `! -path ${quote(path)}`).join(' ')
   return precondition(`no files of others in ${directory}`, {
-    check: `found=$(find ${quote(directory)} -maxdepth 1 ! -type d \\( ${read} \\) ${known} 2>/dev/null | sort)
-[ -z "$found" ] || { printf '%s\\n' "$found" | sed 's/$/ is not of Caravan, and ${role} reads it too/'; exit 1; }`,
+    check: `found=$(find ${quote(directory)} -maxdepth 1 ! -type d \\( ${read} \\) ${known} 2>/dev/null)
+[ -z "$found" ] || { printf '%s\\n' "$found" | sort | sed 's/$/ is not of Caravan, and ${role} reads it too/'; exit 1; }`,
     hint: `move it away, or keep it: vars: { ${role}: { keep: [NAME] } }`,
   })
 }

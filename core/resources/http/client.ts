@@ -1,25 +1,17 @@
+import type { ApiRequest } from '../../declare/resource.ts'
+import { CURL, escaped, FETCHED, sending } from '../../remote/requests.ts'
 import { quote } from '../../remote/shell.ts'
 import { Secret } from '../../secrets/secret.ts'
 import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
-import { checkAccess, type HttpAccess } from './access.ts'
-
-const CURL = `silent
-globoff
-noproxy = "*"
-connect-timeout = 3`
-
-/** JSON never contains it unescaped. */
-const SEPARATOR = '\x1e'
+import { checkAccess, checkRequest, type HttpAccess } from './access.ts'
 
 /**
  * Shell functions that call an API on the host. `accessOf` sets the API and the credentials.
  *
  * - `ask PATH [METHOD [JSON]]` sets `answer` and `code`: the HTTP status, 000 without a response, or 127 without curl.
  *   An API that refuses the connection, hangs, or takes 3 s to fail is not called again. A wait loop sets `down=`
- *   first.
- * - `prefetch PATH…` fetches the responses for the next `ask` calls, in that order, with one curl and one connection.
- *   If a response is slow or missing, it keeps none, and `ask` sends its own requests.
+ *   first. In a probe, a GET request uses the response of `fetchAll`, if there is one.
  * - `report` prints the response for `answersIn`. `said` prints it on one line, and `refused` adds the request.
  * - `field NAME [COUNT]` prints the first string or number with that name, or the first COUNT, for use in the script.
  *   It relies on these products writing JSON without white space.
@@ -30,38 +22,10 @@ const SEPARATOR = '\x1e'
  */
 export const ASK = `
 nl='
-' down= through= _queue=
-prefetch() {
-  _queue= _queued="$api $access" _taken=0 _expected=
-  case $down in *" $api "*) return 0 ;; esac
-  for _next do
-    _expected="\${_expected}GET $_next$nl" _taken=$((_taken + 2))
-    set -- "$@" "$api$_next"
-    shift
-  done
-  answer=$($through curl -q --config - "$@" <<CARAVAN_HTTP
-${CURL}
-fail-early
-max-time = 2
-max-filesize = 4194304
-write-out = "${SEPARATOR}%{http_code}${SEPARATOR}"
-$access
-CARAVAN_HTTP
-  ) || return 0
-  set -f; IFS='${SEPARATOR}'; set -- $answer; IFS=" \t$nl"; set +f
-  [ $# = $_taken ] || return 0
-  _taken=0
-  for _next do _taken=$((_taken + 1)); eval "_fetched$_taken=\\$_next"; done
-  _queue=$_expected _taken=0
-}
+' down= through=${FETCHED}
 ask() {
   code=000 answer='it did not answer before' status=0 asked="\${2:-GET} $1"
-  if [ "\${_queue%%"$nl"*}" = "$asked" ] && [ "$_queued" = "$api $access" ]; then
-    eval "answer=\\$_fetched$((_taken + 1)) code=\\$_fetched$((_taken + 2))"
-    answer=\${answer%"$nl"} _queue=\${_queue#*"$nl"} _taken=$((_taken + 2))
-    return 0
-  fi
-  _queue=
+  if [ "$through$asked\${3+.}" = "GET $1" ] && fetched "$access $api$1"; then answer=\${answer%"$nl"}; return 0; fi
   case $down in *" $api "*) return ;; esac
   answer=$($through curl -q --config - -X "\${2:-GET}" \${3+--data-binary @/dev/fd/3 -H Content-Type:application/json -H Expect:} "$api$1" <<CARAVAN_HTTP 3<<CARAVAN_BODY
 ${CURL}
@@ -119,14 +83,22 @@ export const answersIn = (type: string, output: string): readonly Answer[] => {
   })
 }
 
-/** Sets the API and the credentials for later calls. With a token, the returned text is secret. */
-export const accessOf = (access: HttpAccess): string => {
-  const { url, ca, token, tokenFile, tokenHeader = 'Authorization' } = access
-  const lines = [
+const configOf = (access: HttpAccess): string => {
+  const { ca, token, tokenHeader = 'Authorization' } = access
+  return [
     ...(ca === undefined ? [] : [`cacert = "${escaped(ca)}"`]),
     ...(token === undefined ? [] : [`header = "${tokenHeader}: ${escaped(tokenText(access, token))}"`]),
-  ]
-  const known = `api=${quote(url)} access=${quote(lines.join('\n'))}\n`
+  ].join('\n')
+}
+
+/** The GET requests for a type's `requests`. There are none if the token is only known on the host. */
+export const requestsTo = (access: HttpAccess, paths: readonly string[]): readonly ApiRequest[] =>
+  access.tokenFile === undefined ? paths.map((path) => ({ url: access.url, path, config: configOf(access) })) : []
+
+/** Sets the API and the credentials for later calls. With a token, the returned text is secret. */
+export const accessOf = (access: HttpAccess): string => {
+  const { url, tokenFile, tokenHeader = 'Authorization' } = access
+  const known = `api=${quote(url)} access=${quote(configOf(access))}\n`
   if (tokenFile === undefined) return known
   return `${known}own=
 { read -r own <${quote(tokenFile)}; } 2>/dev/null || :
@@ -138,10 +110,13 @@ access="$access\${nl}header = \\"${tokenHeader}: $own\\""
  * A shell script that can call an API on the host's loopback. `api PATH [METHOD [JSON]]` prints the response, or fails
  * with the reason if the status is not 2xx. `download PATH` does the same for a long or binary response.
  * Output shows `name` instead of the script, because the script may contain a token.
+ *
+ * `paths` are those that the script always reads. A probe requests them together with those of other resources.
  * @throws DeclarationError
  */
-export const withApi = (name: string, access: HttpAccess, script: string): Secret => {
+export const withApi = (name: string, access: HttpAccess, script: string, paths: readonly string[] = []): Secret => {
   checkAccess(name, access)
+  for (const path of paths) checkRequest(name, { path })
   const text = `${ASK}${accessOf(access)}api() {
   ask "$@"
   case $code in 2??) printf %s "$answer" ;; *) refused >&2; return 22 ;; esac
@@ -155,7 +130,7 @@ $access
 CARAVAN_HTTP
 }
 ${script}`
-  return Secret.of(name, text, access.token === undefined ? [] : [access.token])
+  return sending(Secret.of(name, text, access.token === undefined ? [] : [access.token]), requestsTo(access, paths))
 }
 
 const tokenText = ({ tokenHeader, user }: HttpAccess, token: Secret): string => {
@@ -164,6 +139,3 @@ const tokenText = ({ tokenHeader, user }: HttpAccess, token: Secret): string => 
   if (!/^[\x21-\x7e]+$/.test(text)) throw declarationError(`secret ${token.name}`, 'a token is one word of ASCII')
   return tokenHeader === undefined ? `Bearer ${text}` : text
 }
-
-// Source: curl(1), "--config": quoted values support \\ and \"
-const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&')

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Change, declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { quote, words } from '../../remote/shell.ts'
+import { quote } from '../../remote/shell.ts'
 import { hidden, revealed, secretsIn } from '../../secrets/secret.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { isObject, type Json, patchChanges } from '../files/json-patch.ts'
 import { checkAccess, checkRequest, type HttpAccess, type HttpRequest, noAnswer } from './access.ts'
-import { type Answer, ASK, accessOf, answersIn } from './client.ts'
+import { type Answer, ASK, accessOf, answersIn, requestsTo } from './client.ts'
 
 export type HttpPredicate = (body: Json) => boolean
 
@@ -52,9 +52,10 @@ export type HttpHave =
 
 export const httpType: ResourceType<HttpWant, HttpHave> = {
   name: 'http',
-  probe: (all) => `${ASK}${byAccess(all).map(askAll).join('')}`,
+  probe: (all) => `${ASK}${questionsOf(all).join('')}`,
+  requests: (_, want) => (isPlainGet(want) ? requestsTo(want, [want.observe.path]) : []),
   parse: (output, all) => {
-    const questions = byAccess(all).flat().map(questionOf)
+    const questions = questionsOf(all)
     const answers = answersIn('http', output)
     if (answers.length !== questions.length)
       unexpectedOutput('http', `${answers.length} answers to ${questions.length} questions`)
@@ -114,16 +115,10 @@ const questionOf = (want: HttpWant): string => `${accessOf(want)}ask ${wordsOf(w
 
 const isPlainGet = ({ observe: { method = 'GET', body } }: HttpWant): boolean => method === 'GET' && body === undefined
 
-/** Removes duplicate requests, since several resources may read one list. Groups those that can share a curl. */
-const byAccess = (all: readonly Resource<HttpWant>[]): readonly (readonly HttpWant[])[] => {
-  const distinct = new Map(all.map(({ want }) => [questionOf(want), want])).values()
-  return [...Map.groupBy(distinct, (want) => (isPlainGet(want) ? accessOf(want) : want)).values()]
-}
-
-const askAll = (group: readonly HttpWant[]): string => {
-  const paths = words(group.map(({ observe }) => observe.path))
-  return `${group[1] ? `${accessOf(group[1])}prefetch ${paths}\n` : ''}${group.map(questionOf).join('')}`
-}
+/** Several resources may read one list. */
+const questionsOf = (all: readonly Resource<HttpWant>[]): readonly string[] => [
+  ...new Set(all.map(({ want }) => questionOf(want))),
+]
 
 const haveOf = ({ absent, find = (body) => body }: HttpWant, { status, text }: Answer): HttpHave | Unknown => {
   if (absent.includes(status)) return { kind: 'absent' }

@@ -26,8 +26,8 @@ const list = (id: string): string => `timeout 10 ${NFT} -s list table ${id}`
 const observe = ({ id, want }: Resource<NftTableWant>): string => `
 live=$(${list(id)} 2>/dev/null | base64 -w 0)
 status=taken
-wanted=$({
-${printBytes(Buffer.from(want.content))}} | timeout 20 unshare --net sh -c ${quote(`${NFT} -f - && exec ${list(id)}`)} 2>&1) || status=refused
+wanted=$(printf %s ${quote(want.content)} |
+  timeout 20 unshare --net sh -c ${quote(`${NFT} -f - && exec ${NFT} -s list table ${id}`)} 2>&1) || status=refused
 printf '%s %s %s\\n' "$status" "\${live:--}" "$(printf '%s\\n' "$wanted" | base64 -w 0)"`
 
 export const nftTableType: ResourceType<NftTableWant, NftTableHave> = {

@@ -45,6 +45,7 @@ export const ANSWERS = 4
 
 /**
  * Requests the running job, its submitted text, a plan for submitting it again, and a plan for the declared job.
+ * If the two texts are equal, one plan serves as both.
  *
  * Without the submitted text, it uses the job as Nomad stores it. There each group has an empty `consul` block,
  * declared or not. Newer releases would treat that block as declared.
@@ -52,24 +53,31 @@ export const ANSWERS = 4
  */
 export const askJob = (id: string, hcl: string): string => `ask ${quote(`/v1/job/${id}`)}
 report
+same=
 if [ "$code" = 200 ]; then
-  job=$(printf %s "$answer" | sed -E 's/"Consul":[{]"Cluster":"(default)?","Namespace":""(,"Partition":"")?[}]/"Consul":null/g')
-  version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+' | tail -n 1)
-  ask ${quote(`/v1/job/${id}/submission?version=`)}"\${version#*:}"
+  job=$answer version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+')
+  ask ${quote(`/v1/job/${id}/submission?version=`)}"\${version##*:}"
   report
-  if [ "$code" = 200 ]; then
-    source=$(printf %s "$answer" | grep -oE '"Source":"([^"\\\\]|\\\\.)*"')
-    ask /v1/jobs/parse POST "{\\"Canonicalize\\":true,\\"JobHCL\\":\${source#*:}}"
-    [ "$code" != 200 ] || job=$answer
-  fi
-  ask ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
-  report
+  case $code:$answer in
+    200:*${quote(`"Source":${JSON.stringify(hcl)}`)}*) same=yes ;;
+    *)
+      job=$(printf %s "$job" | sed -E 's/"Consul":[{]"Cluster":"(default)?","Namespace":""(,"Partition":"")?[}]/"Consul":null/g')
+      if [ "$code" = 200 ]; then
+        source=$(printf %s "$answer" | grep -oE '"Source":"([^"\\\\]|\\\\.)*"')
+        ask /v1/jobs/parse POST "{\\"Canonicalize\\":true,\\"JobHCL\\":\${source#*:}}"
+        [ "$code" != 200 ] || job=$answer
+      fi
+      ask ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
+      report
+      ;;
+  esac
 else
   report
   report
 fi
 ${planJob(id, hcl)}
 report
+[ -z "$same" ] || report
 `
 
 /** The job, unless it is missing or stopped. */

@@ -1,9 +1,9 @@
 import { type Change, declare, type Resource, type ResourceType, type Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { quote, words } from '../../remote/shell.ts'
+import { quote } from '../../remote/shell.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { type HttpAccess, noAnswer } from '../http/access.ts'
-import { type Answer, ASK, accessOf, answersIn } from '../http/client.ts'
+import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../http/client.ts'
 import { EVIDENCE, type Explanation, explained, FINAL } from './explain.ts'
 
 export type NomadDeploymentWant = Readonly<{
@@ -31,6 +31,7 @@ const UNDER_WAY = ['running', 'pending', 'initializing', 'blocked', 'unblocking'
 export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploymentHave> = {
   name: 'nomadDeployment',
   probe: (all) => `${ASK}${EVIDENCE}\n${all.map(({ want }) => look(want)).join('\n')}`,
+  requests: (_, { access, job: { id } }) => requestsTo(access, [`/v1/job/${id}`, `/v1/job/${id}/deployment`]),
   parse: (output, all) => {
     const answers = answersIn('nomadDeployment', output)
     return all.map(({ want }) => haveOf(want, answers))
@@ -75,8 +76,7 @@ const look = ({
   access,
   job: { id },
   tasks,
-}: NomadDeploymentWant): string => `${accessOf(access)}prefetch ${words([`/v1/job/${id}`, `/v1/job/${id}/deployment`])}
-ask ${quote(`/v1/job/${id}`)}
+}: NomadDeploymentWant): string => `${accessOf(access)}ask ${quote(`/v1/job/${id}`)}
 report
 ask ${quote(`/v1/job/${id}/deployment`)}
 report
@@ -119,7 +119,6 @@ end=$((now + ${within})) soon=$((now + 60))
 [ $soon -le $end ] || soon=$end
 while :; do
   down=
-  prefetch ${words([`/v1/job/${id}`, `/v1/job/${id}/deployment`])}
   ask ${quote(`/v1/job/${id}`)}
   [ $code != 404 ] || give_up ${quote(`the job ${id} is gone`)}
   version=$(field JobModifyIndex)

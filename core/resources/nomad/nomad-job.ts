@@ -6,7 +6,7 @@ import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { checkStep, type Wanted } from '../common/step.ts'
 import type { HttpAccess } from '../http/access.ts'
-import { ASK, accessOf, answersIn } from '../http/client.ts'
+import { ASK, accessOf, answersIn, requestsTo } from '../http/client.ts'
 import { ANSWERS, askJob, type JobPlan, jobPlanIn, runningIn, type SubmittedJob } from './job-plan.ts'
 import { checkNomadName, type NomadAccess, nomadAccess } from './nomad.ts'
 import { nomadDeployment } from './nomad-deployment.ts'
@@ -47,6 +47,7 @@ export type NomadJobHave = Readonly<{ kind: 'foreign' }> | (JobPlan & Readonly<{
 export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
   name: 'nomadJob',
   probe: (all) => `${ASK}${all.map(({ id, want }) => `${accessOf(want.access)}${askJob(id, want.hcl)}`).join('')}`,
+  requests: (id, { access }) => requestsTo(access, [`/v1/job/${id}`]),
   parse: (output, all) => {
     const answers = answersIn('nomadJob', output)
     if (answers.length !== ANSWERS * all.length) unexpectedOutput('nomadJob', `${answers.length} answers`)

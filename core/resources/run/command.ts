@@ -1,10 +1,11 @@
 import { declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
-import { quote, unseenShell } from '../../remote/shell.ts'
+import { requestsOf } from '../../remote/requests.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
+import { limited, RUN, together } from '../common/together.ts'
 
 /** A command and its guard. */
 export type CommandOptions = Readonly<{
@@ -25,20 +26,15 @@ export type CommandWant = Readonly<{
   loses?: readonly string[]
 }>
 
-/** Runs a script under timeout(1). */
-const limited = (limits: string, script: string | Secret): string =>
-  `timeout ${limits} ${isSecret(script) ? unseenShell(script.reveal()) : `sh -c ${quote(script)}`}`
-
-const guard = (name: string, { unless }: Pick<CommandWant, 'unless'>): string =>
-  `${name}() { ${limited('-k 1 10', unless)}\n}\n`
-
 export const commandType: ResourceType<CommandWant, boolean> = {
   name: 'command',
-  // in parallel, so that a hanging guard does not delay the rest
-  probe: (all) => `
-guard() { status=0; "guard$1" >/dev/null 2>&1 || status=$?; echo "$1 $status"; }
-${all.map(({ want }, index) => `${guard(`guard${index}`, want)}guard ${index} &`).join('\n')}
-wait`,
+  probe: (all) =>
+    together(
+      all.map(({ want }) => want.unless),
+      `${RUN} >/dev/null 2>&1; echo "$1 $?"`,
+      ' 124',
+    ),
+  requests: (_, { unless }) => requestsOf(unless),
   parse: (output, all) => {
     const statuses = new Map(answersOf('command', output, all).map((line) => parseStatus(line)))
     return all.map((_, index) => holds(statuses.get(index) ?? unexpectedOutput('command', `no ${index}`)))
@@ -46,7 +42,9 @@ wait`,
   diff: (_, holds) => (holds ? [] : [{ property: 'guard', from: 'does not hold', to: 'holds, once it was run' }]),
   asksProgram: true,
   apply: ({ want: { run, unless, within } }) => `
-${guard('guard', { unless })}if guard >/dev/null 2>&1; then exit 0; fi
+guard() { ${limited('-k 1 10', unless)}
+}
+if guard >/dev/null 2>&1; then exit 0; fi
 status=0
 run() { ${limited(`-k 10 ${within}`, run)}
 }

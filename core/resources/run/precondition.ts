@@ -4,6 +4,7 @@ import { quote } from '../../remote/shell.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
+import { limited, RUN, together } from '../common/together.ts'
 
 /** A condition that must hold before a host is changed. */
 export type PreconditionOptions = Readonly<{
@@ -20,17 +21,14 @@ export type PreconditionOptions = Readonly<{
 /** The obstacles. Undefined: there are none. */
 export type PreconditionHave = string | undefined
 
-const ASK = 'timeout -k 1 10 sh -c'
-
 export const preconditionType: ResourceType<PreconditionOptions, PreconditionHave> = {
   name: 'precondition',
-  // in parallel, so that a hanging check does not delay the rest
-  probe: (all) => `
-ask() {
-  if found=$(${ASK} "$2" 2>&1); then echo "$1"; else printf '%s %s\\n' "$1" "$(printf '%s' "$found" | head -c 4000 | base64 -w 0)"; fi
-}
-${all.map(({ want }, index) => `ask ${index} ${quote(want.check)} &`).join('\n')}
-wait`,
+  probe: (all) =>
+    together(
+      all.map(({ want }) => want.check),
+      `if found=$( ${RUN} 2>&1); then echo "$1"; else printf '%s %s\\n' "$1" "$(printf %s "$found" | head -c 3000 | base64 -w 0)"; fi`,
+      ' ',
+    ),
   parse: (output, all) => {
     const answers = new Map(answersOf('precondition', output, all).map(parseAnswer))
     return all.map((_, index) =>
@@ -48,7 +46,7 @@ wait`,
   },
   apply: ({ want: { check, hint } }) => `
 for try in 1 2 3 4 5 6 7 8 9 10; do
-  if found=$(${ASK} ${quote(check)} 2>&1); then exit 0; fi
+  if found=$(${limited('-k 1 10', check)} 2>&1); then exit 0; fi
   sleep 1
 done
 printf '%s\\n' "$found"

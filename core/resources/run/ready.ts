@@ -1,10 +1,12 @@
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
-import { quote, unseenShell } from '../../remote/shell.ts'
+import { requestsOf } from '../../remote/requests.ts'
+import { quote } from '../../remote/shell.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
+import { limited, RUN, together } from '../common/together.ts'
 import { printDropIns } from '../systemd/overrides.ts'
 
 /** The condition to wait for. */
@@ -21,13 +23,13 @@ export type ReadyWant = Readonly<{ check: string | Secret; within: number; unit?
 
 export const readyType: ResourceType<ReadyWant, boolean> = {
   name: 'ready',
-  // in parallel, so that a hanging check does not delay the rest
-  probe: (all) => `
-check() {
-  if try$1 10 >/dev/null 2>&1; then echo "$1 up"; else echo "$1 down"; fi
-}
-${all.map(({ want }, index) => `${trying(`try${index}`, want)}check ${index} &`).join('\n')}
-wait`,
+  probe: (all) =>
+    together(
+      all.map(({ want }) => want.check),
+      `if ${RUN} >/dev/null 2>&1; then echo "$1 up"; else echo "$1 down"; fi`,
+      ' down',
+    ),
+  requests: (_, { check }) => requestsOf(check),
   parse: (output, all) => {
     const up = new Map(answersOf('ready', output, all).map((line) => parseAnswer(line, all.length)))
     return all.map((_, index) => up.get(index) ?? unexpectedOutput('ready', `no answer to check ${index}`))
@@ -56,16 +58,11 @@ const parseAnswer = (line: string, count: number): readonly [number, boolean] =>
   return [Number(index), state === 'up']
 }
 
-/** A shell function for one try. Its argument is the timeout in seconds. */
-const trying = (name: string, { check }: Pick<ReadyWant, 'check'>): string => `
-${name}() { timeout -k 1 "$1" ${isSecret(check) ? unseenShell(check.reveal()) : `sh -c ${quote(check)}`}
-}
-`
-
 // Uses /proc/uptime, because a first boot sets the clock and that must not end the wait.
 // Most programs are ready within a second, so the first pauses are short.
-const waitFor = ({ within, unit, ...want }: ReadyWant): string => `
-${trying('attempt', want)}
+const waitFor = ({ check, within, unit }: ReadyWant): string => `
+attempt() { ${limited('-k 1 "$1"', check)}
+}
 uptime() { read -r now _ </proc/uptime; now=\${now%.*}; }
 uptime
 end=$((now + ${within})) out=

@@ -25,10 +25,16 @@ export const MASKS = 'is masked'
  */
 export const probeOverrides = (units: readonly string[]): string => `
 set --
-for file in $(printf '%s\\n' "$shown" | sed -n 's/^DropInPaths=//p'); do
-  if [ -f "$file" ]; then set -- "$@" "$file"; fi
-done
-for unit in ${words(units)} $(printf '%s\\n' "$shown" | sed -n -E 's/^(TriggeredBy|Requires)=//p'); do
+needed=
+while IFS== read -r key values; do
+  case $key in
+    DropInPaths) for file in $values; do if [ -f "$file" ]; then set -- "$@" "$file"; fi; done ;;
+    TriggeredBy | Requires) needed="$needed $values" ;;
+  esac
+done <<CARAVAN_SHOWN
+$shown
+CARAVAN_SHOWN
+for unit in ${words(units)} $needed; do
   for file in "/etc/systemd/system/$unit" "/run/systemd/system/$unit"; do
     if [ "$file" -ef /dev/null ]; then printf 'mask\\t%s\\t-\\n' "$file"
     elif [ -f "$file" ] && [ ! -L "$file" ] && [ -f "/lib/systemd/system/$unit" ]; then printf 'unit\\t%s\\t-\\n' "$file"; fi

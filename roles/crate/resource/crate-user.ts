@@ -3,7 +3,7 @@ import { quote } from '../../../core/remote/shell.ts'
 import { declarationError } from '../../../core/resources/common/declared.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
 import { type HttpAccess, noAnswer } from '../../../core/resources/http/access.ts'
-import { type Answer, ASK, accessOf, answersIn } from '../../../core/resources/http/client.ts'
+import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../../../core/resources/http/client.ts'
 import { insideTask } from '../../../core/resources/nomad/container.ts'
 import { checkNomadName, type NomadAccess, nomadAccess } from '../../../core/resources/nomad/nomad.ts'
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
@@ -35,6 +35,7 @@ const ALL = 4
 export const crateUserType: ResourceType<CrateUserWant, CrateUserHave> = {
   name: 'crateUser',
   probe: (all) => `${ASK}${all.map(({ id, want }) => look(id, want)).join('')}`,
+  requests: (_, { nomad, job }) => requestsTo(nomad, [`/v1/job/${job}/allocations`]),
   parse: (output, all) => {
     const answers = answersIn('crateUser', output)
     if (answers.length !== all.length * QUESTIONS) unexpectedOutput('crateUser', `${answers.length} answers`)

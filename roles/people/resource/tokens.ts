@@ -4,7 +4,7 @@ import { words } from '../../../core/remote/shell.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
 import { failWith } from '../../../core/resources/common/replace.ts'
 import { type HttpAccess, noAnswer } from '../../../core/resources/http/access.ts'
-import { ASK, accessOf, answersIn } from '../../../core/resources/http/client.ts'
+import { ASK, accessOf, answersIn, requestsTo } from '../../../core/resources/http/client.ts'
 
 export const READER = 'caravan-reader'
 
@@ -58,6 +58,7 @@ const tokensIn = (text: string): readonly Token[] => {
 const tokensType: ResourceType<Want, readonly Token[]> = {
   name: 'tokens',
   probe: (all) => `${ASK}${all.map(({ want }) => `${accessOf(want.api)}ask /v1/acl/tokens\nreport\n`).join('')}`,
+  requests: (_, { api }) => requestsTo(api, ['/v1/acl/tokens']),
   parse: (output) =>
     answersIn('tokens', output).map(({ status, text }) => (status === 200 ? tokensIn(text) : noAnswer(status, text))),
   diff: (want, have) => {

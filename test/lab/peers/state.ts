@@ -6,6 +6,7 @@ import { noProviders } from '../../../core/declare/providers.ts'
 import { writtenBy } from '../../../core/declare/resource.ts'
 import { readInventory } from '../../../core/inventory/read.ts'
 import { words } from '../../../core/remote/shell.ts'
+import { revealed } from '../../../core/secrets/secret.ts'
 import { plays } from '../../../playbooks/plays.mjs'
 import { machines, releasesOf, secretsOf } from '../../../testing/index.ts'
 import { labInventory, on } from '../machines.ts'
@@ -53,7 +54,7 @@ done`,
     services: of('service').flatMap(({ id, want }) => (want.running ? [id] : [])),
     // the revision of haproxy.cfg depends on secrets
     checks: of('ready').flatMap(({ id, want: { check } }) =>
-      typeof check === 'string' && !id.startsWith('haproxy') ? [btoa(check)] : [],
+      check.parts?.length > 0 || id.startsWith('haproxy') ? [] : [Buffer.from(`${revealed(check)}`).toString('base64')],
     ),
   }
 }

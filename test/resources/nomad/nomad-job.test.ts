@@ -159,6 +159,20 @@ test('ignores fields that a newer Nomad adds to a job, but reports foreign edits
   }
 })
 
+test('requests one plan for a job that was submitted with the declared text, and two for another text', async (t) => {
+  const nomad = await fakeNomad(t)
+  const hcl = 'it\'s "this" * [job] \\ <&>'
+  t.is((await applyOnce(pair({ url: nomad.url, hcl })[0], { env })).code, 0)
+  const planned = async (declared: string) => {
+    nomad.asked.length = 0
+    const changes = await differences(pair({ url: nomad.url, hcl: declared })[0])
+    return [changes.length, nomad.asked.filter((one) => one.endsWith('/plan')).length]
+  }
+  t.deepEqual(await planned(hcl), [0, 1])
+  t.deepEqual(await planned(hcl.slice(0, -1)), [1, 2])
+  t.deepEqual(await planned('*'), [1, 2])
+})
+
 test('defers a change that is not worth a restart until something else changes', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'old')

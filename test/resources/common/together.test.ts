@@ -1,0 +1,38 @@
+import test from 'ava'
+import { RUN, together } from '../../../core/resources/common/together.ts'
+import { Secret } from '../../../core/secrets/secret.ts'
+import { fragment } from '../sh.ts'
+
+/** The exit status and the output of each script, in order. */
+const results = async (...scripts: readonly (string | Secret)[]): Promise<readonly string[]> => {
+  const { stdout } = await fragment(together(scripts, `said=$( ${RUN} 2>/dev/null); echo "$1 $? $said"`, ' late'))
+  return stdout.split('\n').filter(Boolean).sort()
+}
+
+test('keeps the other results when a script hangs and ignores signals', async (t) => {
+  t.deepEqual(await results('echo a', "trap '' TERM; sleep 600", 'exit 3'), ['0 0 a', '1 late', '2 3 '])
+})
+
+for (const script of ['kill 0', 'kill -9 $$', "trap 'kill 0' EXIT; false"])
+  test(`${script} ends only its own script`, async (t) => {
+    const [first, second] = await results(script, 'sleep 0.3; echo b')
+    t.regex(first ?? '', /^0 1\d\d $/)
+    t.is(second, '1 0 b')
+  })
+
+test('a script starts without arguments, input or the variables of another script', async (t) => {
+  t.deepEqual(await results('x=1; cd /proc; set -e', 'sleep 0.1; cat; false; echo "$#$x"'), ['0 0 ', '1 0 0'])
+})
+
+test('a syntax error or the line that ends the document affects no other script', async (t) => {
+  t.deepEqual(await results("echo '", 'cat <<X\nCARAVAN_TOGETHER\nX', 'echo c'), [
+    '0 2 ',
+    '1 0 CARAVAN_TOGETHER',
+    '2 0 c',
+  ])
+})
+
+test('no script is an argument of a program', async (t) => {
+  const seen = `! grep -qs 'caravan-tell[t]ale' /proc/[0-9]*/cmdline # caravan-telltale`
+  t.deepEqual(await results(Secret.of('check', seen)), ['0 0 '])
+})
