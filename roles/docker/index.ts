@@ -51,11 +51,9 @@ export default defineRole(
           needless: '[ -z "$(docker ps -q)" ]',
         },
       }),
-      // Without is-active, a request would start a stopped Docker through its socket.
-      // curl sends the request of `docker info` in a third of its time.
+      // without is-active, `docker info` would start a stopped Docker through its socket
       ready('docker answers', {
-        check: `systemctl -q is-active docker.service && command -v docker >/dev/null &&
-  { curl -q -sf -o /dev/null --noproxy '*' --unix-socket /run/docker.sock http://localhost/info 2>/dev/null || docker info; }`,
+        check: 'systemctl -q is-active docker.service && docker info',
         within: '30s',
         unit: 'docker.service',
       }),
