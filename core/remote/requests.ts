@@ -47,7 +47,7 @@ caravan_fetched=${quote([...distinct.keys()].join(''))}$(printf '%s\\n' ${quote(
 `
 }
 
-/** Defines `fetched NAME`. It sets `answer` and `code`, or fails if `fetchAll` has no such response. */
+/** The shell function `fetched NAME` sets `answer` and `code`. It fails if `fetchAll` did not keep that response. */
 export const FETCHED = `
 fetched() {
   _count=$((\${caravan_fields:-0} / 3)) _at=0

@@ -1,5 +1,5 @@
 import { type ClusterRole, type Host, type Member, withApi } from '../../core/index.ts'
-import { asManager } from './api.ts'
+import { asManager, LEADER } from './api.ts'
 import { templatesWithoutIdentity } from './consul-readers.ts'
 import { JOIN } from './files.ts'
 
@@ -24,14 +24,14 @@ export const nomadCluster: ClusterRole = {
       'how healthy a server of nomad is',
       asManager(secrets),
       `seconds=5
-api '/v1/status/leader?stale' || exit 0
+api '${LEADER}' || exit 0
 [ "$answer" != '""' ] || exit 0
 echo
 api /v1/operator/raft/configuration || api /v1/status/peers || exit 0
 echo
 api /v1/agent/members`,
       // the first request waits for an election, so the leader is read after it
-      ['/v1/operator/raft/configuration', '/v1/status/leader?stale', '/v1/agent/members'],
+      ['/v1/operator/raft/configuration', LEADER, '/v1/agent/members'],
     ),
   parse: (output, host) => {
     const [leader, servers, reported] = output
