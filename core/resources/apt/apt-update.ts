@@ -19,8 +19,7 @@ ${printBytes(sources.content)}} >"$candidate"
 after_cloud_init
 installs=any
 fresh=0
-# where nothing was ever read, nothing is fresh
-[ -z "$(find /var/lib/apt/lists -maxdepth 1 -name '*Release' 2>/dev/null)" ] || ! fresh_enough || fresh=1
+! fresh_enough || fresh=1
 [ ! -f "$key" ] || cp -p -- "$key" "$dir/key"
 (
 ${keyring.put}

@@ -17,7 +17,7 @@ export type AptWork = Readonly<{
 
 /**
  * Does all the work in one apt transaction. Waits up to 300 s for the lock, and keeps edited configuration files.
- * Refreshes the lists only if they are over a day old, older than the sources, or lack a package.
+ * Refreshes the lists only if they are missing, over a day old, older than the sources, or lack a package.
  * Source: apt-get(8), apt.conf(5), dpkg(1), needrestart(1)
  */
 export const aptFragment = ({ install, remove, hold, unhold, pinned, broken, minimal }: AptWork): string => `
@@ -101,6 +101,8 @@ mend_dpkg() {
 }
 fresh_enough() {
   [ -z "$installs" ] && return 0
+  # an image may come without lists
+  [ -n "$(find /var/lib/apt/lists -maxdepth 1 \\( -name '*Release' -o -name '*_Packages*' \\) 2>/dev/null)" ] || return 1
   [ -z "$(find /var/lib/apt/lists -maxdepth 0 ! -mmin -1440)" ] || return 1
   [ -z "$(find /etc/apt/sources.list /etc/apt/sources.list.d -newer /var/lib/apt/lists 2>/dev/null)" ]
 }

@@ -261,11 +261,11 @@ test('fails: reports a failed download or package script, without a second attem
   t.is(script.stdout.match(/^Setting up caravan-dd/gm)?.length, 1, script.stdout)
 })
 
-test('refreshes the lists only when they are old or lack the package', async (t) => {
+test('refreshes the lists only when they are missing, old or lack the package', async (t) => {
   const world = await repository(t)
   if (world === undefined) return
   const installAfter = async (before: string): Promise<string> => {
-    await sh(`${before}; apt-get -y -q remove caravan-aa`, world.options)
+    await sh(`apt-get -y -q remove caravan-aa; ${before}`, world.options)
     const { code, stdout, stderr } = await applyOnce(one('caravan-aa'), world.options)
     t.is(code, 0, stderr)
     return stdout
@@ -276,6 +276,7 @@ test('refreshes the lists only when they are old or lack the package', async (t)
   t.notRegex(await installAfter(age(23)), /InRelease/)
   t.regex(await installAfter(age(25)), /InRelease/)
   t.regex(await installAfter('touch /etc/apt/sources.list'), /InRelease/)
+  t.notRegex(await installAfter('rm -r /var/lib/apt/lists/*'), /^Reading package lists.*InRelease/s, 'no vain attempt')
   // a repository that does not answer is not a reason to fail while the lists offer it
   const withoutIt = await installAfter(`${age(25)}; mv /mnt/repository/Packages /mnt/repository/gone`)
   t.regex(withoutIt, /the package lists could not be refreshed/)
