@@ -19,6 +19,9 @@ export const frameFunction = (nonce: string): string => `frame() { printf '\\n%s
 /** Protects memory. No Caravan script prints this many lines. */
 const MOST_LINES = 500_000
 
+/** A frame line after its nonce. */
+const HEADER = /^ (\d{1,9}) (?:begin|output|end (\d{1,3}))$/
+
 /** Reads a script's frames as they arrive. @throws UnfinishedError for too many lines */
 export const frameReader = (
   nonce: string,
@@ -26,12 +29,11 @@ export const frameReader = (
   onFrame: (index: number, code: number | undefined) => void = () => {},
 ) => {
   const frames = new Map<number, { output: ReturnType<typeof byteStore>; code: number | undefined }>()
-  const header = new RegExp(`^${nonce} (\\d{1,9}) (?:(begin|output)|end (\\d{1,3}))$`)
   let current: ReturnType<typeof byteStore> | undefined
   let lines = 0
 
   const take = (line: string): boolean => {
-    const [, number, , status] = header.exec(line) ?? []
+    const [, number, status] = HEADER.exec(line.slice(nonce.length)) ?? []
     const index = Number(number ?? Number.NaN)
     if (!(index < count)) return false
     const known = frames.get(index)

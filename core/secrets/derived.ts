@@ -1,4 +1,4 @@
-import { createHmac } from 'node:crypto'
+import { createHmac, createSecretKey } from 'node:crypto'
 import { bech32 } from '@scure/base'
 import { Secret } from './secret.ts'
 
@@ -13,7 +13,7 @@ export const derivedUuid = (key: Secret, name: string): Secret => {
 
 /** 32 bytes per name, derived from a key with HMAC-SHA256. */
 export const derivedBytes = (key: Secret, name: string): Buffer =>
-  createHmac('sha256', key.revealBytes()).update(`caravan: ${name}`).digest()
+  createHmac('sha256', createSecretKey(key.revealBytes())).update(`caravan: ${name}`).digest()
 
 /** An age identity per name, derived from a key. Its holder can encrypt and decrypt. Source: age(1); C2SP, age.md */
 export const derivedIdentity = (key: Secret, name: string): Secret =>

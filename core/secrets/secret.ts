@@ -1,10 +1,10 @@
-import { createHmac, randomBytes } from 'node:crypto'
+import { createHmac, createSecretKey, randomBytes } from 'node:crypto'
 import { inspect } from 'node:util'
 import { DeclarationError } from '../errors.ts'
 import { callSite } from '../text/call-site.ts'
 
 // New in each process, so marks can be compared within a run but reveal nothing about a value outside it.
-const key = randomBytes(32)
+const key = createSecretKey(randomBytes(32))
 
 const markOf = (content: string | Uint8Array): string => createHmac('sha256', key).update(content).digest('hex')
 

@@ -39,8 +39,10 @@ export type ConsulTokenOptions = Readonly<{
 
 type Listed = Readonly<{ AccessorID: string; SecretID: string; Policies?: unknown }>
 
-const withSecret = (all: unknown, secret: Secret): Listed | undefined =>
-  (all as readonly Listed[]).find(({ SecretID }) => SecretID === secret.reveal())
+const withSecret = (all: unknown, secret: Secret): Listed | undefined => {
+  const wanted = secret.reveal()
+  return (all as readonly Listed[]).find(({ SecretID }) => SecretID === wanted)
+}
 
 /** A Consul token. The API lists all tokens in one response, without paging. Source: consul's API, "ACL Tokens" */
 export const consulToken = (description: string, options: ConsulTokenOptions): Resource => {

@@ -20,7 +20,7 @@ export type HttpOptions = HttpAccess &
   Readonly<{
     /** The request of every probe: a path, such as `/v1/acl/policy/name/dns`, or a read-only request. */
     observe: string | HttpRequest
-    /** Finds the object if the response is a list. Returns undefined if the object does not exist. */
+    /** Finds the object if the response is a list. Returns undefined if there is none. Must not change `body`. */
     find?: (body: Json) => unknown
     /**
      * The required part of the response. Objects are compared key by key, and keys that are not named are ignored.
@@ -59,7 +59,8 @@ export const httpType: ResourceType<HttpWant, HttpHave> = {
     const answers = answersIn('http', output)
     if (answers.length !== questions.length)
       unexpectedOutput('http', `${answers.length} answers to ${questions.length} questions`)
-    return all.map(({ want }) => haveOf(want, answers[questions.indexOf(questionOf(want))] as Answer))
+    const parsed = new Map(questions.map((question, index) => [question, withBody(answers[index] as Answer)]))
+    return all.map(({ want }) => haveOf(want, parsed.get(questionOf(want)) as Parsed))
   },
   diff: (want, have) => {
     if (have.kind === 'unfit')
@@ -120,21 +121,39 @@ const questionsOf = (all: readonly Resource<HttpWant>[]): readonly string[] => [
   ...new Set(all.map(({ want }) => questionOf(want))),
 ]
 
-const haveOf = ({ absent, find = (body) => body }: HttpWant, { status, text }: Answer): HttpHave | Unknown => {
+/** `body` is undefined if the text is not JSON. */
+type Parsed = Answer & Readonly<{ body: Json | undefined }>
+
+// Once per response: a list may have an entry, and a resource, for each host.
+const withBody = (answer: Answer): Parsed => {
+  try {
+    return { ...answer, body: JSON.parse(answer.text) }
+  } catch {
+    return { ...answer, body: undefined }
+  }
+}
+
+const haveOf = ({ absent, find = (body) => body }: HttpWant, { status, text, body }: Parsed): HttpHave | Unknown => {
   if (absent.includes(status)) return { kind: 'absent' }
   // 429: too many requests
   if (status <= 127 || status === 401 || status === 403 || status === 429 || status >= 500)
     return noAnswer(status, text)
   if (status < 200 || status > 299) return { kind: 'unfit', problem: `it answers ${status}: ${text.slice(0, 300)}` }
+  if (text === '') return { kind: 'absent' }
+  if (body === undefined) return notJson(text)
   try {
-    const body = text === '' ? null : find(JSON.parse(text))
-    return body === null || body === undefined ? { kind: 'absent' } : { kind: 'present', body: body as Json }
+    const found = find(body) as Json | undefined
+    return found === null || found === undefined ? { kind: 'absent' } : { kind: 'present', body: found }
   } catch {
-    // truncated JSON may contain tokens
-    const shown = /^\s*[[{]/.test(text) ? 'it is cut off' : text.slice(0, 300)
-    return { kind: 'unfit', problem: `its answer is not JSON: ${shown}` }
+    return notJson(text)
   }
 }
+
+// Truncated JSON may contain tokens.
+const notJson = (text: string): HttpHave => ({
+  kind: 'unfit',
+  problem: `its answer is not JSON: ${/^\s*[[{]/.test(text) ? 'it is cut off' : text.slice(0, 300)}`,
+})
 
 const bodyChanges = (want: unknown, body: Json): readonly Change[] => {
   if (typeof want === 'function')

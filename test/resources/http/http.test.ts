@@ -420,3 +420,10 @@ test('TLS: trusts only the named CA', async (t) => {
   )
   t.is((await differences(at(one.url, 'x', { a: 1 }, { ca: cert }))).length, 1)
 })
+
+test('resources that read one list share one parsed copy of it', (t) => {
+  const all = ['a', 'b'].map((name) => http(name, options))
+  const [one, other] = httpType.parse('GET /v1/policy/x 200 [{"Name":"a"}]\0', all) as readonly { body: unknown }[]
+  t.deepEqual(one?.body, [{ Name: 'a' }])
+  t.is(one?.body, other?.body)
+})
