@@ -6,9 +6,9 @@ import { poll } from '../local/poll.ts'
 import {
   type Claim,
   dropLease,
-  LEASE_SECONDS,
   LeaseError,
   leaseLost,
+  leaseSeconds,
   renewLease,
   type Taken,
   takeLease,
@@ -24,7 +24,7 @@ export type Leases = Readonly<{
 
 /** The number of leases that are taken one by one. They decide which of two runs gets all. */
 const IN_ORDER = 10
-/** The most hosts whose leases are taken, renewed or released at once. Each needs a process. */
+/** The most hosts that are connected, leased or released at once. Each needs a process. */
 const AT_ONCE = 50
 
 /** Runs `work` for each host. After a failure it starts no more, and throws when the running ones have ended. */
@@ -37,12 +37,19 @@ const forAll = async (hosts: readonly Host[], work: (host: Host) => Promise<unkn
   if (errors.length > 0) throw errors[0]
 }
 
+const claimOf = ({ id, inventory }: RunInput) => ({
+  run: id,
+  holder: ownName(),
+  process: processName(),
+  seconds: leaseSeconds(inventory.hosts.length),
+})
+
 /**
  * Takes and renews the lease of every reachable host. A host that another run changed meanwhile is observed again.
  * @throws LeaseError after `lockWait` seconds
  */
 export const takeLeases = async (hostRuns: readonly HostRun[], input: RunInput): Promise<Leases> => {
-  const claim = { run: input.id, holder: ownName(), process: processName() }
+  const claim = claimOf(input)
   const reachable = await reachableHosts(hostRuns, input)
   const taken: Host[] = []
   const deadline = Date.now() + input.lockWait * 1000
@@ -64,7 +71,7 @@ export const takeLeases = async (hostRuns: readonly HostRun[], input: RunInput):
   const held = () => taken.filter((host) => !lapsed.has(host))
   const ended = new AbortController()
   // Taking all leases may last longer than one lease does.
-  const timer = setInterval(() => void renew(held(), claim, hostRuns, input, ended.signal), (LEASE_SECONDS / 3) * 1000)
+  const timer = setInterval(() => void renew(held(), claim, hostRuns, input, ended.signal), (claim.seconds / 3) * 1000)
   timer.unref()
   const release = async (): Promise<void> => {
     clearInterval(timer)
@@ -98,20 +105,16 @@ const reachableHosts = async (
   hostRuns: readonly HostRun[],
   { inventory, fleet }: RunInput,
 ): Promise<readonly Host[]> => {
-  const inRun = new Set(active(hostRuns).map(({ host }) => host))
-  const left = new Set(hostRuns.map(({ host }) => host))
-  const reached = await Promise.all(
-    inventory.hosts.map(
-      async (host) =>
-        inRun.has(host) ||
-        (!left.has(host) &&
-          (await fleet.connect(host).then(
-            () => true,
-            () => false,
-          ))),
+  const reached = new Set(active(hostRuns).map(({ host }) => host))
+  const selected = new Set(hostRuns.map(({ host }) => host))
+  const unselected = inventory.hosts.filter((host) => !selected.has(host))
+  await forAll(unselected, (host) =>
+    fleet.connect(host).then(
+      () => reached.add(host),
+      () => {},
     ),
   )
-  return inventory.hosts.filter((_, index) => reached[index])
+  return inventory.hosts.filter((host) => reached.has(host))
 }
 
 const takeUntil = async (host: Host, claim: Claim, deadline: number, { fleet, emit }: RunInput): Promise<Taken> => {

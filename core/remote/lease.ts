@@ -19,6 +19,8 @@ export type Claim = Readonly<{
   holder: string
   /** The holder's `processName`, if it is available. */
   process?: string | undefined
+  /** How long the lease lasts. Default `LEASE_SECONDS`. */
+  seconds?: number
 }>
 
 /** The result of an attempt to take a lease. */
@@ -49,8 +51,11 @@ printf '%s:%s\\n' "$${BOOT}" "\${run%% *}"
 /** A lease expires after this time. A run renews it three times per period. */
 export const LEASE_SECONDS = 60
 
+/** A large fleet's leases last longer, so that a run renews at most ten a second. */
+export const leaseSeconds = (hosts: number): number => Math.max(LEASE_SECONDS, Math.ceil((hosts * 3) / 10))
+
 // The lease file has five lines: run, expiry (seconds on the host's clock), holder, start time, holder's process.
-const functions = `
+const functions = ({ seconds = LEASE_SECONDS }: Claim): string => `
 umask 077
 mkdir -p /run/caravan
 cd /run/caravan
@@ -61,9 +66,9 @@ run= until=0 holder= since= process=
 if [ -f lease ]; then { read -r run; read -r until; read -r holder; read -r since; read -r process; } <lease || :; else rm -rf lease; fi
 # what makes no sense has ended; dash would take a leading 0 for octal, and cannot count further than 19 digits
 case $until in '' | 0* | *[!0-9]* | ?????????????*) until=0 ;; esac
-write() { printf '%s\\n%s\\n%s\\n%s\\n%s\\n' "$1" "$((now + ${LEASE_SECONDS}))" "$2" "$3" "$4" | cat >lease.new && mv -f lease.new lease || exit 1; }
+write() { printf '%s\\n%s\\n%s\\n%s\\n%s\\n' "$1" "$((now + ${seconds}))" "$2" "$3" "$4" | cat >lease.new && mv -f lease.new lease || exit 1; }
 # no run asks for longer: the clock was set back since, and its run, if it lives, renews it in time
-[ "$until" -le $((now + ${LEASE_SECONDS})) ] || { write "$run" "$holder" "$since" "$process"; until=$((now + ${LEASE_SECONDS})); }`
+[ "$until" -le $((now + ${seconds})) ] || { write "$run" "$holder" "$since" "$process"; until=$((now + ${seconds})); }`
 
 /** Takes a host's lease. A foreign lease must be expired or dead, with no apply running. @throws LeaseError */
 export const takeLease = async (host: string, transport: Transport, claim: Claim): Promise<Taken> => {
@@ -85,7 +90,7 @@ export const takeLease = async (host: string, transport: Transport, claim: Claim
 
 /** `dead`: the process whose lease counts as expired. */
 const askForLease = async (host: string, transport: Transport, claim: Claim, dead: string) => {
-  const script = `${functions}
+  const script = `${functions(claim)}
 over=
 if [ -n "$run" ] && [ "$run" != ${quote(claim.run)} ]; then
   exec 9>>lock
@@ -110,7 +115,7 @@ ${LAST_APPLIED}`
 
 /** Extends this run's lease. Returns false if the lease was lost. */
 export const renewLease = async (host: string, transport: Transport, claim: Claim): Promise<boolean> => {
-  const script = `${functions}
+  const script = `${functions(claim)}
 [ "$run" = ${quote(claim.run)} ] || { echo lost; exit 0; }
 write "$run" "$holder" "$since" "$process"
 echo renewed`
@@ -125,8 +130,8 @@ echo renewed`
 }
 
 /** Releases the lease if this run still holds it. */
-export const dropLease = async (transport: Transport, { run }: Claim): Promise<void> => {
-  await transport.run(`${functions}\n[ "$run" != ${quote(run)} ] || rm -f lease`, { timeout: 60 })
+export const dropLease = async (transport: Transport, claim: Claim): Promise<void> => {
+  await transport.run(`${functions(claim)}\n[ "$run" != ${quote(claim.run)} ] || rm -f lease`, { timeout: 60 })
 }
 
 /** Every apply script runs this first, under its lock, so that nothing is applied under another run's lease. */

@@ -1,10 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { mock } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import test, { type ExecutionContext } from 'ava'
 import { processName } from '../../core/local/own-process.ts'
-import { LEASE_SECONDS, takeLease } from '../../core/remote/lease.ts'
-import { broken, note, toyHost, toyRun } from './toy.ts'
+import { LEASE_SECONDS, leaseSeconds, takeLease } from '../../core/remote/lease.ts'
+import { broken, note, toyHost, toyInput, toyRun } from './toy.ts'
 
 const write = (dir: string, run: string, until: number, process = '') => {
   mkdirSync(join(dir, 'run'), { recursive: true })
@@ -209,6 +210,31 @@ test('takes ten leases in order and the rest at once, and releases all when one 
   await t.throwsAsync(toyRun(hosts, roles), { message: /^mary@desk/ })
   t.deepEqual(before, [...Array(11).fill(0), 1, 2])
   t.is(leased(), 0)
+})
+
+test('a lease lasts longer in a large fleet, so that a run renews at most ten a second', async (t) => {
+  t.deepEqual([3, 200, 201, 1000].map(leaseSeconds), [60, 60, 61, 300])
+  const { dir, transport } = toyHost(t)
+  const earliest = inSeconds(300)
+  await takeLease('node-1', transport, { run: 'large', holder: 'mary@desk', seconds: 300 })
+  const until = Number(readFileSync(join(dir, 'run/lease'), 'utf8').split('\n')[1])
+  t.true(until >= earliest && until <= inSeconds(300))
+})
+
+test('connects to at most 50 unselected hosts at once for their leases', async (t) => {
+  const toy = toyHost(t)
+  const others = Array.from({ length: 60 }, (_, index) => ({ ...toy, host: { ...toy.host, name: `other-${index}` } }))
+  let [open, most] = [0, 0]
+  const connect = async ({ name }: { name: string }): Promise<void> => {
+    if (name === toy.host.name) return
+    most = Math.max(most, ++open)
+    await setImmediate()
+    open--
+    throw new Error('no route to host')
+  }
+  const { fleet } = toyInput([toy], roles).input
+  t.is((await toyRun([toy, ...others], roles, { hosts: [toy.host], fleet: { ...fleet, connect } })).exit, 0)
+  t.is(most, 50)
 })
 
 test('an apply changes nothing when its lease is gone', async (t) => {
