@@ -8,16 +8,7 @@ import { quote } from '../../remote/shell.ts'
 export const servesCertificate = (address: string, path: string): string => `
 served=$(timeout 5 openssl s_client -no-CAfile -no-CApath -connect ${quote(address)} </dev/null 2>/dev/null) || :
 case $served in *'-----BEGIN C'*) ;; *) echo 'it shows no certificate'; exit 1 ;; esac
-first_certificate() {
-  text=
-  while IFS= read -r line || [ -n "$line" ]; do
-    case $text$line in '-----BEGIN C'*) text=$text$line ;; *) [ "$1" = anywhere ] || break ;; esac
-    case $line in '-----END C'*) break ;; esac
-  done
-}
-first_certificate anywhere <<CARAVAN_SERVED
-$served
-CARAVAN_SERVED
-served=$text text=
-first_certificate first <${quote(path)}
-[ "$text" = "$served" ] || { echo 'it serves another certificate'; exit 1; }`
+# unquoted, so that line breaks do not count
+first_certificate() { text=\${1#*-----BEGIN CERTIFICATE-----}; printf %s \${text%%-----END*}; }
+[ "$(first_certificate "$served")" = "$(first_certificate "$(cat ${quote(path)})")" ] ||
+  { echo 'it serves another certificate'; exit 1; }`
