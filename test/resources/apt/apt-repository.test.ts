@@ -211,7 +211,7 @@ test('law: adds a signed repository with the real apt', async (t) => {
     ),
     '755\n644\n644\n',
   )
-  await run('rm /var/lib/apt/lists/*Release; echo x >>/etc/apt/sources.list.d/local.sources')
+  await run('find /var/lib/apt/lists ! -type d -delete; echo x >>/etc/apt/sources.list.d/local.sources')
   await law(t, world, resource)
   t.is((await run('find /var/lib/apt/lists -maxdepth 0 -mmin +1440')).trim(), '/var/lib/apt/lists')
   await run('touch -d "3 days ago" /var/lib/apt/lists; echo x >>/etc/apt/sources.list.d/local.sources')
