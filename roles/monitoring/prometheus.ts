@@ -141,5 +141,7 @@ const routeFile = ({ vars: { webhook, mail }, secrets }: Input): Resource =>
       webhook: webhook === 'secret' ? secrets.value('alert-webhook') : webhook,
       password: mail?.user && secrets.value('alert-mail-password'),
     }),
+    // also without a secret, because the diff would show the one that is removed
+    sensitive: true,
     validate: '/usr/bin/amtool check-config "$1"',
   })

@@ -62,6 +62,11 @@ test('writes receivers as text, in files that other users cannot read', (t) => {
     t.regex(byId(a, path).want.mode, /0$/)
 })
 
+test('hides the receivers also without a secret, because the old file may have one', (t) => {
+  const { type, want } = byId(siteWith({ monitoring: { enabled: true } }).a, `${ETC}/alertmanager.yml`)
+  t.true(type.sensitive?.(want))
+})
+
 test('keeps metrics on a volume only where root owns it', (t) => {
   const on = (m: object) => siteWith({ monitoring: { enabled: true, volume: 'm' }, storage: { volumes: { m } } }).a
   t.true(names(on({ owner: 'root', mode: '0755' })).includes('directory /var/lib/nomad-volumes/m/prometheus'))

@@ -104,7 +104,9 @@ const readSource = (resource: string, source: string): Uint8Array => {
 const contentChange = (want: FileWant, have: Present): readonly Change[] => {
   const sha256 = hashOf(want)
   if (have.sha256 === sha256) return []
-  if (isSecret(want.content)) return [{ property: 'content', from: hidden(have.sha256 ?? ''), to: hidden(sha256) }]
+  // a file that only its owner may read may hold a secret that the new content no longer has
+  if (isSecret(want.content) || have.mode.endsWith('00'))
+    return [{ property: 'content', from: hidden(have.sha256 ?? ''), to: hidden(sha256) }]
   const from = summary(have.size, have.sha256 ?? '')
   return [{ property: 'content', from, to: summary(want.content.length, sha256), ...diffOf(want, have) }]
 }

@@ -64,6 +64,7 @@ const DIFFS: readonly [title: string, FileOptions, PathState, readonly string[]]
     ],
   ],
   ['sensitive', { content: 'hello', sensitive: true, ...own }, other, [SECRETLY, 'mode: 0644 → 0600']],
+  ['no longer a secret', { content: 'hello', ...own }, { ...other, mode: '0600' }, [SECRETLY, 'mode: 0600 → 0644']],
   [
     'from binary',
     { content: 'hello', ...own },
