@@ -6,37 +6,46 @@ const SHORTEST = 4
 /** The same minimum for one line of a multi-line secret. Other texts may contain such a short line too. */
 const SHORTEST_LINE = 12
 
-/** Removes secrets from text, also in JSON, URL, shell or base64 encoding. Values under 4 characters stay. */
-export const redactor = (secrets: Iterable<Secret>): ((text: string) => string) => {
-  const names = new Map<string, string>()
-  for (const secret of withParts(secrets)) {
-    for (const form of formsOf(secret)) if (form.length >= SHORTEST) names.set(form, secret.toJSON())
+/** The forms of secrets with their replacements, by `startOf`. A fleet's many secrets then do not slow a search. */
+type Index = Map<number, Map<string, string>>
+
+/** A hash of the `SHORTEST` characters at a position. */
+const startOf = (text: string, at: number): number => {
+  let hash = 0
+  for (let next = at; next < at + SHORTEST; next++) hash = (hash * 127 + text.charCodeAt(next)) & 0x3fffffff
+  return hash
+}
+
+const addTo = (index: Index, secrets: Iterable<Secret>): Index => {
+  for (const secret of secrets)
+    for (const form of formsOf(secret).filter(({ length }) => length >= SHORTEST)) {
+      const start = startOf(form, 0)
+      index.set(start, (index.get(start) ?? new Map()).set(form, secret.toJSON()))
+    }
+  return index
+}
+
+/** Removes secrets from text, also in JSON, URL, shell or base64 encoding. */
+const redacted = (index: Index, text: string): string => {
+  let [result, copied] = ['', 0]
+  for (let at = 0; at + SHORTEST <= text.length; at++) {
+    const forms = index.get(startOf(text, at))
+    if (forms === undefined) continue
+    // the longest, so that a shorter match leaves no remainder
+    let found = ''
+    for (const form of forms.keys()) if (form.length > found.length && text.startsWith(form, at)) found = form
+    if (found === '') continue
+    result += text.slice(copied, at) + forms.get(found)
+    copied = at + found.length
+    at = copied - 1
   }
-  if (names.size === 0) return (text) => text
-  // longest first, so that a shorter match leaves no remainder
-  const forms = [...names.keys()].sort((one, other) => other.length - one.length)
-  return (text) => {
-    // building a regular expression of all forms is slower than searching most texts
-    const found = forms.filter((form) => text.includes(form))
-    if (found.length === 0) return text
-    const any = new RegExp(found.map((form) => form.replaceAll(/[\\^$.*+?()[\]{}|/-]/g, '\\$&')).join('|'), 'g')
-    return text.replaceAll(any, (form) => names.get(form) ?? '')
-  }
+  return result + text.slice(copied)
 }
 
 const withParts = (secrets: Iterable<Secret>): readonly Secret[] =>
   [...secrets].flatMap((secret) => [secret, ...withParts(secret.parts)])
 
-// A cache, because a run rebuilds its redactor for each new secret.
-const known = new WeakMap<Secret, readonly string[]>()
-
 const formsOf = (secret: Secret): readonly string[] => {
-  const forms = known.get(secret) ?? formsOfValue(secret)
-  known.set(secret, forms)
-  return forms
-}
-
-const formsOfValue = (secret: Secret): readonly string[] => {
   const bytes = secret.revealBytes()
   const text = new TextDecoder().decode(bytes)
   // in text built from secrets, such as a whole file, only the parts are secret, not each line
@@ -78,20 +87,21 @@ const isName = (key: string, value: unknown): boolean =>
 /** Wraps `emit` to redact all secrets found in the result of `held`. */
 export const redacting = (emit: Emit, held: () => readonly unknown[]): Emit => {
   const seen = new Set<unknown>()
-  const secrets = new Map<string, Secret>()
-  // built lazily, because most events have no text
-  let redact: ((text: string) => string) | undefined
-  const inText = (text: string): string => {
-    redact ??= redactor(secrets.values())
-    return redact(text)
-  }
+  const known = new Set<string>()
+  const index: Index = new Map()
+  // indexed lazily, because most events have no text
+  const pending: Secret[] = []
+  const inText = (text: string): string => redacted(addTo(index, pending.splice(0)), text)
   return (event) => {
     const fresh = held().filter((one) => !seen.has(one))
     for (const one of fresh) seen.add(one)
-    const found = secretsIn(fresh).filter(({ mark }) => !secrets.has(mark))
-    for (const secret of found) secrets.set(secret.mark, secret)
-    if (found.length > 0) redact = undefined
-    emit(secrets.size === 0 ? event : (inTexts(event, inText) as typeof event))
+    for (const secret of withParts(secretsIn(fresh))) {
+      // equal values have other forms if one is built from parts
+      const key = `${secret.mark} ${secret.parts.length}`
+      if (!known.has(key)) pending.push(secret)
+      known.add(key)
+    }
+    emit(known.size === 0 ? event : (inTexts(event, inText) as typeof event))
   }
 }
 

@@ -1,11 +1,23 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are not our templates
 import test from 'ava'
 import type { RunEvent } from '../../core/events/schema.ts'
-import { redacting, redactor } from '../../core/secrets/redact.ts'
+import { redacting } from '../../core/secrets/redact.ts'
 import { Secret } from '../../core/secrets/secret.ts'
 import { render } from '../../core/secrets/template.ts'
 import fc from '../property.ts'
 import { hostile } from './hostile.ts'
+
+/** What becomes of a warning's text in a run with these secrets. */
+const redactor =
+  (secrets: readonly Secret[]) =>
+  (message: string): string => {
+    const seen: RunEvent[] = []
+    redacting(
+      (event) => seen.push(event),
+      () => secrets,
+    )({ event: 'warning', message })
+    return seen.map((event) => (event.event === 'warning' ? event.message : '')).join()
+  }
 
 const token = Secret.of('token', 'pa"ss <w&rd>/+ü')
 const redact = redactor([token])
@@ -107,4 +119,9 @@ test('redacts the known secrets in events, and keeps their identifying names', (
     { event: 'error', error: { host: 'node-1', message: '[secret x]', detail: '[secret token]', hint: '[secret x]' } },
     { event: 'play', play: 'node-1', hosts: ['node-1'] },
   ])
+})
+
+test('finds each of many secrets that begin alike, also side by side', (t) => {
+  const secrets = Array.from({ length: 300 }, (_, index) => Secret.of(`s${index}`, `same start ${index}.`))
+  t.is(redactor(secrets)('same start 7.same start 299.same start 300.'), '[secret s7][secret s299]same start 300.')
 })
