@@ -4,7 +4,12 @@ export type PlanEvent = Extract<RunEvent, { event: 'plan' }>
 type Reported = Pick<PlanEvent, 'hosts' | 'foreign'>
 
 /** One resource on one host in the plan view: planned work or a foreign change. */
-export type ShownEvent = ForeignEvent & Readonly<{ kind: PlannedEvent['kind'] | 'foreign' }>
+export type ShownEvent = ForeignEvent &
+  Readonly<{
+    kind: PlannedEvent['kind'] | 'foreign'
+    /** Set if the group's hosts differ in their values: the host whose values these are. */
+    example?: string
+  }>
 
 export const shownOf = ({ hosts, foreign = {} }: Reported): Readonly<Record<string, readonly ShownEvent[]>> =>
   Object.fromEntries(
@@ -28,20 +33,42 @@ export const groupPlan = (
   plan: Readonly<Record<string, readonly ShownEvent[]>>,
   diff: boolean,
 ): readonly PlanGroup[] => {
-  const shared = new Map<string, { planned: ShownEvent; hosts: string[] }>()
+  const shared = new Map<string, Shared>()
   for (const [host, all] of Object.entries(plan)) {
     for (const planned of all) {
       const key = keyOf(planned, diff)
       const entry = shared.get(key)
       if (entry === undefined) shared.set(key, { planned, hosts: [host] })
-      else if (!entry.hosts.includes(host)) entry.hosts.push(host)
+      else if (entry.hosts.at(-1) !== host) entry.hosts.push(host)
     }
   }
-  const groups = Map.groupBy(shared.values(), ({ hosts }) => JSON.stringify(hosts))
+  const shown = diff ? [...shared.values()] : withExamples([...shared.values()])
+  const groups = Map.groupBy(shown, ({ hosts }) => JSON.stringify(hosts))
   return [...groups.values()]
     .map((entries) => ({ hosts: entries[0]?.hosts ?? [], roles: byRole(entries.map(({ planned }) => planned)) }))
     .sort((a, b) => b.hosts.length - a.hosts.length)
 }
+
+type Shared = Readonly<{ planned: ShownEvent; hosts: string[] }>
+
+/** Up to this many hosts are shown one by one where each has values of its own, such as its address. */
+const ONE_BY_ONE = 10
+
+/** Where more hosts change the same properties of a resource, each to its own values, the first stands for all. */
+const withExamples = (all: readonly Shared[]): readonly Shared[] => {
+  const alike = Map.groupBy(all, (one) => (one.hosts.length > 1 ? one : outlineOf(one.planned)))
+  const isFolded = new Set([...alike.values()].filter(({ length }) => length > ONE_BY_ONE).flat())
+  return all.flatMap((one) => {
+    if (!isFolded.has(one)) return [one]
+    const same = alike.get(outlineOf(one.planned)) ?? []
+    if (same[0] !== one) return []
+    return [{ planned: { ...one.planned, example: one.hosts.join() }, hosts: same.flatMap(({ hosts }) => hosts) }]
+  })
+}
+
+/** All but the values. Hosts with more changed lines than the others stand out. */
+const outlineOf = ({ play, role, resource, kind, changes }: ShownEvent): string =>
+  JSON.stringify([play, role, resource, kind, changes.map((one) => [one.property, changedLines(one)?.length])])
 
 /** A change is one resource on one host. */
 export const countPlan = (plan: Reported) => {

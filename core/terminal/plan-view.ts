@@ -119,6 +119,8 @@ const plannedLines = (planned: ShownEvent, { style, columns, diff, verbose }: Pl
     (diff ? diffLines(change.diff ?? '', style) : shortDiff(change, style)).map((line) => `        ${line}`),
   )
   const at = verbose ? [`        ${style.dim(`at ${safeLine(planned.at)}`)}`] : []
+  const example = planned.example && `shown for ${planned.example}; each host has its own values (--diff shows all)`
+  const notes = example ? hanging('        ', safeLine(example), columns).map(style.dim) : []
   const marks = {
     firm: style.green('~'),
     provisional: style.yellow('?'),
@@ -130,7 +132,7 @@ const plannedLines = (planned: ShownEvent, { style, columns, diff, verbose }: Pl
     planned.kind === 'wait'
       ? hanging('      ', `waits for: ${condition(resource)}`, columns)
       : changeLines(resource, changes, columns)
-  return [`    ${mark} ${text[0]?.slice(6)}`, ...text.slice(1), ...at, ...diffs]
+  return [`    ${mark} ${text[0]?.slice(6)}`, ...text.slice(1), ...at, ...diffs, ...notes]
 }
 
 /** Matches properties that only hash the other changes, such as `backend caravan_revision`. `--diff` shows them. */
@@ -138,12 +140,14 @@ const HASH = /[ _]revision$/
 
 /** The number of changed lines to show without `--diff`. */
 const SHORT = 8
+/** The characters of such a line that are shown. It may list all hosts. */
+const LONGEST_LINE = 1000
 
 const shortDiff = (change: ChangeEvent, style: Style): readonly string[] => {
   const lines = changedLines(change) ?? []
   const more = lines.length > SHORT ? [style.dim(`… ${lines.length - SHORT + 1} more changed lines`)] : []
   const kept = more.length > 0 ? lines.slice(0, SHORT - 1) : lines
-  return [...diffLines(kept.join('\n'), style), ...more]
+  return [...diffLines(kept.map((line) => cut(line, LONGEST_LINE)).join('\n'), style), ...more]
 }
 
 // Puts properties beside the resource if they fit, else on one line below it, else on one line each.
@@ -166,8 +170,11 @@ const changeText = ({ property, from, to }: ChangeEvent): string =>
 
 const value = (text: string): string => {
   const line = text === '' ? "''" : safeLine(text)
-  return line.length <= LONGEST_VALUE ? line : `${line.slice(0, LONGEST_VALUE)}… (${text.length} characters)`
+  return cut(line, LONGEST_VALUE, text.length)
 }
+
+const cut = (line: string, longest: number, length = line.length): string =>
+  line.length <= longest ? line : `${line.slice(0, longest)}… (${length} characters)`
 
 const legend = (plan: PlanEvent, { style, columns }: PlanSoFarOptions): readonly string[] => {
   const { provisional, foreign } = countPlan(plan)

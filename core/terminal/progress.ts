@@ -69,8 +69,11 @@ export const follow = (progress: Progress, event: RunEvent, now: number): void =
 }
 
 /** Hosts that have left the run because of an error. */
-export const failedHosts = ({ errors }: Progress): ReadonlySet<string> =>
-  new Set(errors.flatMap(({ host }) => host ?? []))
+/** In the run's order, so that their names fold into ranges. */
+export const failedHosts = ({ errors, hosts }: Progress): ReadonlySet<string> => {
+  const failed = new Set(errors.flatMap(({ host }) => host ?? []))
+  return new Set([...[...hosts.keys()].filter((name) => failed.has(name)), ...failed])
+}
 
 export const totals = (hosts: Readonly<Record<string, HostSummary>>) => ({
   changed: sum(Object.values(hosts).map(({ changed }) => changed)),

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { follow, newProgress } from '../../core/terminal/progress.ts'
+import { failedHosts, follow, newProgress } from '../../core/terminal/progress.ts'
 
 test('caps progress at done when a host has more work than planned', (t) => {
   const progress = newProgress()
@@ -22,4 +22,13 @@ test('shows the packages of one transaction as one item', (t) => {
   follow(progress, { event: 'applied', ...place, resource: 'package unzip', ok: true, seconds: 1 }, 0)
   follow(progress, { event: 'applying', ...place, resource: 'file /etc/x' }, 0)
   t.is(progress.hosts.get('node-1')?.doing?.text, 'base › file /etc/x')
+})
+
+test('lists failed hosts in the order of the run, not of their failures', (t) => {
+  const progress = newProgress()
+  const hosts = ['node-1', 'node-2', 'node-3']
+  follow(progress, { event: 'start', version: 1, run: 'r', playbook: 'site', check: false, hosts, roles: [] }, 0)
+  for (const host of ['unselected', 'node-3', 'node-1'])
+    follow(progress, { event: 'error', error: { host, message: 'down' } }, 0)
+  t.deepEqual([...failedHosts(progress)], ['node-1', 'node-3', 'unselected'])
 })
