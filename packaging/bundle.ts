@@ -4,8 +4,8 @@ import { build, type Plugin } from 'rolldown'
 
 /** The libraries that every run loads. Node needs longer to find their files than to run them. */
 const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'smol-toml', 'unixcrypt', 'yaml', 'zod']
-/** The lab starts them as processes. */
-const PROGRAMS = ['lab/apt-proxy.ts', 'lab/mirror/server.ts']
+/** These are started as processes. */
+const PROGRAMS = ['core/remote/launcher-main.ts', 'lab/apt-proxy.ts', 'lab/mirror/server.ts']
 
 /** A site run loads these and their imports. They become one file, because Node spends about 1 ms on each. */
 const SITE = /^(index\.ts|playbooks\/plays\.mjs|roles\/[^/]+\/index\.ts)$/

@@ -1,5 +1,6 @@
 import { ConnectError } from '../errors.ts'
 import { abortedError } from './aborted.ts'
+import type { Start } from './child.ts'
 import { runProcess } from './process.ts'
 import { whole } from './session.ts'
 import type { RunOptions, ScriptResult, Transport } from './transport.ts'
@@ -11,6 +12,8 @@ export type LocalOptions = Readonly<{
   env?: Readonly<Record<string, string>>
   /** The working directory of scripts. Default: this process's. */
   cwd?: string
+  /** Starts `sh`. Default: this process does. */
+  start?: Start | undefined
 }>
 
 /** Runs scripts with the local `sh`, as the current user. */
@@ -26,6 +29,7 @@ export const localTransport = (options: LocalOptions = {}): Transport => {
         args,
         env: options.env,
         cwd: options.cwd,
+        start: options.start,
         killGroup: true,
         converse: (line) => {
           line.end(input)

@@ -1,6 +1,7 @@
 import type { Host } from '../declare/host.ts'
 import { ConnectError, UnfinishedError } from '../errors.ts'
 import { abortedError } from './aborted.ts'
+import type { Start } from './child.ts'
 import { lost, notConnected, notRoot } from './diagnose.ts'
 import { type Ended, runProcess } from './process.ts'
 import { type Outcome, type Request, session } from './session.ts'
@@ -14,6 +15,7 @@ export type Route = Readonly<{
   config: string
   /** How to handle an unknown host key. A changed key is always rejected. */
   hostKeys: 'refuse' | 'accept-new' | 'ask'
+  start?: Start
 }>
 
 // Neither reuses a connection nor leaves one open. Source: ssh_config(5), ControlPath, ControlPersist.
@@ -40,6 +42,7 @@ export const overSsh = async (route: Route, request: Request, options: RunOption
       command: 'ssh',
       args: [...(options.fresh ? FRESH : []), ...sshArguments(route, true), talk.commandLine],
       env: { ...process.env, SSH_ASKPASS_REQUIRE: 'never' },
+      start: route.start,
       converse: talk.converse,
     },
     options,

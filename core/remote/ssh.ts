@@ -8,6 +8,7 @@ import { writeWholeSync } from '../local/write-whole.ts'
 import { type Connection, type Person, sshConnection } from './connection.ts'
 import { controlDirectory, privateDirectory, shortHash } from './control-path.ts'
 import { dial } from './dial.ts'
+import { startFor } from './launcher.ts'
 import type { Route } from './over-ssh.ts'
 import { OWN_CONFIG } from './own-config.ts'
 import { pinnedKeys, sshConfig } from './ssh-config.ts'
@@ -55,7 +56,8 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
 
   // ssh does not treat a host as new if it has any key for it, even of another type.
   const hostKeys = ({ ssh }: Host) => (options.acceptNewHostKeys && ssh.hostKeys.length === 0 ? 'accept-new' : 'refuse')
-  const routeOf = (host: Host): Route => ({ host, config, hostKeys: hostKeys(host) })
+  const start = startFor(hosts.length)
+  const routeOf = (host: Host): Route => ({ host, config, hostKeys: hostKeys(host), start })
   const connections = new Map<string, Connection>(
     hosts.map((host) => [host.name, sshConnection(routeOf(host), socket(host))]),
   )

@@ -14,6 +14,7 @@ import { declare, pathIdentity, type Resource, type ResourceType, Unknown } from
 import { defineRole } from '../../core/declare/role.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
+import type { Start } from '../../core/remote/child.ts'
 import { localTransport } from '../../core/remote/local.ts'
 import { quote, words } from '../../core/remote/shell.ts'
 import type { Transport } from '../../core/remote/transport.ts'
@@ -32,24 +33,22 @@ export type ToyHost = Readonly<{
   before: (hook: (script: string, round: number) => void) => void
 }>
 
-export const toyHost = (
-  t: ExecutionContext,
-  name = 'node-1',
-  more: { garbage?: string; banner?: string } = {},
-): ToyHost => {
+type ToyOptions = Readonly<{ garbage?: string; banner?: string; start?: Start }>
+
+export const toyHost = (t: ExecutionContext, name = 'node-1', more: ToyOptions = {}): ToyHost => {
   const dir = mkdtempSync(join(tmpdir(), 'caravan-toy-'))
   t.teardown(() => rmSync(dir, { recursive: true, force: true }))
   return toyHostIn(dir, name, more)
 }
 
 /** The same, in a directory that outlives this process: several may work on one host. */
-export const toyHostIn = (dir: string, name = 'node-1', more: { garbage?: string; banner?: string } = {}): ToyHost => {
+export const toyHostIn = (dir: string, name = 'node-1', more: ToyOptions = {}): ToyHost => {
   mkdirSync(join(dir, 'bin'), { recursive: true })
   writeFileSync(join(dir, 'bin/systemctl'), '#!/bin/sh\n[ "$1" != --version ] || echo "systemd 252 (252.1)"\n', {
     mode: 0o755,
   })
   writeFileSync(join(dir, 'boot'), 'first\n')
-  const local = localTransport()
+  const local = localTransport({ start: more.start })
   const scripts: string[] = []
   let hook: (script: string, round: number) => void = () => {}
   const moved = (script: string): string =>

@@ -1,15 +1,26 @@
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import test from 'ava'
+import { promisify } from 'node:util'
+import test, { type ExecutionContext } from 'ava'
 import { UnfinishedError } from '../../core/errors.ts'
+import type { Start } from '../../core/remote/child.ts'
+import { launcher } from '../../core/remote/launcher.ts'
 import { localTransport } from '../../core/remote/local.ts'
 import { whole } from '../../core/remote/session.ts'
+import type { Transport } from '../../core/remote/transport.ts'
 
-const local = localTransport()
-const print = async (script: string) => (await local.run(script)).stdout.toString()
+const start = launcher()
+
+/** Runs a test twice: with `sh` started directly, and by the launcher. */
+const both = (title: string, check: (t: ExecutionContext, local: Transport, start?: Start) => Promise<void>): void => {
+  test(title, (t) => check(t, localTransport()))
+  test(`launcher: ${title}`, (t) => check(t, localTransport({ start }), start))
+}
+
+const print = async (script: string) => (await localTransport().run(script)).stdout.toString()
 
 const endings: readonly [name: string, script: string, code: number, stdout: string][] = [
   ['empty', '', 0, ''],
@@ -23,14 +34,14 @@ const endings: readonly [name: string, script: string, code: number, stdout: str
 ]
 
 for (const [name, script, code, stdout] of endings) {
-  test(`runs a script with ${name}`, async (t) => {
+  both(`runs a script with ${name}`, async (t, local) => {
     const result = await local.run(script)
     t.is(result.code, code)
     t.is(result.stdout.toString(), stdout)
   })
 }
 
-test('keeps stdout and stderr apart', async (t) => {
+both('keeps stdout and stderr apart', async (t, local) => {
   const { stdout, stderr } = await local.run('echo out; echo err >&2')
   t.deepEqual([stdout.toString(), stderr], ['out\n', 'err\n'])
 })
@@ -58,18 +69,18 @@ test('runs nothing from a script that was truncated at any point', async (t) => 
   t.true(existsSync(file))
 })
 
-test('passes bytes unchanged', async (t) => {
+both('passes bytes unchanged', async (t, local) => {
   const bytes = Buffer.from(Array.from({ length: 3 * 1024 * 1024 }, (_, i) => (i * 7 + (i >> 8)) % 256))
   const { stdout } = await local.send('cat', bytes)
   t.true(stdout.equals(bytes))
 })
 
-test('a command that does not read its input is not a failure', async (t) => {
+both('a command that does not read its input is not a failure', async (t, local) => {
   const { code } = await local.send('exit 5', Buffer.alloc(10 * 1024 * 1024))
   t.is(code, 5)
 })
 
-test('aborts with an error when the output exceeds the cap', async (t) => {
+both('aborts with an error when the output exceeds the cap', async (t, local) => {
   const heard: Buffer[] = []
   const run = local.run('yes', { maxOutput: 100_000, onOutput: (piece) => heard.push(piece) })
   const error = await t.throwsAsync(run, { instanceOf: UnfinishedError })
@@ -77,7 +88,7 @@ test('aborts with an error when the output exceeds the cap', async (t) => {
   t.is(Buffer.concat(heard).length, 100_000)
 })
 
-test('a listener that throws ends the run with its error', async (t) => {
+both('a listener that throws ends the run with its error', async (t, local) => {
   const run = local.run('echo a; sleep 5', {
     onOutput: () => {
       throw new RangeError('not this')
@@ -86,21 +97,21 @@ test('a listener that throws ends the run with its error', async (t) => {
   await t.throwsAsync(run, { instanceOf: RangeError, message: 'not this' })
 })
 
-test('ignores a timeout that is too large for a timer', async (t) => {
+both('ignores a timeout that is too large for a timer', async (t, local) => {
   t.is((await local.run('sleep 0.1; echo a', { timeout: 1e9 })).stdout.toString(), 'a\n')
 })
 
-test('keeps output of exactly the cap', async (t) => {
+both('keeps output of exactly the cap', async (t, local) => {
   t.is((await local.run('printf 12345', { maxOutput: 5 })).stdout.toString(), '12345')
 })
 
-test('only the last 64 KiB of stderr are kept', async (t) => {
+both('only the last 64 KiB of stderr are kept', async (t, local) => {
   const { stderr } = await local.run('head -c 200000 /dev/zero | tr "\\0" a >&2; echo end >&2')
   t.is(stderr.length, 64 * 1024)
   t.true(stderr.endsWith('aend\n'))
 })
 
-test('kills a run and its children when it times out', async (t) => {
+both('kills a run and its children when it times out', async (t, local) => {
   const pieces: string[] = []
   const run = local.run('sleep 100 & echo $!; wait', { timeout: 3, onOutput: (piece) => pieces.push(String(piece)) })
   const error = await t.throwsAsync(run, { instanceOf: UnfinishedError })
@@ -111,7 +122,7 @@ test('kills a run and its children when it times out', async (t) => {
   t.regex(await print(`sleep 1; ps -o stat= -p ${child}`), /^(Z.*)?\s*$/)
 })
 
-test('an abort signal ends a run, even before it starts', async (t) => {
+both('an abort signal ends a run, even before it starts', async (t, local) => {
   await t.throwsAsync(local.run('sleep 100', { signal: AbortSignal.timeout(100) }), { instanceOf: UnfinishedError })
   await t.throwsAsync(local.run('echo', { signal: AbortSignal.abort() }), { instanceOf: UnfinishedError })
 })
@@ -132,7 +143,27 @@ test('a closed transport runs nothing more', async (t) => {
   await t.throwsAsync(transport.run('true'), { instanceOf: UnfinishedError })
 })
 
-test('uses the requested environment and directory', async (t) => {
-  const transport = localTransport({ env: { PATH: '/usr/bin:/bin', A: 'b c' }, cwd: '/' })
+both('uses the requested environment and directory', async (t, _, start) => {
+  const transport = localTransport({ env: { PATH: '/usr/bin:/bin', A: 'b c' }, cwd: '/', start })
   t.is((await transport.run('echo "$A $PWD"')).stdout.toString(), 'b c /\n')
+})
+
+both('names a missing sh', async (t, _, start) => {
+  const run = localTransport({ env: { PATH: '/nonexistent' }, start }).run(':')
+  await t.throwsAsync(run, { message: 'cannot run sh on this computer: ENOENT' })
+})
+
+test('a launcher that dies ends its scripts, and the next script gets a new one', async (t) => {
+  const local = localTransport({ start: launcher() })
+  t.is((await local.run('kill -KILL $PPID; sleep 1')).code, 137)
+  t.is((await local.run('echo a')).stdout.toString(), 'a\n')
+})
+
+test('a launcher keeps the controller alive only while a script runs, and ends with it', async (t) => {
+  const code = `import { launcher } from './core/remote/launcher.ts'
+import { localTransport } from './core/remote/local.ts'
+process.stdout.write((await localTransport({ start: launcher() }).run('sleep 0.2; echo $PPID')).stdout)`
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', code])
+  t.true(Number(stdout) > 1)
+  t.is(await print(`while ps -o stat= -p ${Number(stdout)} | grep -qv Z; do sleep 0.1; done; echo gone`), 'gone\n')
 })

@@ -24,7 +24,10 @@ export const inventoryOf = (roles: readonly Role[], count: number) =>
     file: 'inventory.yaml',
     cluster: { name: 'caravan', datacenter: 'dc1', network: '10.33.0.0/16', expose: 'private' },
     hosts: Array.from({ length: count }, (_, slot) =>
-      readFor(roles, host(`node-${slot + 1}`, `10.33.0.${slot + 2}`, slot, slot < 3 ? undefined : [])),
+      readFor(
+        roles,
+        host(`node-${slot + 1}`, `10.33.${(slot + 2) >> 8}.${(slot + 2) & 255}`, slot, slot < 3 ? undefined : []),
+      ),
     ),
     groups: { servers: ['node-1', 'node-2', 'node-3'] },
     versions: { set: 'current' },

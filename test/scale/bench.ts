@@ -1,10 +1,24 @@
-/** npm run bench:fleet: what the controller spends on 10, 100 and 1,000 toy hosts. */
+/** npm run bench:fleet: what the controller spends on 10, 100 and 1,000 hosts. */
 import { spawnSync } from 'node:child_process'
 
-console.log('| hosts | CPU a host: no change | plan | apply | peak memory |\n|---|---|---|---|---|')
+/** Runs a script of this directory in a new process. The last line of its stderr is the result. */
+const costOf = (script: string, hosts: number) => {
+  const args = ['--expose-gc', `${import.meta.dirname}/${script}`, `${hosts}`]
+  const { stderr, status } = spawnSync(process.execPath, args, { encoding: 'utf8', maxBuffer: 1e8 })
+  if (status !== 0) throw new Error(stderr)
+  return JSON.parse(stderr.trim().split('\n').at(-1) ?? '')
+}
+
+const COLUMNS = ['hosts', 'no change', 'plan', 'apply', 'peak memory', "the site's roles"]
+console.log(`| ${COLUMNS.join(' | ')} |\n${'|---'.repeat(COLUMNS.length)}|`)
 for (const hosts of [10, 100, 1000]) {
-  const { stderr } = spawnSync(process.execPath, [`${import.meta.dirname}/fleet.ts`, `${hosts}`], { encoding: 'utf8' })
-  const { cpu, mib } = JSON.parse(stderr.trim().split('\n').at(-1) ?? '')
-  const each = Object.values<number>(cpu).map((seconds) => `${((seconds / hosts) * 1000).toFixed()} ms`)
-  console.log(`| ${hosts} | ${each.join(' | ')} | ${mib.toFixed()} MiB |`)
+  const each = (seconds: number): string => `${((seconds / hosts) * 1000).toFixed()} ms`
+  const [toys, site] = [costOf('fleet.ts', hosts), costOf('site.ts', hosts)]
+  const cells = [
+    hosts,
+    ...Object.values<number>(toys.cpu).map(each),
+    `${toys.mib.toFixed()} MiB`,
+    `${each(site.cpu)}, ${(site.mib / hosts).toFixed(2)} MiB`,
+  ]
+  console.log(`| ${cells.join(' | ')} |`)
 }

@@ -2,12 +2,13 @@
 // then hosts have drifted: --check, and a run that mends them, with one host that is down and one whose disk is full.
 // The last line of stderr tells what it cost.
 import assert from 'node:assert/strict'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { run as converge } from '../../core/converge/run.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import { ConnectError } from '../../core/errors.ts'
+import { startFor } from '../../core/remote/launcher.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 import { ready } from '../../core/resources/run/ready.ts'
 import { createUi } from '../../core/terminal/ui.ts'
@@ -27,7 +28,8 @@ const FILES: Readonly<Record<string, string>> = {
 const here = (name: string): string => `/run/caravan/etc/${name}`
 const there = ({ dir }: ToyHost, name: string): string => join(dir, 'run/etc', name)
 
-const toys = Array.from({ length: Number(count) }, (_, index) => toyHost(t, `node-${index + 1}`))
+const start = startFor(Number(count))
+const toys = Array.from({ length: Number(count) }, (_, index) => toyHost(t, `node-${index + 1}`, { start }))
 for (const toy of toys) {
   // a toy host keeps its scripts, which a real run does not
   toy.before((_, round) => toy.scripts.fill('', round - 1))
@@ -72,16 +74,31 @@ const fleetOf = () => {
   }
 }
 
+/** A file of /proc for each child process. Between runs, the only one is a large fleet's launcher. */
+const ofChildren = (file: string): readonly string[] =>
+  (readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').match(/\d+/g) ?? []).map((pid) =>
+    readFileSync(`/proc/${pid}/${file}`, 'utf8'),
+  )
+const sum = (all: readonly (string | undefined)[]): number => all.reduce((total, one) => total + Number(one ?? 0), 0)
+
+// Source: proc_pid_stat(5), utime and stime in ticks of 10 ms
+const cpuSeconds = (): number => {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1e6 + sum(ofChildren('stat').flatMap((stat) => stat.split(' ').slice(13, 15))) / 100
+}
+const peakMiB = (): number =>
+  (process.resourceUsage().maxRSS + sum(ofChildren('status').map((status) => /VmHWM:\s*(\d+)/.exec(status)?.[1]))) /
+  1024
+
 const cache = memoryCache()
 const run = async (title: string, check: boolean): Promise<number> => {
   process.stdout.write(`=== ${title}\n`)
   const ui = createUi({ json: false, verbose: false, diff: false, isTTY: false, columns: Number(columns), env: {} })
-  const began = process.cpuUsage()
+  const began = cpuSeconds()
   const { input } = toyInput(toys, { base, docker }, { check, forks: 20, cache, fleet: fleetOf() })
   await converge({ ...input, emit: ui.emit })
   await ui.close()
-  const { user, system } = process.cpuUsage(began)
-  return (user + system) / 1e6
+  return cpuSeconds() - began
 }
 
 const quiet = await run('nothing to change', false)
@@ -90,6 +107,4 @@ troubled = true
 const check = await run('check', true)
 const apply = await run('apply', false)
 for (const end of ends) end()
-process.stderr.write(
-  `\n${JSON.stringify({ cpu: { quiet, check, apply }, mib: process.resourceUsage().maxRSS / 1024 })}\n`,
-)
+process.stderr.write(`\n${JSON.stringify({ cpu: { quiet, check, apply }, mib: peakMiB() })}\n`)
