@@ -1,7 +1,11 @@
-/** npm run bench:first: a first run beside apt alone and the programs' own waits. It gives the lab new machines, twice. */
+/** npm run bench:first [ROUNDS]: first runs beside the work that no tool can avoid. It replaces the lab's machines. */
 import type { RunEvent } from '../../core/events/schema.ts'
 import { labReset } from '../../lab/index.ts'
-import { NODES, on, plannedIn, site } from './machines.ts'
+import { NODES, on, site } from './machines.ts'
+
+type Event = RunEvent & { time: string }
+
+const onAll = (script: string): Promise<string[]> => Promise.all(NODES.map((name) => on(name, script)))
 
 const timed = async <T>(work: () => Promise<T>): Promise<readonly [number, T]> => {
   const began = performance.now()
@@ -9,33 +13,56 @@ const timed = async <T>(work: () => Promise<T>): Promise<readonly [number, T]> =
   return [(performance.now() - began) / 1000, result]
 }
 
-await labReset({ log: console.error })
-const planned = [...plannedIn(await site(['--check']), 'firm')]
-const names = [...new Set(planned.flatMap((one) => / › package (.*)/.exec(one)?.[1] ?? []))].join(' ')
-const install = `apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ${names}`
-const [apt] = await timed(() => Promise.all(NODES.map((name) => on(name, install))))
-
-await labReset({ log: console.error })
-const [whole, ran] = await timed(() => site(['--yes']))
-if (ran.exit !== 0) throw new Error(ran.errors.join('\n'))
-
-const events = ran.events as readonly (RunEvent & { time: string })[]
-const timeOf = (event: (typeof events)[number] | undefined): number => Date.parse(event?.time ?? '') / 1000
-/** When the last host had applied this resource. */
-const applied = (resource: RegExp): number =>
-  timeOf(events.findLast((event) => event.event === 'applied' && resource.test(event.resource)))
-const nextPlay = (after: number): number =>
-  timeOf(events.find((event) => event.event === 'play' && timeOf(event) > after))
-
-const consulStarted = applied(/^service consul\./)
-const parts = {
-  'apt alone': apt,
-  "Consul's election": nextPlay(consulStarted) - consulStarted,
-  "Nomad's election and registration": applied(/^ready nomad runs jobs/) - applied(/^service nomad\./),
-  "CrateDB's deployment": applied(/^nomadDeployment/) - applied(/^nomadJob/),
+/** When the last host first logged this. All machines have this computer's clock. */
+const logged = async (unit: string, text: string): Promise<number> => {
+  const lines = await onAll(`journalctl -u ${unit} -o short-unix | grep -F -m 1 '${text}'`)
+  return Math.max(...lines.map(Number.parseFloat))
 }
-const sum = Object.values(parts).reduce((all, seconds) => all + seconds)
-const cells = [whole, ...Object.values(parts)].map((seconds) => `${seconds.toFixed()} s`)
 
-console.log(`| first run | ${Object.keys(parts).join(' | ')} | ratio to their sum |\n${'|---'.repeat(6)}|`)
-console.log(`| ${cells.join(' | ')} | ${(whole / sum).toFixed(2)} × |`)
+/** The seconds from the start of the last agent until all agents have logged this. */
+const waitOf = async (unit: string, text: string): Promise<number> =>
+  (await logged(unit, text)) - (await logged(unit, `Starting ${unit}.service`))
+
+const firstRun = async () => {
+  await labReset({ log: console.error })
+  const [whole, ran] = await timed(() => site(['--yes']))
+  if (ran.exit !== 0) throw new Error(ran.errors.join('\n'))
+  const applied = (ran.events as readonly Event[]).filter((event) => event.event === 'applied')
+  const timeOf = (type: string): number =>
+    Date.parse(applied.findLast(({ resource }) => resource.startsWith(type))?.time ?? '') / 1000
+  return {
+    whole,
+    waits: [
+      await waitOf('consul', 'New leader elected'),
+      await waitOf('nomad', 'node registration complete'),
+      timeOf('nomadDeployment') - timeOf('nomadJob'),
+    ],
+    packages: new Set(applied.flatMap(({ resource }) => /^package (.*)/.exec(resource)?.[1] ?? [])),
+    urls: (await on('node-1', 'grep -h ^http /var/lib/caravan/artifacts/*')).split('\n'),
+  }
+}
+
+/** The seconds that new machines need for the packages, and then for downloading, hashing and unpacking the releases. */
+const alone = async (packages: ReadonlySet<string>, urls: readonly string[]) => {
+  await labReset({ log: console.error })
+  const install = `apt-get install -y --no-install-recommends ${[...packages].join(' ')}`
+  const [apt] = await timed(() => onAll(`apt-get update && DEBIAN_FRONTEND=noninteractive ${install}`))
+  const fetches = urls.map(
+    (url) =>
+      `curl -fsS -o archive ${url} && openssl dgst -sha256 archive && ${url.endsWith('.zip') ? 'unzip -qo' : 'tar -xf'} archive`,
+  )
+  const [releases] = await timed(() => onAll(['cd "$(mktemp -d -p /var/tmp)"', ...fetches].join(' && ')))
+  return { apt, releases }
+}
+
+const COLUMNS = ['first run', 'apt', 'Consul', 'Nomad', 'CrateDB', 'ratio', 'releases', 'ratio with releases']
+console.log(`| ${COLUMNS.join(' | ')} |\n${'|---'.repeat(COLUMNS.length)}|`)
+for (let round = 0; round < Number(process.argv[2] ?? 1); round++) {
+  const { whole, waits, packages, urls } = await firstRun()
+  const { apt, releases } = await alone(packages, urls)
+  const sum = waits.reduce((all, wait) => all + wait, apt)
+  const inSeconds = (seconds: number): string => `${seconds.toFixed()} s`
+  const ratioTo = (seconds: number): string => `${(whole / seconds).toFixed(2)} ×`
+  const cells = [...[whole, apt, ...waits].map(inSeconds), ratioTo(sum), inSeconds(releases), ratioTo(sum + releases)]
+  console.log(`| ${cells.join(' | ')} |`)
+}
