@@ -55,9 +55,9 @@ export const launcher = (): Start => {
 }
 
 const launch = (watchers: ReadonlyMap<number, Watcher>, lost: (end: End) => void): ChildProcess => {
-  // Detached, so that Ctrl-C does not end running changes. No environment, because NODE_OPTIONS is not meant for it.
+  // Detached, so that Ctrl-C does not end running changes. The user's NODE_OPTIONS are not meant for it.
   const own = spawn(process.execPath, ['--max-semi-space-size=2', MAIN], {
-    env: {},
+    env: { ...process.env, NODE_OPTIONS: '' },
     detached: true,
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     serialization: 'advanced',

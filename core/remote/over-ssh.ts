@@ -15,11 +15,15 @@ export type Route = Readonly<{
   config: string
   /** How to handle an unknown host key. A changed key is always rejected. */
   hostKeys: 'refuse' | 'accept-new' | 'ask'
+  /** Starts ssh. Default: this process does. */
   start?: Start
 }>
 
 // Neither reuses a connection nor leaves one open. Source: ssh_config(5), ControlPath, ControlPersist.
 const FRESH = ['-o', 'ControlPath=none', '-o', 'ControlMaster=no', '-o', 'ConnectTimeout=5']
+
+/** Bytes. All hosts share one copy of an upload, and a launcher would copy it for each. */
+const LARGE = 4 * 1024 ** 2
 
 // Source: ssh_config(5), StrictHostKeyChecking.
 const STRICT = { refuse: 'yes', 'accept-new': 'accept-new', ask: 'ask' } as const
@@ -42,7 +46,7 @@ export const overSsh = async (route: Route, request: Request, options: RunOption
       command: 'ssh',
       args: [...(options.fresh ? FRESH : []), ...sshArguments(route, true), talk.commandLine],
       env: { ...process.env, SSH_ASKPASS_REQUIRE: 'never' },
-      start: route.start,
+      start: request.input.length > LARGE ? undefined : route.start,
       converse: talk.converse,
     },
     options,

@@ -344,3 +344,15 @@ it('reports a host that forbids forwarding', async (t) => {
   const { fleet, one } = reach({ ssh: { hostKeys: [strict.hostKey], port: strict.port, identityFile: strict.key } })
   await fails(t, text(fleet.dial(one, 22)), /AllowTcpForwarding must be yes or local/)
 })
+
+it('a large fleet runs scripts through its launcher, and sends uploads without it', async (t) => {
+  const { one, dir } = reach({ ssh: pinned() })
+  const unused = Array.from({ length: 50 }, (_, index) => host(`unused-${index}`, `127.0.1.${index + 1}`))
+  const transport = sshFleet([one, ...unused], { dir, acceptNewHostKeys: false, ownConfig: [] }).transport(one)
+  const ownChildren = () => execFileSync('ps', ['-o', 'args=', '--ppid', `${process.pid}`], { encoding: 'utf8' })
+  const bytes = Buffer.alloc(5 * 1024 ** 2)
+  t.is((await transport.send('wc -c', bytes, { fresh: true })).stdout.toString().trim(), `${bytes.length}`)
+  t.notRegex(ownChildren(), /launcher-main/)
+  t.like(await transport.run('echo oops >&2; exit 3'), { code: 3, stderr: 'oops\n' })
+  t.regex(ownChildren(), /launcher-main/)
+})
