@@ -22,5 +22,5 @@ process.on('message', (order: Order) => {
   } else children.get(id)?.[order[1]](order[2])
 })
 
-// The programs then see closed pipes, as if the controller had started them itself.
+// The controller has ended. Without this exit, running programs would keep the launcher alive and never see that.
 process.on('disconnect', () => process.exit())

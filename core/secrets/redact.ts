@@ -16,13 +16,12 @@ const startOf = (text: string, at: number): number => {
   return hash
 }
 
-const addTo = (index: Index, secrets: Iterable<Secret>): Index => {
+const addTo = (index: Index, secrets: readonly Secret[]): void => {
   for (const secret of secrets)
     for (const form of formsOf(secret).filter(({ length }) => length >= SHORTEST)) {
       const start = startOf(form, 0)
       index.set(start, (index.get(start) ?? new Map()).set(form, secret.toJSON()))
     }
-  return index
 }
 
 /** Removes secrets from text, also in JSON, URL, shell or base64 encoding. */
@@ -89,14 +88,17 @@ export const redacting = (emit: Emit, held: () => readonly unknown[]): Emit => {
   const seen = new Set<unknown>()
   const known = new Set<string>()
   const index: Index = new Map()
-  // indexed lazily, because most events have no text
+  // These secrets enter the index only when an event has text. Most events have none.
   const pending: Secret[] = []
-  const inText = (text: string): string => redacted(addTo(index, pending.splice(0)), text)
+  const inText = (text: string): string => {
+    addTo(index, pending.splice(0))
+    return redacted(index, text)
+  }
   return (event) => {
     const fresh = held().filter((one) => !seen.has(one))
     for (const one of fresh) seen.add(one)
     for (const secret of withParts(secretsIn(fresh))) {
-      // equal values have other forms if one is built from parts
+      // The parts count too: only a secret without parts is also redacted line by line.
       const key = `${secret.mark} ${secret.parts.length}`
       if (!known.has(key)) pending.push(secret)
       known.add(key)

@@ -4,6 +4,7 @@ import { DeclarationError } from '../errors.ts'
 import { callSite } from '../text/call-site.ts'
 
 // New in each process, so marks can be compared within a run but reveal nothing about a value outside it.
+// A key object, because createHmac is much slower with plain bytes.
 const key = createSecretKey(randomBytes(32))
 
 const markOf = (content: string | Uint8Array): string => createHmac('sha256', key).update(content).digest('hex')

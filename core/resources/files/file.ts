@@ -104,7 +104,7 @@ const readSource = (resource: string, source: string): Uint8Array => {
 const contentChange = (want: FileWant, have: Present): readonly Change[] => {
   const sha256 = hashOf(want)
   if (have.sha256 === sha256) return []
-  // a file that only its owner may read may hold a secret that the new content no longer has
+  // If only its owner can read the old file, it may hold a secret. A diff would show that secret.
   if (isSecret(want.content) || have.mode.endsWith('00'))
     return [{ property: 'content', from: hidden(have.sha256 ?? ''), to: hidden(sha256) }]
   const from = summary(have.size, have.sha256 ?? '')
