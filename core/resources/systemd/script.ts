@@ -33,17 +33,7 @@ export const serviceScript = (work: ServiceWork): string => {
   const { unit, changes, want } = work
   const parts = [functions(unit, work.within)]
   parts.push('if [ "$(show NeedDaemonReload)" = yes ]; then systemctl daemon-reload; fi')
-  if (changes.has('enabled'))
-    parts.push(
-      want.enabled
-        ? // `enable` makes systemd reload all units, and a package has often enabled the unit already
-          `case $(show LoadState):$(show UnitFileState) in
-  *masked*) systemctl unmask -- "$unit"; systemctl unmask --runtime -- "$unit" ;;
-esac
-[ "$(systemctl is-enabled -- "$unit" 2>/dev/null)" = enabled ] ||
-systemctl enable -- "$unit"`
-        : 'missing || systemctl disable -- "$unit"',
-    )
+  if (changes.has('enabled')) parts.push(want.enabled ? ENABLE : 'missing || systemctl disable -- "$unit"')
   if (want.running === false) return [...parts, 'missing || bounded stop'].join('\n')
   if (!['running', 'restart', 'reload'].some((property) => changes.has(property))) return parts.join('\n')
   // hash before the start, so that the next run detects any change in between
@@ -51,6 +41,15 @@ systemctl enable -- "$unit"`
   parts.push(...starting(work), 'mark "$restart" "$reload"')
   return parts.join('\n')
 }
+
+// `enable` makes systemd reload all units, so it is skipped if a package has made all the unit's links. `is-enabled`
+// cannot tell: one link satisfies it. Source: deb-systemd-helper, dsh_state_path
+const ENABLE = `case $(show LoadState):$(show UnitFileState) in
+  *masked*) systemctl unmask -- "$unit"; systemctl unmask --runtime -- "$unit" ;;
+esac
+links=$(cat -- "/var/lib/systemd/deb-systemd-helper-enabled/$unit.dsh-also" 2>/dev/null) || links=
+{ [ -n "$links" ] && [ ! -e "/etc/systemd/system/$unit" ] && ls -L -- $links >/dev/null 2>&1; } ||
+systemctl enable -- "$unit"`
 
 const starting = ({ changes, noBlock, reloadFirst, validate, observedRestart }: ServiceWork): readonly string[] => {
   const options = noBlock ? '--no-block ' : ''

@@ -262,6 +262,31 @@ for (const [title, changes, resource, ...lines] of verbs) {
   })
 }
 
+const enabling: [title: string, listed: readonly string[] | undefined, present: readonly string[], enables: boolean][] =
+  [
+    ['that only another unit wants', undefined, ['docker'], true],
+    ['for which its package made only some links', ['target', 'docker'], ['docker'], true],
+    ['unless its package made all links', ['target'], ['target'], false],
+  ]
+for (const [title, listed, present, enables] of enabling)
+  test(`service: enables a unit ${title}`, async (t) => {
+    const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
+    t.teardown(() => rmSync(room, { recursive: true }))
+    // systemd calls a unit enabled as soon as one link to it exists
+    writeFileSync(
+      join(room, 'systemctl'),
+      '#!/bin/sh\ncase $1 in enable) echo "$1" ;; is-enabled) echo enabled ;; esac',
+      {
+        mode: 0o755,
+      },
+    )
+    for (const name of present) writeFileSync(join(room, name), '')
+    if (listed) writeFileSync(join(room, 'toy.service.dsh-also'), listed.map((name) => `${room}/${name}\n`).join(''))
+    const text = (await script(['enabled'], unit)).replace('/var/lib/systemd/deb-systemd-helper-enabled', room)
+    const { stdout } = await promisify(execFile)('sh', ['-ec', text], { env: { PATH: `${room}:${process.env.PATH}` } })
+    t.is(stdout, enables ? 'enable\n' : '')
+  })
+
 test('service: waits for a unit that is still stopping', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
   t.teardown(() => rmSync(room, { recursive: true }))
