@@ -48,7 +48,7 @@ const fromCache = async (url: URL, cache: string, res: ServerResponse): Promise<
   )
   if (size === undefined) return download(url, path, res)
   res.writeHead(200, { 'content-length': size, 'content-type': 'application/vnd.debian.binary-package' })
-  await pipeline(createReadStream(path), res)
+  await pipeline(createReadStream(path, { highWaterMark: 1024 ** 2 }), res)
 }
 
 let downloads = 0

@@ -17,7 +17,7 @@ const answer = async (sites: readonly string[], req: IncomingMessage, res: Serve
   }
   res.writeHead(200, { 'content-length': found.size, 'content-type': 'application/octet-stream' })
   if (req.method === 'HEAD') res.end()
-  else await pipeline(createReadStream(found.path), res)
+  else await pipeline(createReadStream(found.path, { highWaterMark: 1024 ** 2 }), res)
 }
 
 /** Finds the file in the first directory that has it. Archive names need no URL decoding. */

@@ -1,11 +1,13 @@
 import { crc32, deflateRawSync } from 'node:zlib'
 
 /** A zip archive. Source: APPNOTE.TXT of PKWARE, 4.3 */
-export const makeZip = (files: readonly Readonly<{ name: string; content: string | Uint8Array }>[]): Buffer => {
+export const makeZip = (
+  files: readonly Readonly<{ name: string; content: string | Uint8Array; mode?: number }>[],
+): Buffer => {
   const locals: Buffer[] = []
   const central: Buffer[] = []
   let at = 0
-  for (const { name, content } of files) {
+  for (const { name, content, mode = 0o100644 } of files) {
     const bytes = Buffer.from(content)
     const packed = deflateRawSync(bytes)
     const head = Buffer.alloc(26)
@@ -18,7 +20,7 @@ export const makeZip = (files: readonly Readonly<{ name: string; content: string
     head.writeUInt16LE(Buffer.byteLength(name), 22)
     locals.push(Buffer.from('PK\x03\x04'), head, Buffer.from(name), packed)
     const tail = Buffer.alloc(14)
-    tail.writeUInt32LE((0o100644 << 16) >>> 0, 6)
+    tail.writeUInt32LE((mode << 16) >>> 0, 6)
     tail.writeUInt32LE(at, 10)
     central.push(Buffer.from('PK\x01\x02\x14\x03'), head, tail, Buffer.from(name))
     at += 30 + Buffer.byteLength(name) + packed.length

@@ -82,7 +82,8 @@ const unpack = (want: Installation): string => `if [ ! -e "$fetched" ]; then
 rm -rf -- "$work"/*
 mkdir -m 0700 -- "$work/out"
 ${getArchive(want)}
-${UNPACK[want.format]}
+${want.format === 'zip' && want.member !== undefined ? unzipMember(want.member) : UNPACK[want.format]}
+rm -f -- "$work/archive"
 fi`
 
 // A stamp line: inode, size, modification time, sha256, path.
@@ -104,14 +105,16 @@ current() {
     return $found
   } <"$stamp"
 }
-# the same content stays the same file, for the programs that run it
+# put FROM TO [link]: the same content stays the same file, for the programs that run it
 put() {
   sum=$(sum_of "$1")
   if [ -L "$2" ] || [ ! -f "$2" ] || [ "$(sum_of "$2")" != "$sum" ]; then
     [ -L "$2" ] || [ ! -d "$2" ] || die "there is a directory in the place of $2"
     tmp=\${2%/*}/.\${2##*/}.caravan
     rm -rf -- "$tmp"
-    cp -- "$1" "$tmp"
+    # a link saves writing a large program twice, but would keep the label that SELinux gave the work directory
+    if [ -n "\${3:-}" ] && [ ! -e /sys/fs/selinux/enforce ] && ln -- "$1" "$tmp" 2>/dev/null; then touch -- "$tmp"
+    else cp -- "$1" "$tmp"; fi
     own "$tmp"
     mv -f -T -- "$tmp" "$2"
     tmp=
@@ -165,8 +168,18 @@ else die 'the host cannot unpack zip archives: install unzip first'
 fi || die "$url is not a zip archive that can be read"`,
 }
 
+// Python's zlib is several times faster than unzip. Python would turn a link into a file, so that is left to the others.
+const EXTRACT = `import stat, sys, zipfile
+archive = zipfile.ZipFile(sys.argv[1])
+member = archive.getinfo(sys.argv[2])
+sys.exit(1) if stat.S_ISLNK(member.external_attr >> 16) else archive.extract(member, sys.argv[3])`
+
+const unzipMember = (member: string): string => `
+python3 -I -c ${quote(EXTRACT)} "$archive" ${quote(member)} "$work/out" 2>/dev/null || {${UNPACK.zip}
+}`
+
 const putUnpacked = ({ format, member, strip }: Installation): string => {
-  if (format === 'bare') return 'put "$work/out/file" "$to"'
+  if (format === 'bare') return 'put "$work/out/file" "$to" link'
   if (member !== undefined)
     return `
 file=$work/out/${quote(member)}
@@ -175,7 +188,7 @@ if [ -L "$file" ] || [ ! -f "$file" ]; then
   names=\${names% }
   die "$url holds no file ${member}; it holds \${names:-nothing}"
 fi
-put "$file" "$to"`
+put "$file" "$to" link`
   return `
 odd=$(find "$work/out" ! -type f ! -type d | head -n 1)
 [ -z "$odd" ] || die "$url holds something that is not a file: \${odd#"$work/out/"}"

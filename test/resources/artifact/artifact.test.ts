@@ -505,6 +505,7 @@ test('fails, names the URL and what came, and leaves what is there', async (t) =
   const outside = makeZip([{ name: '../../outside', content: 'x' }])
   const { at, url, bin, directory, env } = await place(t, [
     ['/link.tgz', link],
+    ['/link.zip', makeZip([{ name: 'nomad', content: '/etc/passwd', mode: 0o120777 }])],
     ['/outside.zip', outside],
     ['/text.zip', Buffer.from('hello')],
     ['/large.zip', Buffer.alloc(2 * 1024 ** 2)],
@@ -562,6 +563,7 @@ test('fails, names the URL and what came, and leaves what is there', async (t) =
     (await reason(at('/link.tgz', { member: 'nomad' }))) ?? '',
     /link\.tgz holds no file nomad; it holds nothing$/,
   )
+  t.is(await reason(at('/link.zip', { member: 'nomad' })), `${url}/link.zip holds no file nomad; it holds nothing`)
   t.is(await reason(at('/link.tgz', { to: `${bin}/` })), `${url}/link.tgz holds something that is not a file: nomad`)
   t.is(await reason(at('/text.zip', { member: 'x' })), `${url}/text.zip is not a zip archive that can be read`)
   t.is(await reason(at('/text.tgz', { member: 'x' })), `${url}/text.tgz is not an archive that tar can read`)
