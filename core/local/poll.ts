@@ -1,13 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Calls `ask` once a second until it returns a value. Returns undefined at `deadline` (ms since the epoch). */
+/** Calls `ask` until it returns a value. Returns undefined at `deadline` (ms since the epoch). */
 export const poll = async <Answer>(
   deadline: number,
   ask: () => Promise<Answer | undefined>,
 ): Promise<Answer | undefined> => {
-  for (;;) {
+  // Many waits are short, so the pause grows to a second.
+  for (let pause = 200; ; pause = Math.min(pause + 100, 1000)) {
     const answer = await ask()
     if (answer !== undefined || Date.now() >= deadline) return answer
-    await sleep(1000)
+    await sleep(pause)
   }
 }

@@ -142,5 +142,5 @@ while :; do
     esac
   fi
   [ $now -lt $end ] || give_up ${quote(`${id} was not deployed within ${within} s`)}
-  sleep "\${CARAVAN_PAUSE:-1}"
+  sleep "\${CARAVAN_PAUSE:-0.5}"
 done`

@@ -79,7 +79,7 @@ while :; do
     printf 'not ready within ${within} s: %s\\n' "$(printf '%s\\n' "\${out:-the check failed and printed nothing}" | tail -n 1)"
     exit 1
   fi
-  sleep "\${1:-1}"
+  sleep "\${1:-0.5}"
   [ $# = 0 ] || shift
   uptime
 done`
