@@ -1,4 +1,5 @@
 import { words } from '../../remote/shell.ts'
+import { failIfBlocked } from './blocked.ts'
 
 /** The work for one apt run. All names are safe shell words. */
 export type AptWork = Readonly<{
@@ -18,6 +19,7 @@ export type AptWork = Readonly<{
 /**
  * Does all the work in one apt transaction. Waits up to 300 s for the lock, and keeps edited configuration files.
  * Refreshes the lists only if they are missing, over a day old, older than the sources, or lack a package.
+ * dpkg sets the holds, because apt-mark would first rebuild its cache.
  * Source: apt-get(8), apt.conf(5), dpkg(1), needrestart(1)
  */
 export const aptFragment = ({ install, remove, hold, unhold, pinned, broken, minimal }: AptWork): string => `
@@ -29,11 +31,12 @@ for name in $removes; do set -- "$@" "$name-"; done
 if [ -n "$installs$removes" ]; then
   after_cloud_init
   mend_dpkg
-  fresh_enough && refreshed= || { refresh; refreshed=yes; }
+  fresh_enough && refreshed= || { refresh; refreshed=yes${failIfBlocked(install)}
+  }
   held=${install.length === 0 ? '' : `$(apt-mark showhold ${words(install.map((one) => one.replace(/=.*/, '')))})`}
   transact "$@"
 fi
-${hold.length === 0 ? '' : `apt-mark hold ${words(hold)}`}
+${hold.length === 0 ? '' : `printf '%s hold\\n' ${words(hold)} | dpkg --set-selections`}
 ${unhold.length === 0 ? '' : `apt-mark unhold ${words(unhold)}`}`
 
 // Each start of apt takes a second, so a plain installation is tried at once. With --no-remove, apt stops before it

@@ -4,6 +4,12 @@ import { unexpectedOutput } from '../common/observe.ts'
 /** Why apt would not install a package: a pin in its preferences, a hold on another package, or lack of space. */
 export type Blocked = Readonly<{ by: 'pin' | 'hold' | 'space'; detail: string }>
 
+const REASONS = {
+  pin: "apt's preferences forbid it or a package that it needs",
+  hold: 'it needs another version of a package that is held',
+  space: 'the disk is too small for it',
+} as const
+
 const HINTS = {
   pin: 'remove or change that rule, then run apt-get update; apt-cache policy NAME shows what it does',
   hold: 'apt-mark unhold NAME on the host',
@@ -14,10 +20,10 @@ const HINTS = {
 /**
  * Prints `blocked|NAME|CAUSE|DETAIL` for each missing package that apt would refuse to install. apt takes no lock and
  * writes nothing. A failure counts only if it disappears without pins or holds, because newer lists may fix any other
- * failure. `$found` holds the host's packages.
+ * failure. `$found` holds the host's packages. `wanted`: `NAME` or `NAME=VERSION`.
  * Source: apt-get(8), apt_preferences(5), apt-mark(8)
  */
-export const findBlocked = (wanted: readonly Readonly<{ name: string; version: string | undefined }>[]): string =>
+export const findBlocked = (wanted: readonly string[]): string =>
   wanted.length === 0
     ? ''
     : `
@@ -25,7 +31,7 @@ missing= present=
 for line in $found; do
   case $line in *'|installed|ok') present="$present \${line%%|*}" ;; esac
 done
-for one in ${wanted.map(({ name, version }) => (version === undefined ? name : `${name}=${version}`)).join(' ')}; do
+for one in ${wanted.join(' ')}; do
   case "$present " in *" \${one%%=*} "*) ;; *) missing="$missing $one" ;; esac
 done
 # as nobody, since apt touches its directories even where it only answers
@@ -56,8 +62,10 @@ if [ -n "$missing" ] && command -v apt-get >/dev/null; then
         printf "blocked|%s|space|%d MB are needed, and %d MB are left\\n", all[1], need / 1000, left / 1000
       }'
   else
+    unknown=$(printf '%s\\n' "$said" | sed -n 's/^E: Unable to locate package //p' | paste -sd ' ')
     for one in $missing; do
       name=\${one%%=*}
+      case " $unknown " in *" $name "*) continue ;; esac
       if try install "$one"; then continue; fi
       case $said in *'Unable to locate package'*) continue ;; esac
       if try $no_pins install "$one"; then
@@ -78,10 +86,27 @@ export const parseBlocked = (line: string): readonly [name: string, blocked: Blo
 }
 
 export const refuseBlocked = ({ by, detail }: Blocked): never => {
-  const why = {
-    pin: `apt's preferences forbid it or a package that it needs: ${detail}`,
-    hold: `it needs another version of a package that is held: ${detail}`,
-    space: `the disk is too small for it: ${detail}`,
-  }[by]
-  throw new ProbeError(why, { hint: HINTS[by] })
+  throw new ProbeError(`${REASONS[by]}: ${detail}`, { hint: HINTS[by] })
 }
+
+/** Kilobytes of free space above which an apply does not ask apt what it will need. */
+const PLENTY = 10_000_000
+
+/**
+ * The same check for an apply that has refreshed the lists, because the plan may have had none. It takes a second, so
+ * it runs only on a host with pins, holds or little space.
+ */
+export const failIfBlocked = (installs: readonly string[]): string => `
+if grep -qsE '^Package:' /etc/apt/preferences /etc/apt/preferences.d/* || grep -qs '^Status: hold' /var/lib/dpkg/status ||
+  df -k --output=avail /var/cache /usr | awk 'NR > 1 && $1 < ${PLENTY} { low = 1 } END { exit !low }'; then
+  blocked=$(set +e; found=${findBlocked(installs)}
+  ) || :
+  printf '%s\\n' "$blocked" | {
+    IFS='|' read -r _ name by detail
+    case $by in
+${Object.entries(REASONS)
+  .map(([by, reason]) => `      ${by}) echo "$name: ${reason}: $detail"; exit 1 ;;`)
+  .join('\n')}
+    esac
+  }
+fi`

@@ -48,6 +48,9 @@ export type PackageHave =
 const installsFiles = (changes: readonly Change[]): boolean =>
   changes.some(({ property, to }) => property !== 'hold' && to !== 'absent')
 
+const withVersion = (name: string, version: string | undefined): string =>
+  version === undefined ? name : `${name}=${version}`
+
 export const packageType: ResourceType<PackageWant, PackageHave> = {
   name: 'package',
   // dpkg's selection state shows holds, so apt-mark is not needed; the dpkg package has the host's architecture
@@ -57,7 +60,7 @@ if ! command -v dpkg-query >/dev/null; then echo unknown; exit 0; fi
 status=0
 found=$(timeout 30 dpkg-query -W -f="$format" dpkg ${all.map(({ id }) => id).join(' ')} 2>/dev/null) || status=$?
 [ $status -le 1 ]
-printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state === 'installed' ? [{ name: id, version: want.version }] : [])))}${candidatesOf(all.flatMap(({ id, want }) => (want.state === 'installed' && want.newest ? [id] : [])))}`,
+printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state === 'installed' ? [withVersion(id, want.version)] : [])))}${candidatesOf(all.flatMap(({ id, want }) => (want.state === 'installed' && want.newest ? [id] : [])))}`,
   parse: (output, all) => {
     if (output.trim() === 'unknown') return all.map(() => new Unknown('the host has no dpkg'))
     const lines = output.split('\n')
@@ -193,7 +196,7 @@ const applyPackages = (inputs: readonly ApplyInput<PackageWant, PackageHave>[]):
     ({ version, have }) => have?.state !== 'installed' || (version ?? have.version) !== have.version,
   )
   return aptFragment({
-    install: due.map(({ id, version }) => (version === undefined ? id : `${id}=${version}`)),
+    install: due.map(({ id, version }) => withVersion(id, version)),
     remove: all.filter(({ want }) => want.state === 'absent').map(({ id }) => id),
     hold: present.filter(({ hold }) => hold === true).map(({ id }) => id),
     unhold: present.filter(({ hold }) => hold === false).map(({ id }) => id),

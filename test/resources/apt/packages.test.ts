@@ -282,6 +282,31 @@ test('refreshes the lists only when they are missing, old or lack the package', 
   t.regex(withoutIt, /the package lists could not be refreshed/)
 })
 
+const HUGE = "sed -i 's/^Package: caravan-bb/&\\nInstalled-Size: 900000000/' /mnt/repository/Packages"
+const SMALL_DISK = 'mount -t tmpfs -o size=20m none /var/cache'
+
+for (const [cause, prepare, reason] of [
+  [
+    'a pin',
+    "printf 'Package: caravan-aa\\nPin: release *\\nPin-Priority: -1\\n' >/etc/apt/preferences.d/never",
+    /^caravan-bb: apt's preferences forbid it .*never$/,
+  ],
+  ['a small disk', `${HUGE}; ${SMALL_DISK}`, /^caravan-bb: the disk is too small for it: \d+ MB are needed/],
+] as const)
+  test(`a host without lists refuses a package in the apply: ${cause}`, async (t) => {
+    const world = await repository(t)
+    if (world === undefined) return
+    const { code, stderr } = await sh(`set -e; rm -f /etc/apt/preferences.d/*; ${prepare}`, world.options)
+    t.is(code, 0, stderr)
+    const ran = await applyOnce(one('caravan-bb'), world.options)
+    t.is(ran.code, 1)
+    t.regex(ran.stdout.trim().split('\n').at(-1) ?? '', reason)
+    t.deepEqual(
+      await observe([one('caravan-aa')], world.options).then(([have]) => (have as PackageHave).state),
+      'absent',
+    )
+  })
+
 test('the plan refuses a package that apt would not install', async (t) => {
   const world = await repository(t)
   if (world === undefined) return
@@ -308,7 +333,6 @@ test('the plan refuses a package that apt would not install', async (t) => {
   // its own hold is taken off for the time of the installation
   t.is(await refused('apt-mark unhold caravan-aa; apt-mark hold caravan-bb'), 'state: absent → installed')
   t.is(await refused('apt-mark unhold caravan-bb', 'caravan-no-such'), 'state: absent → installed')
-  const huge =
-    "sed -i 's/^Package: caravan-bb/&\\nInstalled-Size: 900000000/' /mnt/repository/Packages; rm -r /var/lib/apt/lists/*; apt-get -qq update"
+  const huge = `${HUGE}; rm -r /var/lib/apt/lists/*; apt-get -qq update`
   t.regex(await refused(huge), /the disk is too small for it: \d+ MB are needed, and \d+ MB are left$/)
 })
