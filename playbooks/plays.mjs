@@ -42,18 +42,20 @@ export const plays = [
   play(ssh, { serial: true, permanent: true }),
   play(updates),
   play(logs),
-  play(docker, { serial: true }),
-  play(cni),
+  // a new Consul elects its leader meanwhile
+  play(docker, { serial: true, packagesWith: base, atFirstBootAfter: consul }),
+  play(cni, { atFirstBootAfter: consul }),
   play(consul, { on: 'servers', cluster: consulCluster }),
   play(consul, { except: 'servers', needs: ['consul'] }),
   play(consulAcl, { on: 'servers', needs: ['consul'] }),
   play(consulTokens, { needs: ['consul'] }),
-  play(coredns),
-  play(resolved),
-  // can cut a host off, so it runs one host at a time and stops at the first failure
-  play(netplan, { serial: true }),
   // before the agents that offer the volumes
   play(storage),
+  // before Nomad, which starts jobs at once; a new Nomad has none, and waits for its nodes to register
+  play(coredns, { atFirstBootAfter: nomadAcl }),
+  play(resolved, { atFirstBootAfter: nomadAcl }),
+  // can cut a host off, so it runs one host at a time and stops at the first failure
+  play(netplan, { serial: true, atFirstBootAfter: nomadAcl }),
   play(nomadInConsul, { on: 'servers', needs: ['consul'] }),
   play(nomad, { on: 'servers', cluster: nomadCluster, needs: ['consul'] }),
   play(nomadAcl, { on: 'servers', needs: ['nomad'] }),

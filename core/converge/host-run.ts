@@ -63,8 +63,10 @@ export type HostRun = {
   unchanged: number
   /** The approved changes, by identity. */
   approved: ReadonlyMap<string, Planned>
-  /** The index of the last play that began to apply here; -1 before the first. */
-  play: number
+  /** The indices of the plays that began to apply here. */
+  readonly begun: Set<number>
+  /** The indices of the plays whose packages an earlier play installs here. */
+  readonly early: Set<number>
   touched: boolean
   /** Whether another run applied changes after this host was observed. */
   stale: boolean
@@ -86,7 +88,8 @@ export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun
   haves: new Map(),
   unchanged: 0,
   approved: new Map(),
-  play: -1,
+  begun: new Set(),
+  early: new Set(),
   touched: false,
   stale: false,
   applied: '',
@@ -113,7 +116,7 @@ const reachOf = (all: () => readonly HostRun[]): Reach => ({
   },
 })
 
-/** Indices of the selected plays, in the order in which they run. */
+/** Indices of the selected plays, in the order of the playbook. */
 export const selectedPlays = ({ selected }: RunInput): readonly number[] => [...selected].sort((a, b) => a - b)
 
 export const active = (hostRuns: readonly HostRun[]): readonly HostRun[] =>

@@ -3,48 +3,50 @@ import { describe } from '../declare/resource.ts'
 import { CaravanError, ChangedSincePlanError } from '../errors.ts'
 import { apply, type Progress, workOf } from './apply.ts'
 import { assignOwners } from './assign-owners.ts'
+import { type Gate, gateKeeper } from './cluster/gate-keeper.ts'
+import { playOrder } from './cluster/play-order.ts'
 import { rollOut, waitAtGate } from './cluster/rollout.ts'
 import type { Entry } from './compile.ts'
 import { applyApis } from './controller.ts'
-import { active, eachActive, type HostRun, leaveRun, type RunInput, selectedPlays } from './host-run.ts'
+import { asApproved, withEarlyPackages } from './early-packages.ts'
+import { active, eachActive, type HostRun, leaveRun, type RunInput } from './host-run.ts'
 import { lookAhead } from './look-ahead.ts'
 import { observeAgain } from './observe.ts'
 import { makePlan, type Plan, type Planned } from './plan.ts'
+import { startPrefetch } from './prefetch.ts'
 
 /** Runs the plays in order. Skips and reports a play that needs a closed gate. */
 export const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput) => {
-  const closed = new Set<string>()
+  const gates = gateKeeper()
+  const { order, postponed } = playOrder(hostRuns, input)
+  startPrefetch(hostRuns, plan, order, input)
   // Plays that were observed to need nothing since the last change.
   let right: ReadonlySet<number> | undefined
-  const perform = async (index: number): Promise<boolean> => {
-    right ??= await lookAhead(index, hostRuns, plan, input)
+  const perform = async (index: number): Promise<Gate> => {
+    right ??= await lookAhead(order.slice(order.indexOf(index)), hostRuns, plan, input)
     if (right?.has(index)) return waitAtGate(input.plays[index] as Play, hostRuns, input)
     right = undefined
     return runPlay(index, hostRuns, plan, input)
   }
-  for (const index of selectedPlays(input)) {
-    const play = input.plays[index] as Play
-    const missing = play.needs.find((name) => closed.has(name))
-    const open = missing === undefined && (await perform(index))
-    if (!open) closed.add(play.role.name)
+  for (const index of order) {
+    const { role, needs } = input.plays[index] as Play
+    await gates.awaitElections(postponed.has(index) ? needs : undefined)
+    const missing = needs.find(gates.isClosed)
+    gates.record(role.name, missing === undefined && (await perform(index)))
     if (missing === undefined) continue
     const error = new CaravanError(`skipped: the gate of ${missing} is closed`, {
-      role: play.role.name,
+      role: role.name,
       hint: 'run again once it opens',
     })
     for (const hostRun of active(hostRuns))
       if (hostRun.entries.some((entry) => entry.play === index)) leaveRun(hostRun, error, input.emit)
   }
+  await gates.awaitElections()
   return { isVerified: right?.size === input.selected.size }
 }
 
-/** Observes changed hosts again, then runs a play on all active hosts. Returns whether its gate is open. */
-const runPlay = async (
-  play: number,
-  hostRuns: readonly HostRun[],
-  approved: Plan,
-  input: RunInput,
-): Promise<boolean> => {
+/** Observes changed hosts again, then runs a play on all active hosts. */
+const runPlay = async (play: number, hostRuns: readonly HostRun[], approved: Plan, input: RunInput): Promise<Gate> => {
   const observed = await assignOwnersAgain(play, hostRuns, input)
   const taking = active(hostRuns).filter(({ entries }) => entries.some((entry) => entry.play === play))
   if (taking.length === 0) return true
@@ -114,7 +116,7 @@ const replan = (hostRun: HostRun, play: number): readonly Planned[] => {
   const own = makePlan([state], true).get(hostRun.host.name)
   const [problem] = own?.problems ?? []
   if (problem !== undefined) throw problem
-  return own?.planned ?? []
+  return (own?.planned ?? []).map((planned) => asApproved(planned, hostRun))
 }
 
 /** An approval covers one specific change, not every change to that resource. */
@@ -153,11 +155,11 @@ const applyPlay = async (
 ): Promise<void> => {
   const { emit, plays } = input
   const name = plays[play]?.role.name ?? ''
-  const works = workOf(play, hostRun.entries, planned)
+  const works = withEarlyPackages(workOf(play, hostRun.entries, planned), play, hostRun, input)
   const began = Date.now()
   const waitedBefore = hostRun.seconds.wait
   try {
-    hostRun.play = play
+    hostRun.begun.add(play)
     hostRun.touched ||= works.some(({ kind }) => kind !== 'wait')
     const progress: Progress = (work, state, seconds) => {
       const kind = work.kind === 'wait' ? 'wait' : 'change'

@@ -6,6 +6,7 @@
  * 3. ask:     `approve` shows the plan to a person. `--check` ends here.
  * 4. lease:   leases.ts keeps other runs away.
  * 5. apply:   perform.ts runs play by play, cluster/rollout.ts picks the next hosts, apply.ts sends the script.
+ *             cluster/play-order.ts and early-packages.ts move work to where a first run has time for it.
  *             prefetch.ts downloads for later plays, look-ahead.ts finds the plays that still have nothing to do.
  * 6. verify:  everything that was touched is observed again, and must not differ.
  */
@@ -25,7 +26,6 @@ import { observeAgain, observeAll } from './observe.ts'
 import { runPlays } from './perform.ts'
 import { hasChanges, hasWaits, makePlan, type Plan } from './plan.ts'
 import { emitPlan, notConverged } from './plan-event.ts'
-import { startPrefetch } from './prefetch.ts'
 
 /** 0 converged, 1 failed, 2 drift under `--check`. */
 export type Exit = 0 | 1 | 2
@@ -91,7 +91,6 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   const leases = hasChanges(plan) ? await takeLeases(hostRuns, input) : undefined
   try {
     if (leases !== undefined) await input.beforeApply?.()
-    startPrefetch(hostRuns, plan, input)
     const { isVerified } = await runPlays(hostRuns, plan, input)
     if (!isVerified) await verify(hostRuns, input)
     if (!failed()) await awaitClusters(hostRuns, input)

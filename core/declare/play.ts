@@ -22,13 +22,35 @@ export type Play = Readonly<{
   guards: boolean
   /** Roles whose gates must be open before this play starts. */
   needs: readonly string[]
+  /**
+   * At the first boot of this role's cluster, the play runs after that role's next play, without waiting for the gate.
+   * It passes only plays of the cluster's role. If another role's play is in between, it keeps its place.
+   */
+  atFirstBootAfter?: Role
+  /**
+   * If the play begins with new packages, a host installs them together with those of this earlier role. That saves a
+   * run of apt. Their services may then start before the plays in between.
+   */
+  packagesWith?: Role
   /** True: `teardown` keeps the role, because people need it to log in. */
   permanent?: boolean
 }>
 
 /** The options of `play`. */
 export type PlayOptions = Partial<
-  Pick<Play, 'on' | 'except' | 'serial' | 'cluster' | 'where' | 'guards' | 'needs' | 'permanent'>
+  Pick<
+    Play,
+    | 'on'
+    | 'except'
+    | 'serial'
+    | 'cluster'
+    | 'where'
+    | 'guards'
+    | 'needs'
+    | 'atFirstBootAfter'
+    | 'packagesWith'
+    | 'permanent'
+  >
 >
 
 /** Declares a play: `play(docker)`, `play(consul, { on: 'servers', cluster: consulCluster })`. */

@@ -136,6 +136,8 @@ export type ResourceType<Want, Have> = Readonly<{
   stillIs?: (id: string, have: Have) => string
   /** One fragment for several consecutive resources, if that is faster. Default: `apply` for each. */
   applyAll?: (inputs: readonly ApplyInput<Want, Have>[]) => string | Promise<string>
+  /** For `packagesWith`: changes with the same key can share one `applyAll`. Undefined: they wait for their play. */
+  transaction?: (want: Want, changes: readonly Change[]) => string | undefined
   /** Merges two wants, or returns undefined if they conflict. Default: only equal wants merge. */
   merge?: (one: Want, other: Want) => Want | undefined
   /**

@@ -71,7 +71,7 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
     return [unit, timer, service(`${name}.timer`, { enabled: true, running: true, restartOn: [timer] })]
   })
   return [
-    ...packages(['age', 'curl', 'bind9-dnsutils']),
+    ...packages(['age', 'curl', 'bind9-dnsutils'].map((name) => ({ name, minimal: true }))),
     directory(DIRECTORY),
     ...access(input),
     script,

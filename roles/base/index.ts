@@ -4,7 +4,7 @@ import { ConsulVars } from '../consul/vars.ts'
 import { DockerVars } from '../docker/vars.ts'
 import { NomadVars } from '../nomad/vars.ts'
 import { interfaceIsKnown, interfaceIsUp } from './interface.ts'
-import { hasSettings, kernelSettings } from './kernel.ts'
+import { forwarding, hasSettings, kernelSettings } from './kernel.ts'
 import { knowsNodes, namesOfNodes } from './names.ts'
 import { letsNodesIn } from './own-firewall.ts'
 import { machineChecks } from './preflight.ts'
@@ -12,11 +12,10 @@ import { reachesNodes } from './reach.ts'
 import { hasSpace, spaceLeft } from './space.ts'
 import { baseHealth } from './updates.ts'
 
+const TOOLS = ['ca-certificates', 'curl', 'gnupg', 'iptables', 'iproute2', 'bind9-dnsutils', 'unzip']
+
 export const BaseVars = z.strictObject({
-  packages: z
-    .array(z.string())
-    .default(['ca-certificates', 'curl', 'gnupg', 'iptables', 'iproute2', 'bind9-dnsutils', 'unzip'])
-    .meta({ description: 'Debian packages that every host has' }),
+  packages: z.array(z.string()).default(TOOLS).meta({ description: 'Debian packages that every host has' }),
   maxMapCount: z
     .int()
     .min(65530)
@@ -40,7 +39,9 @@ export default defineRole(
     return [
       hasSpace(host),
       letsNodesIn(host, cluster),
-      ...packages(vars.packages),
+      // Docker may come with the packages. If it has to enable forwarding itself, it drops all other forwarded packets
+      forwarding(),
+      ...packages(vars.packages.map((name) => ({ name, minimal: TOOLS.includes(name) }))),
       // the bridge-nf-call keys exist only after br_netfilter is loaded
       ...modules,
       ...kernelSettings(vars.maxMapCount),

@@ -1,16 +1,19 @@
 import { type HealthCheck, type Resource, sysctl } from '../../core/index.ts'
 
 /** Kernel settings for container networks. Source: Nomad's "post-installation steps". */
-const SETTINGS = {
+const BRIDGES = {
   'net.bridge.bridge-nf-call-arptables': 1,
   'net.bridge.bridge-nf-call-ip6tables': 1,
   'net.bridge.bridge-nf-call-iptables': 1,
-  'net.ipv4.ip_forward': 1,
 }
+const FORWARD = 'net.ipv4.ip_forward'
+const SETTINGS = { ...BRIDGES, [FORWARD]: 1 }
 const MAP_COUNT = 'vm.max_map_count'
 
+export const forwarding = (): Resource => sysctl(FORWARD, 1)
+
 export const kernelSettings = (maxMapCount: number): readonly Resource[] => [
-  ...Object.entries(SETTINGS).map(([key, value]) => sysctl(key, value)),
+  ...Object.entries(BRIDGES).map(([key, value]) => sysctl(key, value)),
   sysctl(MAP_COUNT, maxMapCount, { atLeast: true }),
 ]
 

@@ -27,7 +27,7 @@ export const install = (input: Input): Installation => {
     program: installed.program,
     // the package creates the same user if it is missing
     resources: [
-      ...packages(['curl', 'openssl', 'bind9-dnsutils']),
+      ...packages(['curl', 'openssl', 'bind9-dnsutils'].map((name) => ({ name, minimal: true }))),
       user('consul', { system: true }),
       ...installed.resources,
     ],

@@ -73,7 +73,7 @@ export default defineRole(
         unit: 'coredns.service',
       })
     return [
-      ...packages(['bind9-dnsutils']),
+      ...packages([{ name: 'bind9-dnsutils', minimal: true }]),
       user('coredns', { system: true }),
       binary,
       directory('/etc/coredns'),

@@ -137,6 +137,19 @@ test('converges empty machines, one with Debian 13: --check, a run, and a rerun 
     'a secret was in arguments or in an environment',
   )
 
+  for (const name of NODES) {
+    t.is(
+      await on(name, 'systemctl show -p WantedBy --value nomad | xargs -n 1 | sort | xargs'),
+      'docker.service multi-user.target',
+    )
+    t.is(await on(name, 'iptables -S FORWARD | head -n 1'), '-P FORWARD ACCEPT')
+    t.is(
+      await on(name, "grep -c '^Commandline:.* unzip .* docker.io' /var/log/apt/history.log"),
+      '1',
+      'one transaction',
+    )
+  }
+
   changedNothing(t, await site(['--yes']))
   t.is((await site(['--check'])).exit, 0, 'whatever was planned is true now')
   t.regex(await patiently(() => playbook('status', '--deep'), 60), /all is well$/)

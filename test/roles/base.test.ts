@@ -15,6 +15,7 @@ for (const [machine, known] of Object.entries(facts)) {
       t.deepEqual(names(resources), [
         'precondition no disk is full',
         'precondition its firewall lets the cluster in',
+        'sysctl net.ipv4.ip_forward',
         'package ca-certificates',
         'package curl',
         'package gnupg',
@@ -28,7 +29,6 @@ for (const [machine, known] of Object.entries(facts)) {
         'sysctl net.bridge.bridge-nf-call-arptables',
         'sysctl net.bridge.bridge-nf-call-ip6tables',
         'sysctl net.bridge.bridge-nf-call-iptables',
-        'sysctl net.ipv4.ip_forward',
         'sysctl vm.max_map_count',
         'block /etc/hosts#cluster',
         ...(known.hostsTemplate ? ['block /etc/cloud/templates/hosts.debian.tmpl#cluster'] : []),

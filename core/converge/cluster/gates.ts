@@ -1,4 +1,4 @@
-import type { Play } from '../../declare/play.ts'
+import { hostsOfPlay, type Play } from '../../declare/play.ts'
 import type { PlannedEvent } from '../../events/schema.ts'
 import { poll } from '../../local/poll.ts'
 import { active, type HostRun, type RunInput, selectedPlays } from '../host-run.ts'
@@ -17,6 +17,11 @@ export const closedGate = (run: ClusterRun): string | undefined => {
 /** The servers that lack the mark, if the gate is open. */
 export const unmarked = (run: ClusterRun): readonly HostRun[] =>
   lastSeen(run) === undefined || closedGate(run) !== undefined ? [] : serversThat(run, ({ marked }) => !marked)
+
+/** Whether the last probes found all servers without the mark and without a leader. */
+export const isFirstBoot = (run: ClusterRun): boolean =>
+  serversThat(run, ({ marked, health }) => !marked && !health.leader).length ===
+  hostsOfPlay(run.play, run.input.inventory).length
 
 const serversThat = (run: ClusterRun, are: (server: ObservedServer) => boolean): readonly HostRun[] =>
   active(run.hostRuns).filter(({ haves }) => {

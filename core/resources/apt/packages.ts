@@ -79,6 +79,9 @@ printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state =
   },
   apply: (input) => applyPackages([input]),
   applyAll: (inputs) => applyPackages(inputs),
+  // apt installs the recommended packages of all or of none
+  transaction: (want, [first]) =>
+    want.state === 'installed' && first?.from === 'absent' ? `install${want.minimal ? ' minimal' : ''}` : undefined,
   merge: (one, other) => {
     if (one.state === 'absent' || other.state === 'absent') return one.state === other.state ? one : undefined
     const contradicts = (property: 'version' | 'hold') =>

@@ -1,0 +1,43 @@
+/** A play's `packagesWith`: its new packages join the transaction of an earlier play. */
+import type { Play } from '../declare/play.ts'
+import type { HostRun, RunInput } from './host-run.ts'
+import type { Planned } from './plan.ts'
+
+const keyOf = ({ kind, resource: { type, want }, changes }: Planned): string | undefined => {
+  const key = kind === 'firm' ? type.transaction?.(want, changes) : undefined
+  return key && `${type.name} ${key}`
+}
+
+/** Adds the packages of later plays to a play's work, and records these plays in `early`. */
+export const withEarlyPackages = (
+  works: readonly Planned[],
+  play: number,
+  hostRun: HostRun,
+  { plays }: RunInput,
+): readonly Planned[] => {
+  const own = works.filter(({ resource }) => resource.type.transaction !== undefined)
+  const [key, ...otherKeys] = new Set(own.map(keyOf))
+  // Later plays were observed only for the plan, and any change outdates that.
+  if (key === undefined || otherKeys.length > 0 || hostRun.touched || hostRun.stale) return works
+  const joining: Planned[] = []
+  for (const [later, planned] of Map.groupBy(hostRun.approved.values(), (one) => one.play)) {
+    const { packagesWith, needs } = plays[later] as Play
+    if (later <= play || packagesWith !== plays[play]?.role || needs.length > 0) continue
+    // A package may depend on the changes before it, such as a repository.
+    const end = planned.findIndex((one) => keyOf(one) !== key)
+    if (end === 0) continue
+    joining.push(...planned.slice(0, end === -1 ? undefined : end))
+    hostRun.early.add(later)
+  }
+  return works.toSpliced(works.indexOf(own.at(-1) as Planned) + 1, 0, ...joining)
+}
+
+/**
+ * An early package starts its service, so the approved start now looks like a restart. It stays the approved change,
+ * as it does when the package is installed in the same script.
+ */
+export const asApproved = (planned: Planned, { early, approved }: HostRun): Planned => {
+  const { changes, kind } = approved.get(planned.identity) ?? {}
+  const isService = planned.resource.type.reasons !== undefined
+  return early.has(planned.play) && isService && kind === 'firm' && changes ? { ...planned, changes } : planned
+}
