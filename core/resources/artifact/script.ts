@@ -72,6 +72,8 @@ ${OPEN_WORK}
 flock 8
 trap 'rm -rf -- "$work"; [ -z "$tmp" ] || rm -f -- "$tmp"' EXIT
 ${unpack(want)}
+# the unpacked file may become the installed one, and is then no longer a verified copy
+rm -f -- "$fetched"
 : >"$work/stamp"
 ${putUnpacked(want)}
 { printf '%s\\n' ${quote(want.header)} "$url"; cat -- "$work/stamp"; } >"$work/whole"
