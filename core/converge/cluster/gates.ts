@@ -4,7 +4,7 @@ import { poll } from '../../local/poll.ts'
 import { active, type HostRun, type RunInput, selectedPlays } from '../host-run.ts'
 import { type ClusterRun, clusterRunOf, lastSeen, observeCluster } from './observe.ts'
 import { gate } from './quorum.ts'
-import { healthIdentity, type ObservedServer } from './server-health.ts'
+import { healthIdentity, isEstablished, type ObservedServer } from './server-health.ts'
 
 /** Why the gate is closed, from the last probes. Undefined: it is open, or some servers were not probed. */
 export const closedGate = (run: ClusterRun): string | undefined => {
@@ -20,8 +20,7 @@ export const unmarked = (run: ClusterRun): readonly HostRun[] =>
 
 /** Whether the last probes found all servers without the mark and without a leader. */
 export const isFirstBoot = (run: ClusterRun): boolean =>
-  serversThat(run, ({ marked, health }) => !marked && !health.leader).length ===
-  hostsOfPlay(run.play, run.input.inventory).length
+  serversThat(run, (server) => !isEstablished(server)).length === hostsOfPlay(run.play, run.input.inventory).length
 
 const serversThat = (run: ClusterRun, are: (server: ObservedServer) => boolean): readonly HostRun[] =>
   active(run.hostRuns).filter(({ haves }) => {

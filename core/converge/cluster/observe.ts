@@ -8,7 +8,7 @@ import { poll } from '../../local/poll.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
 import { probeAgain } from '../probe.ts'
 import { type ClusterHealth, clusterHealth } from './quorum.ts'
-import { healthIdentity, type ObservedServer, serverHealth } from './server-health.ts'
+import { healthIdentity, isEstablished, type ObservedServer, serverHealth } from './server-health.ts'
 
 /** A cluster in a run: the play that forms it, and the run's hosts. */
 export type ClusterRun = Readonly<{
@@ -81,7 +81,7 @@ export const observeCluster = async (run: AskedCluster): Promise<ObservedCluster
   )
   return {
     health: clusterHealth(hosts, new Map(asked.map(([name, observed]) => [name, observed?.health]))),
-    established: asked.some(([, observed]) => observed?.marked || observed?.health.leader),
+    established: asked.some(([, observed]) => observed !== undefined && isEstablished(observed)),
   }
 }
 

@@ -15,6 +15,9 @@ export type ObservedServer = Readonly<{
   health: ServerHealth
 }>
 
+/** Whether this server shows that its cluster's first boot is over. */
+export const isEstablished = ({ marked, health }: ObservedServer): boolean => marked || health.leader
+
 type Want = Readonly<{ cluster: ClusterRole; host: Host; question: string | Secret }>
 
 const END = '=caravan-server-health'
