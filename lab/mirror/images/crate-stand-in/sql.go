@@ -37,7 +37,7 @@ var statements = []struct {
 	{regexp.MustCompile(`^SELECT name FROM sys\.snapshots WHERE repository = '(\w+)'$`), (*node).nameSnapshots},
 	{regexp.MustCompile(`^SELECT count\(\*\) FROM information_schema\.tables WHERE (.*)$`), (*node).countTables},
 	{regexp.MustCompile(`^SELECT concat\('(DROP|REFRESH|ALTER CLUSTER SWAP|ALTER) TABLE ', .* FROM information_schema\.tables WHERE (.*)$`), (*node).writeStatements},
-	{regexp.MustCompile(`^SELECT concat\(sum\(num_docs\), .* FROM sys\.shards WHERE "primary" AND (.*) GROUP BY table_schema, table_name$`), (*node).countEach},
+	{regexp.MustCompile(`^SELECT concat\(sum\(num_docs\), .* FROM sys\.shards\) AS shards WHERE "primary" AND (.*) GROUP BY table_schema, table_name$`), (*node).countEach},
 	{regexp.MustCompile(`^SELECT concat\(table_schema, .* FROM sys\.health WHERE missing_shards > 0 AND (.*)$`), (*node).nameBroken},
 	{regexp.MustCompile(`^SELECT count\(\*\) FROM sys\.health WHERE health (=|<>) \?$`), (*node).countHealth},
 	{regexp.MustCompile(`WHERE nodes < (\d+) .* FROM sys\.allocations `), (*node).reasons},
