@@ -50,7 +50,7 @@ const joined = (found: readonly Access[], options: Options): NextSteps['steps'] 
   [...Map.groupBy(found, ({ open, note }) => JSON.stringify([open, note])).values()].map((group) => {
     const { note, open } = group[0] as Access
     const [playbook, ...words] = open
-    const command = playbook === 'docs' ? 'npx caravan docs' : shortCommandOf(playbook, options)
+    const command = shortCommandOf(playbook, options)
     return {
       topic: [...new Set(group.map(({ topic }) => topic))].join(', '),
       ...(note !== undefined && { note }),

@@ -32,6 +32,8 @@ export type Overview = Readonly<{
   /** Indexed by host, then role. */
   cells: Readonly<Record<string, Readonly<Record<string, Cell>>>>
   causes: readonly Cause[]
+  /** Failed checks that only warn. */
+  warnings: readonly Cause[]
   /** Drift that causes no failure, such as `file /etc/hosts` on these hosts. */
   drift: readonly Readonly<{ resource: string; role: string; hosts: readonly string[] }>[]
   checks: number
@@ -75,8 +77,12 @@ type Found = Readonly<{
   hint?: string | undefined
 }>
 
+export const isWarning = ({ well, check }: Health): boolean => !well && check.warns === true
+
 /** Separates root causes from the failures that follow from them. */
-export const overviewOf = (seen: Seen): Overview => {
+export const overviewOf = (all: Seen): Overview => {
+  const seen = { ...all, found: all.found.filter((one) => !isWarning(one)) }
+  const warnings = all.found.filter(isWarning).map((one) => complaint(seen, [one]))
   const { hosts, roles, found, silent } = seen
   const causes = [
     ...silent.map((host) => silence(seen, host)),
@@ -102,6 +108,7 @@ export const overviewOf = (seen: Seen): Overview => {
     roles: roles.map(({ name }) => name),
     cells,
     causes: joined(causes, followers, seen.commands),
+    warnings: joined(warnings, new Map(), seen.commands),
     drift: harmless(seen, cells),
     checks: found.length,
     failed: found.filter(({ well }) => !well).length,

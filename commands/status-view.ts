@@ -5,7 +5,7 @@ import { hostNames } from '../core/terminal/host-names.ts'
 import type { Style } from '../core/terminal/style.ts'
 import { count, hanging, pad, truncate, width } from '../core/text/layout.ts'
 import { safeJson, safeLine } from '../core/text/safe.ts'
-import type { Cause, Cell, Overview } from './status-model.ts'
+import { type Cause, type Cell, isWarning, type Overview } from './status-model.ts'
 
 export type StatusOptions = Readonly<{ columns: number; style: Style; details: string }>
 
@@ -13,7 +13,8 @@ export type StatusOptions = Readonly<{ columns: number; style: Style; details: s
 export const statusLines = (overview: Overview, options: StatusOptions): readonly string[] => [
   ...matrixLines(overview, options),
   '',
-  ...causeLines(overview, options),
+  ...causeLines(overview.causes, options.style.red('✖'), options),
+  ...causeLines(overview.warnings, options.style.yellow('⚠'), options),
   ...driftLines(overview, options),
   ...endLines(overview, options),
 ]
@@ -98,12 +99,12 @@ const bandsOf = (all: readonly Column[], room: number): readonly (readonly Colum
 }
 
 /** Lists the causes, grouped by the command that fixes them. */
-const causeLines = ({ causes }: Overview, { columns, style }: StatusOptions): readonly string[] => {
+const causeLines = (causes: readonly Cause[], sign: string, { columns, style }: StatusOptions): readonly string[] => {
   const remedies = Map.groupBy(causes, ({ command, hint }) => command ?? `: ${hint}`)
   return [...remedies.values()].flatMap((group) => [
     ...group.flatMap((cause) => {
       const [first = '', ...rest] = hanging('', sentence(cause), columns - 2, 0)
-      return [`${style.red('✖')} ${first}`, ...rest.map((line) => `  ${line}`)]
+      return [`${sign} ${first}`, ...rest.map((line) => `  ${line}`)]
     }),
     ...remedyLines(group[0] as Cause, columns, style),
   ])
@@ -139,7 +140,7 @@ const driftLines = ({ drift }: Overview, { columns, style }: StatusOptions): rea
 }
 
 const endLines = (
-  { hosts, checks, failed, cells, causes, drift }: Overview,
+  { hosts, checks, failed, cells, causes, warnings, drift }: Overview,
   { columns, details, style }: StatusOptions,
 ): readonly string[] => {
   const silent = hosts.filter((host) => Object.values(cells[host] ?? {}).includes('silent')).length
@@ -154,9 +155,10 @@ const endLines = (
     const below = details === '' || isBeside ? [] : [style.dim(details)]
     return ['', isBeside ? `${style.red(text)} · ${style.dim(details)}` : style.red(text), ...below]
   }
-  const passed = checks === 0 ? 'nothing to check' : style.green('all is well')
+  const clean = checks === 0 ? 'nothing to check' : style.green('all is well')
+  const passed = warnings.length === 0 ? clean : style.yellow(`no check fails, ${count(warnings.length, 'warning')}`)
   const end = causes.length === 0 ? passed : style.yellow(`${count(causes.length, 'problem')}, and no check fails yet`)
-  const gap = causes.length + drift.length === 0 ? [] : ['']
+  const gap = causes.length + warnings.length + drift.length === 0 ? [] : ['']
   return [...gap, `${counted.join(' · ')} · ${end}`]
 }
 
@@ -178,7 +180,10 @@ export const checkLines = (found: readonly Health[], { columns, style }: Pick<St
         return [
           `  ${style.green('✔')} ${what}  ${truncate(first, Math.min(ANSWER, Math.max(10, columns - wide - 6)))}`.trimEnd(),
         ]
-      return [`  ${style.red('✖')} ${what}`.trimEnd(), ...answerLines(one, columns)]
+      return [
+        `  ${isWarning(one) ? style.yellow('⚠') : style.red('✖')} ${what}`.trimEnd(),
+        ...answerLines(one, columns),
+      ]
     }),
   ])
 }
@@ -195,8 +200,12 @@ const answerLines = ({ check, answer, status }: Health, columns: number): readon
 
 const asked = ({ ask }: HealthCheck): string => (isSecret(ask) ? `[${ask.name}]` : ask)
 
-/** One JSON object per line: the checks, then the causes. */
-export const statusEvents = (found: readonly Health[], causes: readonly Cause[] = []): string =>
+/** One JSON object per line: the checks, the causes, then the warnings. */
+export const statusEvents = (
+  found: readonly Health[],
+  causes: readonly Cause[] = [],
+  warnings: readonly Cause[] = [],
+): string =>
   [
     ...found.map(({ host, role, check, answer, status, well }) => {
       const { name, expect } = check
@@ -213,6 +222,7 @@ export const statusEvents = (found: readonly Health[], causes: readonly Cause[] 
       }
     }),
     ...causes.map((cause) => ({ event: 'cause', ...cause })),
+    ...warnings.map(({ problem, command }) => ({ event: 'warning', message: problem, hint: command })),
   ]
     .map((event) => `${safeJson(event)}\n`)
     .join('')

@@ -22,7 +22,7 @@ import { releasesInput } from './releases.ts'
 import { type Playbook, type PlaybookInput, runPlaybook } from './runner.ts'
 import { secretsInputOf, selectPlays } from './site.ts'
 import { type Looked, lookAt } from './status-look.ts'
-import { type Overview, overviewOf, type Seen } from './status-model.ts'
+import { isWarning, type Overview, overviewOf, type Seen } from './status-model.ts'
 import { checkLines, statusEvents, statusLines } from './status-view.ts'
 import { watch } from './status-watch.ts'
 
@@ -82,12 +82,13 @@ const report = async (plays: readonly Play[], input: Input): Promise<number> => 
   if (options.watch) return watch(async () => screenOf(await look(), input), ui)
   const looked = await look()
   await ui.close()
-  const { found, errors, silent, overview } = looked
+  const { errors, silent, overview } = looked
+  const found = looked.found.filter((one) => !isWarning(one))
   if (options.report !== undefined) {
     const { pageOfStatus } = await import('./page/status-page.ts')
     await writeWhole(options.report, pageOfStatus({ overview, found, hosts: input.hosts, at: Date.now() }), 0o644)
   }
-  if (options.json) process.stdout.write(statusEvents(found, overview.causes))
+  if (options.json) process.stdout.write(statusEvents(found, overview.causes, overview.warnings))
   else ui.print(...unproved(releases, input), ...screenOf(looked, input))
   // the text overview already lists unreachable hosts
   const others = errors.filter(({ host }) => host === undefined || (options.json && silent.includes(host)))

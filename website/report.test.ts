@@ -105,6 +105,7 @@ const BROKEN = pageOfStatus({
       'node-2': { docker: 'broken', consul: 'well', nomad: 'follows', haproxy: 'well', crate: 'follows' },
       'node-3': { docker: 'well', consul: 'well', nomad: 'silent', haproxy: 'differs', crate: 'well' },
     },
+    warnings: [],
     causes: [
       {
         ...{ hosts: ['node-2'], role: 'docker', problem: 'docker is stopped', followers: ['nomad', 'crate'] },

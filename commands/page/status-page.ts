@@ -18,18 +18,20 @@ export type StatusPage = Readonly<{
 
 /** Renders the cluster status: the overview, what runs where, and every check. */
 export const pageOfStatus = ({ overview, found, hosts, at }: StatusPage): string => {
-  const { causes, drift, checks, failed } = overview
+  const { causes, warnings, drift, checks, failed } = overview
+  const passed = warnings.length === 0 ? 'All is well' : `No check fails, ${count(warnings.length, 'warning')}`
   return page(
     {
       what: 'status',
       headline:
         causes.length === 0
-          ? 'All is well'
+          ? passed
           : `${count(causes.length, 'problem')} on ${hostNames([...new Set(causes.flatMap(({ hosts }) => hosts))])}`,
       more: `${count(hosts.length, 'host')} · ${count(checks, 'check')}, ${failed} failed`,
       at,
     },
     causes.length === 0 ? undefined : section('What is wrong', ...causes.map(cause)),
+    warnings.length === 0 ? undefined : section('Warnings', ...warnings.map(cause)),
     section('Hosts and roles', matrix(gridOf(overview))),
     section(
       'Machines',

@@ -92,9 +92,9 @@ type SameInventory = Partial<Pick<CommonOptions, 'lab' | 'inventory'>>
 export const commandOf = (playbook: string, options: SameInventory = {}): string =>
   `npx zx playbooks/${playbook}.mjs${flagsOf(options)}`
 
-/** Like `commandOf`, in the short form. */
+/** Like `commandOf`, in the short form. `docs` reads no inventory. */
 export const shortCommandOf = (playbook: string, options: SameInventory = {}): string =>
-  `npx caravan ${playbook}${flagsOf(options)}`
+  `npx caravan ${playbook}${playbook === 'docs' ? '' : flagsOf(options)}`
 
 const flagsOf = ({ lab, inventory }: SameInventory): string =>
   `${lab ? ' --lab' : ''}${inventory === undefined ? '' : ` --inventory ${quote(inventory)}`}`

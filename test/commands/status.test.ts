@@ -209,3 +209,17 @@ test('does not print "all is well" below a cause', (t) => {
   const lines = statusLines(overviewOf(seen([], { planned: { 'node-1': [stops('backup')] } })), plain)
   t.is(lines.at(-1), '3 hosts · 39 checks · 1 problem, and no check fails yet')
 })
+
+test('prints a warning once for all hosts, without a failure and without "all is well"', (t) => {
+  const more = { warns: true, remedy: ['docs', 'backups'] } as const
+  const overview = overviewOf(
+    seen(['node-1', 'node-2'].map((host) => ({ host, role: 'backup', problem: 'there are no backups', more }))),
+  )
+  t.like(overview, { causes: [], failed: 0 })
+  t.deepEqual(statusLines(overview, plain).slice(-4), [
+    '⚠ node-1, node-2: there are no backups',
+    '  npx caravan docs backups',
+    '',
+    '3 hosts · 39 checks · no check fails, 1 warning',
+  ])
+})
