@@ -141,18 +141,21 @@ const create = async (project: Hetzner, name: string, want: Want): Promise<void>
   await project.create('servers', { ...order, ...(placed && { placement_group: placed.id }) })
 }
 
-/** Uploads missing public keys and returns all IDs. Without a key, Hetzner sends a password that must be changed. */
+/**
+ * Uploads missing public keys and returns all names. Without a key, Hetzner sends a password that must be changed.
+ * Source: "SSH key IDs (`integer`) or names (`string`)", in `POST /servers`, whose schema allows only strings
+ */
 const keysOf = async (project: Hetzner, keys: readonly string[]): Promise<readonly string[]> => {
   const known = await project.list('ssh_keys')
   const contentOf = (key: string) => key.trim().split(/\s+/)[1] ?? ''
-  const ids: string[] = []
+  const names: string[] = []
   for (const public_key of keys) {
     const content = contentOf(public_key)
     const same = known.find((one) => contentOf(one.public_key) === content)
     const name = `caravan-${createHash('sha256').update(content).digest('hex').slice(0, 12)}`
-    ids.push(String((same ?? (await project.create('ssh_keys', { name, public_key })).thing).id))
+    names.push((same ?? (await project.create('ssh_keys', { name, public_key })).thing).name)
   }
-  return ids
+  return names
 }
 
 /** Shutdown timeout in seconds. */

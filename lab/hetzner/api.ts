@@ -78,7 +78,7 @@ const route = (project: Project, asked: Asked): Omit<Answer, 'headers'> => {
   }
   if (collection === undefined) throw new Refusal(405, 'method_not_allowed', 'method not allowed')
   if (id === undefined) return create(project, kind, collection, asked.body)
-  const thing = thingOf(project, kind, id)
+  const thing = thingOf(project, kind, Number(id))
   if (action === undefined) return change(project, kind, collection, thing, asked)
   refuseLocked(project, singular(kind), thing)
   const done = collection.commands?.[command]?.(project, thing, asked.body)

@@ -123,9 +123,15 @@ export const refuseLocked = ({ actions }: Project, type: string, { id, name }: T
   throw new Refusal(423, 'locked', `${type} ${name} is locked`)
 }
 
-/** Finds an object by ID or name. @throws Refusal */
+/**
+ * Finds an object by its ID, which must be an integer. Only an SSH key can be given as a string, which is its name.
+ * Source: "SSH key IDs (`integer`) or names (`string`)", in `POST /servers`
+ * @throws Refusal
+ */
 export const thingOf = ({ things }: Project, kind: string, key: unknown): Thing => {
-  const found = things[kind]?.find(({ id, name }) => id === Number(key) || name === key)
+  const isName = kind === 'ssh_keys' && typeof key === 'string'
+  if (!isName && !Number.isInteger(key)) throw invalid(kind, `${JSON.stringify(key)} is not an ID`)
+  const found = things[kind]?.find(({ id, name }) => key === (isName ? name : id))
   if (found !== undefined) return found
   throw new Refusal(404, 'not_found', `${kind.slice(0, -1).replaceAll('_', ' ')} with ID '${key}' not found`)
 }

@@ -29,11 +29,11 @@ const orderOf = ({ options }: Project, { server_type, image, location }: Body) =
 /** Handles `POST /servers`. The server boots and gets its private address while its actions run. */
 export const createServer = (project: Project, thing: Thing, body: Body): object => {
   const { type, system, place } = orderOf(project, body)
-  if ((body.user_data ?? '').length > 32_768) throw invalid('user_data', 'is too long')
+  if (Buffer.byteLength(body.user_data ?? '') > 32_768) throw invalid('user_data', 'is too long')
   const networks = (body.networks ?? []).map((id: number) => thingOf(project, 'networks', id))
   const volumes = (body.volumes ?? []).map((id: number) => thingOf(project, 'volumes', id))
   const group = body.placement_group === undefined ? null : thingOf(project, 'placement_groups', body.placement_group)
-  const keys = (body.ssh_keys ?? []).map((key: string) => thingOf(project, 'ssh_keys', key).public_key)
+  const keys = (body.ssh_keys ?? []).map((key: number | string) => thingOf(project, 'ssh_keys', key).public_key)
   const { machines, things } = { machines: project.options.machines, things: project.things }
   const given = machines?.addresses(thing.name)
   if (machines !== undefined && given === undefined)
