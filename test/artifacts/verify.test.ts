@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import test from 'ava'
 import { type PrivateKey, readSignature, reformatKey } from 'openpgp'
 import { CaravanError } from '../../core/errors.ts'
+import { needs } from '../programs/needs.ts'
 import { sandbox } from '../resources/law.ts'
 import { fingerprintOf, KEY, makeKey, publisher, publishSigned, signedBy, sumsOf } from './publisher.ts'
 
@@ -155,11 +156,7 @@ test('accepts an RSA key, and a key that signs with a subkey', async (t) => {
   await t.notThrowsAsync(signs(t, await makeKey({ subkeys: [{ sign: true }] })))
 })
 
-test('accepts a signature that gpg makes as HashiCorp does', async (t) => {
-  if (!existsSync('/usr/bin/gpg')) {
-    t.log('skipped: no gpg here')
-    return t.pass()
-  }
+needs('gpg')('accepts a signature that gpg makes as HashiCorp does', async (t) => {
   const home = sandbox(t)
   const gpg = (words: readonly string[], input?: Uint8Array) =>
     execFileSync('gpg', ['--homedir', home, '--batch', '--pinentry-mode', 'loopback', '--passphrase', '', ...words], {

@@ -2,15 +2,12 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import anyTest, { type TestFn } from 'ava'
+import { fileNeeds } from '../programs/needs.ts'
 import { closeMasters } from '../remote/masters.ts'
-import { noSshd, type Sshd, startSshd } from '../remote/sshd.ts'
-import { type Answer, CTRL_C, noTerminal, onTerminal } from '../terminal/pty.ts'
+import { type Sshd, startSshd } from '../remote/sshd.ts'
+import { type Answer, CTRL_C, onTerminal } from '../terminal/pty.ts'
 
-const test = anyTest as TestFn
-const missing = noSshd ?? noTerminal
-const it = missing === undefined ? test.serial : test.skip
-if (missing !== undefined) console.warn(`skipped: playbooks that have to ask a person, because ${missing}`)
+const test = fileNeeds('sshd', 'script')
 
 const room = mkdtempSync(join(tmpdir(), 'cv-asked-'))
 const PASSPHRASE = 'open sesame'
@@ -19,7 +16,6 @@ const PASSWORD = 'let me in'
 const HOSTILE = '\u001b]0;mine\u0007\u202e'
 let sshd: Sshd
 test.before(async () => {
-  if (missing !== undefined) return
   writeFileSync(join(room, 'banner'), `${HOSTILE}\n`)
   const speaking = `ForceCommand printf '\\033]0;mine\\007' >&2; eval "$SSH_ORIGINAL_COMMAND"`
   sshd = await startSshd({ sudoPassword: PASSWORD, config: [`Banner ${join(room, 'banner')}`, speaking] })
@@ -66,7 +62,7 @@ for (const [kind, outcome, more] of [
   ],
   ['onHosts', /it runs/, []],
 ] as const)
-  it(`${kind} prompts for the host key, the passphrase and the sudo password`, async (t) => {
+  test.serial(`${kind} prompts for the host key, the passphrase and the sudo password`, async (t) => {
     const { code, text, screen } = await run(kind, [HOST_KEY, ...UNLOCK, ...more])
     t.regex(text, outcome)
     t.is(code, 0, text)
@@ -76,7 +72,7 @@ for (const [kind, outcome, more] of [
 
 const LOGINS = ['Which machines?', 'SSH user', 'Private key'].map((text): Answer => [text, '\r'])
 
-it('setup prompts for a passphrase and the sudo password', async (t) => {
+test.serial('setup prompts for a passphrase and the sudo password', async (t) => {
   const answers: readonly Answer[] = [...LOGINS, ...UNLOCK, ['Private network', CTRL_C]]
   const { code, text } = await run('setup', answers, ['--port', String(sshd.port)])
   t.regex(text, /Machines:\n {2}127\.0\.0\.1 {2}.*(Debian|Ubuntu)/)
@@ -85,7 +81,7 @@ it('setup prompts for a passphrase and the sudo password', async (t) => {
   t.false(text.includes(PASSPHRASE) || text.includes(PASSWORD))
 })
 
-it('Ctrl-C also ends setup at a prompt of ssh', async (t) => {
+test.serial('Ctrl-C also ends setup at a prompt of ssh', async (t) => {
   // between its question and its reading ssh only notes a signal, and obeys once the line ends: no person is so quick
   const answers: readonly Answer[] = [...LOGINS, ['Enter passphrase for key', `${CTRL_C}\r`]]
   const { code, text } = await run('setup', answers, ['--port', String(sshd.port)])

@@ -3,20 +3,17 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import anyTest, { type TestFn } from 'ava'
+import { fileNeeds } from '../programs/needs.ts'
 import { closeMasters } from '../remote/masters.ts'
-import { noSshd, type Sshd, startSshd } from '../remote/sshd.ts'
-import { CTRL_C, noTerminal, onTerminal } from '../terminal/pty.ts'
+import { type Sshd, startSshd } from '../remote/sshd.ts'
+import { CTRL_C, onTerminal } from '../terminal/pty.ts'
 import { runHere } from './in-process.ts'
 
-const test = anyTest as TestFn
-const it = noSshd === undefined ? test.serial : test.skip
-if (noSshd !== undefined) console.warn(`skipped: commands on hosts, because ${noSshd}`)
+const test = fileNeeds('sshd', 'script')
 
 const home = mkdtempSync(join(tmpdir(), 'cv-exec-'))
 let sshd: Sshd
 test.before(async () => {
-  if (noSshd !== undefined) return
   sshd = await startSshd({ config: ['ListenAddress 127.0.0.2'] })
   const { user, port, key, hostKey } = sshd
   const host = (number: number, at = port) =>
@@ -60,14 +57,14 @@ const isOver = async () => {
 /** The number of the host. */
 const NUMBER = `n=$(echo "$SSH_CONNECTION" | sed 's/.*127.0.0.\\(.\\) .*/\\1/')`
 
-it('prints identical output once, and different output separately', async (t) => {
+test.serial('prints identical output once, and different output separately', async (t) => {
   const same = { status: 0, stdout: '2 hosts say (node-1, node-2)\n  a\n   b\n', stderr: '' }
   t.deepEqual(await exec("printf 'a\\n b\\n'"), same)
   t.is((await exec(`${NUMBER}; echo $n`)).stdout, 'node-1 says\n  1\nnode-2 says\n  2\n')
   t.is((await exec(':')).stdout, '2 hosts say nothing (node-1, node-2)\n')
 })
 
-it('keeps stdout and stderr apart, and exits 1 when one host fails', async (t) => {
+test.serial('keeps stdout and stderr apart, and exits 1 when one host fails', async (t) => {
   t.deepEqual(await exec(`echo fine; ${NUMBER}; [ $n = 1 ] || { echo 'not here' >&2; exit 3; }`), {
     status: 1,
     stdout: '2 hosts say (node-1, node-2)\n  fine\n',
@@ -77,14 +74,14 @@ it('keeps stdout and stderr apart, and exits 1 when one host fails', async (t) =
   t.deepEqual(await exec('echo careful >&2'), warned)
 })
 
-it('reports an unreachable host and still prints the output of the other hosts', async (t) => {
+test.serial('reports an unreachable host and still prints the output of the other hosts', async (t) => {
   const { status, stdout, stderr } = await exec('echo here', '--limit', 'node-3,node-1')
   t.is(status, 1)
   t.is(stdout, 'node-1 says\n  here\n')
   t.regex(stderr, /^node-3: 127\.0\.0\.3 refuses connections on port 1\n/)
 })
 
-it('prints one machine-readable line per host', async (t) => {
+test.serial('prints one machine-readable line per host', async (t) => {
   const { status, stdout } = await exec(`printf 'a\\033[2J'; echo b >&2; exit 2`, '--json', '--limit', 'node-1,node-3')
   t.is(status, 1)
   t.false(stdout.includes('\u001b'))
@@ -96,14 +93,14 @@ it('prints one machine-readable line per host', async (t) => {
   t.like(error, { event: 'error', error: { host: 'node-3' } })
 })
 
-it('escapes control characters in host output, and gives the command no input', async (t) => {
+test.serial('escapes control characters in host output, and gives the command no input', async (t) => {
   t.is(
     (await exec(`cat; printf '\\033]0;mine\\007\\033[1mbold\\033[0m\\n'`)).stdout.split('\n')[1],
     '  \\x1b]0;mine\\x07bold',
   )
 })
 
-it('kills a command on the host when it times out', async (t) => {
+test.serial('kills a command on the host when it times out', async (t) => {
   const { status, stderr } = await exec(`echo began >&2; ${SLEEP}; :`, '--timeout', '1')
   t.is(status, 1)
   t.is(stderr, '2 hosts ran out of time (node-1, node-2)\n  began\n')
@@ -118,16 +115,13 @@ for (const [argv, message, hint] of [
   [['uptime', '--timout', '5'], 'unknown flag --timout (did you mean "--timeout"?)', '--help'],
   [['uptime', '--timeout', '0'], '--timeout must be a whole number of seconds from 1 to 99999, not 0', '--help'],
 ] as const)
-  it(`rejects ${argv.join(' ') || 'no command'}: ${message}`, async (t) => {
+  test.serial(`rejects ${argv.join(' ') || 'no command'}: ${message}`, async (t) => {
     const { status, stderr } = await exec(...argv)
     t.is(status, 1)
     t.is(stderr, `${message}\n  try: npx zx playbooks/exec.mjs ${hint}\n`)
   })
 
-const onTty = noTerminal === undefined ? it : test.skip
-if (noTerminal !== undefined) console.warn(`skipped: Ctrl-C at a command on hosts, because ${noTerminal}`)
-
-onTty('Ctrl-C ends the command on the hosts; until then one line of any terminal says so', async (t) => {
+test.serial('Ctrl-C ends the command on the hosts; until then one line of any terminal says so', async (t) => {
   const argv = [process.execPath, SCRIPT, '--lab', `echo before; ${SLEEP}; :`, '--limit', 'up']
   const keys = [['Ctrl-C ends it on node-1, node-2', CTRL_C]] as const
   const { code, text } = await onTerminal(argv, keys, { env, columns: 60 })

@@ -11,6 +11,7 @@ import type { Hetzner } from '../../hetzner/client.ts'
 import type { Options } from '../../lab/hetzner/project.ts'
 import { inventory } from '../hetzner/playbook.ts'
 import { project } from '../hetzner/project.ts'
+import { needs } from '../programs/needs.ts'
 
 // each run listens for Ctrl-C
 process.setMaxListeners(0)
@@ -101,7 +102,7 @@ test.serial('adopts existing machines with their addresses, keeps comments, and 
   t.true(requests.every((request) => request.startsWith('GET ')))
 })
 
-test.serial('resumes a run that was killed midway', async (t) => {
+needs('ssh').serial('resumes a run that was killed midway', async (t) => {
   const { url, state } = await project(t)
   const { file, run, read } = inventory(t, url, THREE_LINES)
   const killed = run('machines', ['apply', '--yes'], {}, () => (state.things.servers?.length ?? 0) >= 2)
@@ -120,7 +121,7 @@ test.serial('resumes a run that was killed midway', async (t) => {
   t.deepEqual(parse(read()).hosts['node-1'], hosts['node-1'])
 })
 
-test.serial('creates volumes for new machines', async (t) => {
+needs('ssh').serial('creates volumes for new machines', async (t) => {
   const { url, hetzner } = await project(t)
   const { file } = inventory(t, url, 'hetzner: { identityFile: id, volume: 50 }\ngroups: { clients: [a] }\n')
   t.is((await converge(t, url, file)).exit, 0)
@@ -277,7 +278,7 @@ const cases: readonly Case[] = [
   ['no key', THREE_LINES.replace(' id ', ' none '), /there is no .*none\.pub/],
 ]
 for (const [what, text, told, token = 'writer', options] of cases)
-  test.serial(`reports ${what}, with a hint`, async (t) => {
+  needs('ssh').serial(`reports ${what}, with a hint`, async (t) => {
     const { url, hetzner } = await project(t, options)
     if (what === 'another range') await fill(hetzner, [])
     process.env.HCLOUD_TOKEN = token
@@ -324,7 +325,7 @@ test.serial('new machines get Debian 13, or the system that the cluster runs', a
   t.deepEqual(await systems(), ['server node-3: server → cx33 in nbg1 with ubuntu-24.04'])
 })
 
-test.serial('user-data has only SSH settings, and its host key is recorded in the inventory', async (t) => {
+needs('ssh').serial('user-data has only SSH settings, and its host key is recorded in the inventory', async (t) => {
   const { run, read } = inventory(t, '', 'hetzner: { identityFile: id }\ngroups: { servers: [node-1] }\n')
   const { exit, text } = await run('cloud-init', ['node-1'])
   t.is(exit, 0, text)

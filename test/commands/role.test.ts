@@ -2,20 +2,16 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import anyTest, { type TestFn } from 'ava'
+import { fileNeeds } from '../programs/needs.ts'
 import { closeMasters } from '../remote/masters.ts'
-import { noSshd, type Sshd, startSshd } from '../remote/sshd.ts'
-import { type Answer, CTRL_C, noTerminal, onTerminal } from '../terminal/pty.ts'
+import { type Sshd, startSshd } from '../remote/sshd.ts'
+import { type Answer, CTRL_C, onTerminal } from '../terminal/pty.ts'
 
-const test = anyTest as TestFn
-const missing = noSshd ?? noTerminal
-const it = missing === undefined ? test.serial : test.skip
-if (missing !== undefined) console.warn(`skipped: a choice of roles and hosts, because ${missing}`)
+const test = fileNeeds('sshd', 'script')
 
 const home = mkdtempSync(join(tmpdir(), 'cv-role-'))
 let sshd: Sshd | undefined
 test.before(async () => {
-  if (missing !== undefined) return
   sshd = await startSshd()
   const { user, port, key, hostKey } = sshd
   const host = (number: number) =>
@@ -40,7 +36,7 @@ for (const [columns, TERM, first] of [
   [60, 'xterm-256color', ' \r'],
   [60, 'dumb', '1\r'],
 ] as const)
-  it(`runs the chosen roles on the chosen hosts, on ${columns} columns of ${TERM}`, async (t) => {
+  test.serial(`runs the chosen roles on the chosen hosts, on ${columns} columns of ${TERM}`, async (t) => {
     const answers: Answer[] = [
       ['Which roles?', first],
       ['On which hosts?', first],
@@ -51,13 +47,13 @@ for (const [columns, TERM, first] of [
     t.is(code, 0)
   })
 
-it('prints the site command after Ctrl-C at a prompt', async (t) => {
+test.serial('prints the site command after Ctrl-C at a prompt', async (t) => {
   const { code, text } = await onTerminal(argv, [['Which roles?', CTRL_C]], { env })
   t.true(text.endsWith(`try: ${SITE} --roles NAMES --limit NAMES\n`), text)
   t.is(code, 1)
 })
 
-it('prints the flags for the site when there is no terminal', (t) => {
+test.serial('prints the flags for the site when there is no terminal', (t) => {
   const [program = '', ...words] = argv
   const { status, stderr } = spawnSync(program, words, { encoding: 'utf8', env: { ...process.env, ...env } })
   t.is(stderr, `roles and hosts are required without a terminal\n  try: ${SITE} --roles NAMES --limit NAMES\n`)

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava'
 import { quote } from '../../core/local/quote.ts'
 import { readIdentities, recipientsOf } from '../../core/secrets/identity.ts'
 import { type Store, writeStore } from '../../core/secrets/store.ts'
+import { needs } from '../programs/needs.ts'
 import { home, storeIn } from './secret-site.ts'
 import { beginEdit, repository, secrets } from './secrets-process.ts'
 
@@ -123,7 +124,7 @@ const mergeByGit = async (ours: Store['secrets'], theirs: Store['secrets']) => {
   return { said, store: await storeIn(dir), status: git('status', '--porcelain') }
 }
 
-test('git merges secrets that two branches added', async (t) => {
+needs('git')('git merges secrets that two branches added', async (t) => {
   const { said, store, status } = await mergeByGit({ a: 'old', b: 'ours' }, { a: 'new', c: 'theirs' })
   t.is(said, '')
   t.deepEqual(store.secrets, { a: 'new', b: 'ours', c: 'theirs' })
@@ -131,7 +132,7 @@ test('git merges secrets that two branches added', async (t) => {
   t.is(status, '')
 })
 
-test('reports a git conflict and keeps both values when two branches change a secret', async (t) => {
+needs('git')('reports a git conflict and keeps both values when two branches change a secret', async (t) => {
   const { said, store, status } = await mergeByGit({ a: 'ours' }, { a: 'theirs', b: 'x' })
   t.regex(said, /two sides changed a, and both values are in it/)
   t.regex(said, /CONFLICT/)

@@ -7,6 +7,7 @@ import { describe, type Resource } from '../../core/declare/resource.ts'
 import { artifact, block, directory, file, json, service, symlink } from '../../core/index.ts'
 import { plays } from '../../playbooks/plays.mjs'
 import { serve, sha256 } from '../artifacts/server.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce, me, sandbox, snapshot } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
@@ -41,7 +42,7 @@ test('removes what Caravan created, and leaves foreign resources unchanged', asy
   )
 })
 
-test('removes the files of an artifact, its stamp, and what a prefetch left', async (t) => {
+needs('curl')('removes the files of an artifact, its stamp, and what a prefetch left', async (t) => {
   const room = sandbox(t)
   const options = { env: { CARAVAN_STATE_DIRECTORY: room } }
   const program = Buffer.from('program')

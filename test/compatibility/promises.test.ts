@@ -8,6 +8,7 @@ import test from 'ava'
 import { defineRole, z } from '../../core/index.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { runHere } from '../commands/in-process.ts'
+import { needs } from '../programs/needs.ts'
 
 const promises: Readonly<{
   /** Import → names. */
@@ -98,7 +99,7 @@ const run = (playbook: string, ...words: readonly string[]) => {
   })
 }
 
-test('its inventory, role and lock file are read, and its hosts are asked', (t) => {
+needs('ssh')('its inventory, role and lock file are read, and its hosts are asked', (t) => {
   const { status, stderr, stdout } = run('site', '--check')
   t.is(status, 1)
   const refused = [1, 2, 3].map((host) => `127.0.0.${host} refuses connections on port 1`)

@@ -10,6 +10,7 @@ import { artifact, atLeast, defineRole, play, z } from '../../core/index.ts'
 import { parseCommandLine } from '../../core/terminal/cli.ts'
 import { EVERY_HOLE, fingerprintOf, makeKey, publishSigned } from '../artifacts/publisher.ts'
 import { serve } from '../artifacts/server.ts'
+import { needs } from '../programs/needs.ts'
 import { me } from '../resources/law.ts'
 import { toyHost } from './toy.ts'
 
@@ -82,7 +83,7 @@ const place = async (t: ExecutionContext, by: 'host' | 'controller', trusted: Pr
 }
 
 for (const by of ['host', 'controller'] as const)
-  test.serial(`downloads by ${by}: checks, installs, changes nothing, then upgrades`, async (t) => {
+  needs('curl', 'unzip').serial(`downloads by ${by}: checks, installs, changes nothing, then upgrades`, async (t) => {
     const { toy, files, requests, nomad, lock, run, warnings } = await place(t, by)
     const old = await publishSigned(files, key, 'nomad', '1.6.1')
     await publishSigned(files, key, 'nomad', '1.6.2')
@@ -103,17 +104,20 @@ for (const by of ['host', 'controller'] as const)
   })
 
 for (const by of ['host', 'controller'] as const)
-  test.serial(`downloads by ${by}: rejects a tampered archive with valid checksum files`, async (t) => {
-    const { files, url, nomad, run, errors } = await place(t, by)
-    await publishSigned(files, key, 'nomad', '1.6.3')
-    for (const path of files.keys()) if (path.endsWith('.zip')) files.set(path, Buffer.from('tampered'))
-    t.is(await run('1.6.3'), 1)
-    t.is(errors().length, 1)
-    const [message = ''] = errors()
-    t.true(message.includes(`${url}/releases.hashicorp.com/nomad/1.6.3/nomad_1.6.3_linux_`), message)
-    t.regex(message, /does not match its pin: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} \(8 bytes\)/)
-    t.false(existsSync(nomad))
-  })
+  needs('curl', 'unzip').serial(
+    `downloads by ${by}: rejects a tampered archive with valid checksum files`,
+    async (t) => {
+      const { files, url, nomad, run, errors } = await place(t, by)
+      await publishSigned(files, key, 'nomad', '1.6.3')
+      for (const path of files.keys()) if (path.endsWith('.zip')) files.set(path, Buffer.from('tampered'))
+      t.is(await run('1.6.3'), 1)
+      t.is(errors().length, 1)
+      const [message = ''] = errors()
+      t.true(message.includes(`${url}/releases.hashicorp.com/nomad/1.6.3/nomad_1.6.3_linux_`), message)
+      t.regex(message, /does not match its pin: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} \(8 bytes\)/)
+      t.false(existsSync(nomad))
+    },
+  )
 
 test.serial('sums that cannot be trusted end the run before any host is asked anything', async (t) => {
   const { toy, files, nomad, lock, run } = await place(t, 'host', await makeKey())
@@ -122,11 +126,14 @@ test.serial('sums that cannot be trusted end the run before any host is asked an
   t.deepEqual([toy.scripts, existsSync(lock), existsSync(nomad)], [[], false, false])
 })
 
-test.serial('rejects an upgrade step that the publisher does not allow, before any change', async (t) => {
-  const { files, nomad, run, errors } = await place(t, 'host')
-  for (const version of ['1.6.1', '2.1.1']) await publishSigned(files, key, 'nomad', version)
-  t.is(await run('1.6.1'), 0)
-  t.is(await run('2.1.1'), 1)
-  t.deepEqual(errors(), ['its publisher does not support an upgrade from 1.6.1, which is installed, to 2.1.1'])
-  t.regex(readFileSync(nomad, 'utf8'), /echo nomad 1\.6\.1 for/)
-})
+needs('curl', 'unzip').serial(
+  'rejects an upgrade step that the publisher does not allow, before any change',
+  async (t) => {
+    const { files, nomad, run, errors } = await place(t, 'host')
+    for (const version of ['1.6.1', '2.1.1']) await publishSigned(files, key, 'nomad', version)
+    t.is(await run('1.6.1'), 0)
+    t.is(await run('2.1.1'), 1)
+    t.deepEqual(errors(), ['its publisher does not support an upgrade from 1.6.1, which is installed, to 2.1.1'])
+    t.regex(readFileSync(nomad, 'utf8'), /echo nomad 1\.6\.1 for/)
+  },
+)

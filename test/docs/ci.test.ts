@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import { projectRoot } from '../../core/local/project.ts'
+import { needs } from '../programs/needs.ts'
 
 type Step = Readonly<{ name?: string; run?: string }>
 
@@ -50,7 +51,7 @@ const keeping: readonly [name: string, script: string][] = [
   ['GitLab', gitlab.apply.after_script.join('\n')],
 ]
 for (const [name, script] of keeping)
-  test(`${name}: pushes the secrets that a run generated, and commits nothing else`, async (t) => {
+  needs('git')(`${name}: pushes the secrets that a run generated, and commits nothing else`, async (t) => {
     const dir = directory(t)
     const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: dir, encoding: 'utf8' }).trim()
     git('init', '--quiet', '--bare', '--initial-branch=main', 'remote.git')

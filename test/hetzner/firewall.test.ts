@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { controllerHost } from '../../core/declare/host.ts'
@@ -9,6 +9,7 @@ import { z } from '../../core/index.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import hetznerFirewall from '../../roles/firewall/hetzner.ts'
 import { type ToyHost, toyHost, toyRun } from '../converge/toy.ts'
+import { needs } from '../programs/needs.ts'
 import { project } from './project.ts'
 
 const OURS = '203.0.113.4'
@@ -144,11 +145,7 @@ const asLine = (text: string): string => {
   return `${direction} ${protocol}${port === undefined ? '' : ` ${port}`} from ${networks.join(', ')} (${what})`
 }
 
-const isInstalled = spawnSync('hcloud', ['version']).error === undefined
-if (!isInstalled) console.warn('skipped: hcloud is not installed, which Debian has as hcloud-cli')
-const withHcloud = isInstalled ? test.serial : test.serial.skip
-
-withHcloud('the official command line shows exactly what the plan said', async (t) => {
+needs('hcloud').serial('the official command line shows exactly what the plan said', async (t) => {
   const { converge, url } = await cluster(t)
   await converge(MANAGEMENT)
   const env = { PATH: process.env.PATH, HOME: '/nonexistent', HCLOUD_TOKEN: 'writer', HCLOUD_ENDPOINT: url }

@@ -1,13 +1,11 @@
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import test from 'ava'
+import { fileNeeds } from '../programs/needs.ts'
 import { project } from './project.ts'
 
-const isInstalled = spawnSync('hcloud', ['version']).error === undefined
-if (!isInstalled) console.warn('skipped: hcloud is not installed, which Debian has as hcloud-cli')
-const withHcloud = isInstalled ? test : test.skip
+const test = fileNeeds('hcloud')
 
-withHcloud('the official command line works with the local project', async (t) => {
+test('the official command line works with the local project', async (t) => {
   const { url, state, hetzner } = await project(t, { isStrict: false })
   const env = { PATH: process.env.PATH, HOME: '/nonexistent', HCLOUD_TOKEN: 'writer', HCLOUD_ENDPOINT: url }
   const hcloud = async (line: string) => (await promisify(execFile)('hcloud', line.split(' '), { env })).stdout

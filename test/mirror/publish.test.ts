@@ -15,6 +15,7 @@ import { serve } from '../../lab/mirror/server.ts'
 import { labVersions } from '../../lab/mirror/versions.ts'
 import { run } from '../../lab/shell.ts'
 import { sha256 } from '../artifacts/server.ts'
+import { needs } from '../programs/needs.ts'
 
 const catalogue = readCatalogue('versions.yaml')
 const NOMAD: Published = { product: 'nomad', version: '1.6.1' }
@@ -53,7 +54,7 @@ const refusal = async (t: ExecutionContext, release: () => Promise<unknown>): Pr
 
 const download = async (url: string): Promise<Buffer> => Buffer.from(await (await fetch(url)).arrayBuffer())
 
-test('the installer accepts a zip with signed checksums', async (t) => {
+needs('zip')('the installer accepts a zip with signed checksums', async (t) => {
   const { path, url, release } = await mirror(t, NOMAD)
   const { url: archive, sha256: sum, member } = await release()
   t.is(archive, `${url}/${nomad}_linux_${ARCH}.zip`)
@@ -95,7 +96,7 @@ for (const [published, programs, path, inside] of TARS)
     t.regex(listed, /-rwxr-xr-x 0\/0 /)
   })
 
-test('the same programs give the same archive, whenever they were built', async (t) => {
+needs('zip')('the same programs give the same archive, whenever they were built', async (t) => {
   for (const published of [NOMAD, { product: 'coredns', version: '1.14.7' }] as const) {
     const { path, release, key } = await mirror(t, published)
     const { sha256: sum, url } = await release()
@@ -105,7 +106,7 @@ test('the same programs give the same archive, whenever they were built', async 
   }
 })
 
-test('rejects checksums that were changed after signing', async (t) => {
+needs('zip')('rejects checksums that were changed after signing', async (t) => {
   const { path, release } = await mirror(t, NOMAD)
   const sums = path('site', `${nomad}_SHA256SUMS`)
   writeFileSync(
@@ -115,7 +116,7 @@ test('rejects checksums that were changed after signing', async (t) => {
   t.regex(await refusal(t, release), /SHA256SUMS cannot be trusted: it is not what [0-9A-F]{40} signed/)
 })
 
-test('rejects a signature from another key', async (t) => {
+needs('zip')('rejects a signature from another key', async (t) => {
   const { path, release } = await mirror(t, NOMAD)
   await makeKey(path('other.asc'))
   await publish(catalogue, NOMAD, { binaries: path('bin') }, path('others'), await readKey(path('other.asc')))
@@ -124,7 +125,7 @@ test('rejects a signature from another key', async (t) => {
   t.regex(await refusal(t, release), /SHA256SUMS cannot be trusted: it is signed by the key/)
 })
 
-test('keeps the private key owner-only, and serves only the public key', async (t) => {
+needs('zip')('keeps the private key owner-only, and serves only the public key', async (t) => {
   const { path } = await mirror(t, NOMAD)
   t.is(statSync(path('key.asc')).mode & 0o777, 0o600)
   const served = readFileSync(path('site', 'www.hashicorp.com/.well-known/pgp-key.txt'), 'utf8')
@@ -132,7 +133,7 @@ test('keeps the private key owner-only, and serves only the public key', async (
   t.notRegex(served, /PRIVATE/)
 })
 
-test('the server serves only files in its directories', async (t) => {
+needs('zip')('the server serves only files in its directories', async (t) => {
   const { path, url } = await mirror(t, NOMAD)
   mkdirSync(path('site', 'x'), { recursive: true })
   writeFileSync(path('site', 'x', '.hidden'), 'x')

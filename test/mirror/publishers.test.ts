@@ -12,6 +12,7 @@ import { ARCH } from '../../lab/mirror/paths.ts'
 import { publish } from '../../lab/mirror/publish.ts'
 import { publishers } from '../../lab/mirror/publishers.ts'
 import { serve } from '../../lab/mirror/server.ts'
+import { needs } from '../programs/needs.ts'
 
 const catalogue = readCatalogue('versions.yaml')
 const NOMAD = { product: 'nomad', version: '1.6.1' } as const
@@ -37,12 +38,12 @@ const publisher = async (t: ExecutionContext) => {
   return { at, fetch, archive: () => readFileSync(at('site', ARCHIVE)) }
 }
 
-test('downloads an archive from its publisher, byte for byte', async (t) => {
+needs('zip')('downloads an archive from its publisher, byte for byte', async (t) => {
   const { fetch, archive } = await publisher(t)
   t.deepEqual(Buffer.from(await fetch(NOMAD)), archive())
 })
 
-test('rejects an archive that its publisher did not sign', async (t) => {
+needs('zip')('rejects an archive that its publisher did not sign', async (t) => {
   const { at, fetch } = await publisher(t)
   writeFileSync(at('site', ARCHIVE), 'something else')
   await t.throwsAsync(fetch(NOMAD), { message: /does not match its pin/ })
@@ -67,10 +68,10 @@ test('waits a few seconds for an unresponsive publisher, and only once', async (
   t.is(asked, 1)
 })
 
-const asRoot = process.getuid?.() === 0 ? test : test.skip
-if (asRoot !== test) console.warn('skipped: what the cache of the mirror holds, which only root writes')
+const asRoot = process.getuid?.() === 0 ? needs('zip') : test.skip
+if (asRoot === test.skip) console.warn('skipped: what the cache of the mirror holds, which only root writes')
 
-asRoot('what came is signed by the lab, and where nothing came it says why', async (t) => {
+asRoot('what came is signed by the lab, and where nothing came it says why', async (t: ExecutionContext) => {
   const { at, fetch, archive } = await publisher(t)
   await makeKey(at('lab.asc'))
   const key = await readKey(at('lab.asc'))

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -9,9 +8,7 @@ import { packLayer } from '../../lab/mirror/archive.ts'
 import { digestOf, type Image, imageOf } from '../../lab/mirror/image.ts'
 import { imageIn, pull } from '../../lab/mirror/pull.ts'
 import { run } from '../../lab/shell.ts'
-
-const withSkopeo = spawnSync('skopeo', ['--version']).error === undefined ? test : test.skip
-if (withSkopeo !== test) console.warn('skipped: images of other registries, because skopeo is not installed')
+import { needs } from '../programs/needs.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'caravan-pull-'))
 test.after.always(() => rmSync(room, { recursive: true }))
@@ -45,7 +42,7 @@ const layersOf = async ({ blobs }: Image): Promise<unknown> => {
 
 const digests = ({ blobs }: Image): readonly string[] => blobs.map(({ digest }) => digest).sort()
 
-withSkopeo("an image is taken from its vendor's registry, or from a tar, as it is", async (t) => {
+needs('skopeo')("an image is taken from its vendor's registry, or from a tar, as it is", async (t) => {
   const { image, source } = await vendor(t)
   await pull(source, join(room, 'pulled'), t.log)
   const pulled = await imageIn(join(room, 'pulled'), 'crate:6.4.3')

@@ -1,20 +1,17 @@
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import anyTest, { type TestFn } from 'ava'
 import { ConnectError } from '../../core/errors.ts'
 import { shownHostKey } from '../../core/remote/host-keys.ts'
-import { freePort, newKey, noSshd, type Sshd, startSshd } from './sshd.ts'
+import { fileNeeds } from '../programs/needs.ts'
+import { freePort, newKey, type Sshd, startSshd } from './sshd.ts'
 
-const test = anyTest as TestFn
-const it = noSshd === undefined ? test : test.skip
-if (noSshd !== undefined) console.warn(`skipped: tests against a real sshd, because ${noSshd}`)
+const test = fileNeeds('sshd')
 
 const room = mkdtempSync(join(tmpdir(), 'cv-host-keys-'))
 let sshd: Sshd
 let rsa: string
 test.before(async () => {
-  if (noSshd !== undefined) return
   rsa = newKey(join(room, 'rsa'), 'rsa')
   sshd = await startSshd({ config: [`HostKey ${join(room, 'rsa')}`] })
 })
@@ -33,26 +30,26 @@ const knowing = (...lines: readonly string[]): string => {
 }
 const shown = (config: string) => shownHostKey('127.0.0.1', sshd.port, [config])
 
-it('shows an unknown host key as unknown', async (t) => {
+test('shows an unknown host key as unknown', async (t) => {
   const { key, known } = await shown(knowing())
   t.is(`${key.type} ${key.key}`, sshd.hostKey)
   t.false(known)
   t.is(sshd.logins(), 0)
 })
 
-it('records a known host key without a prompt', async (t) => {
+test('records a known host key without a prompt', async (t) => {
   const { key, known } = await shown(knowing(sshd.hostKey))
   t.is(`${key.type} ${key.key}`, sshd.hostKey)
   t.true(known)
 })
 
-it('uses the known host key when it has another type', async (t) => {
+test('uses the known host key when it has another type', async (t) => {
   const { key, known } = await shown(knowing(rsa.split(' ').slice(0, 2).join(' ')))
   t.is(`${key.type} ${key.key}`, rsa.split(' ').slice(0, 2).join(' '))
   t.true(known)
 })
 
-it('rejects a changed host key, whatever was requested', async (t) => {
+test('rejects a changed host key, whatever was requested', async (t) => {
   const other = newKey(join(room, 'other'))
   const error = await t.throwsAsync<ConnectError>(shown(knowing(other)), { instanceOf: ConnectError })
   t.regex(error?.message ?? '', /has changed: the machine was reinstalled/)
@@ -60,7 +57,7 @@ it('rejects a changed host key, whatever was requested', async (t) => {
   t.false(error?.askable)
 })
 
-it('works when the SSH configuration sets a remote command and output options', async (t) => {
+test('works when the SSH configuration sets a remote command and output options', async (t) => {
   const config = knowing(sshd.hostKey)
   const told = ['RemoteCommand echo theirs', 'FingerprintHash md5', 'VisualHostKey yes', 'LogLevel QUIET']
   appendFileSync(config, told.map((line) => `  ${line}\n`).join(''))
@@ -69,7 +66,7 @@ it('works when the SSH configuration sets a remote command and output options', 
   t.true(known)
 })
 
-it('reports a machine that does not answer', async (t) => {
+test('reports a machine that does not answer', async (t) => {
   const error = await t.throwsAsync(shownHostKey('127.0.0.1', await freePort(), [knowing()]))
   t.regex(error?.message ?? '', /^127\.0\.0\.1 refuses connections on port \d+$/)
 })

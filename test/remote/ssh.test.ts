@@ -15,19 +15,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { ExecutionContext } from 'ava'
-import anyTest, { type TestFn } from 'ava'
 import type { SshSettings } from '../../core/declare/host.ts'
 import { AskableError, CaravanError, ConnectError, UnfinishedError } from '../../core/errors.ts'
 import { scanHostKeys } from '../../core/remote/host-keys.ts'
 import { type FleetOptions, sshFleet } from '../../core/remote/ssh.ts'
+import { fileNeeds } from '../programs/needs.ts'
 import { host } from './hosts.ts'
 import { closeMasters } from './masters.ts'
-import { freePort, newKey, noSshd, type Sshd, startSshd } from './sshd.ts'
+import { freePort, newKey, type Sshd, startSshd } from './sshd.ts'
 
-const test = anyTest as TestFn
-const it = noSshd === undefined ? test : test.skip
-const alone = noSshd === undefined ? test.serial : test.skip
-if (noSshd !== undefined) console.warn(`skipped: tests against a real sshd, because ${noSshd}`)
+const test = fileNeeds('sshd')
 
 const room = mkdtempSync(join(tmpdir(), 'cv-'))
 process.env.XDG_CACHE_HOME = join(room, 'cache')
@@ -39,7 +36,7 @@ const start = async (...options: Parameters<typeof startSshd>): Promise<Sshd> =>
 }
 let sshd: Sshd
 test.before(async () => {
-  if (noSshd === undefined) sshd = await start()
+  sshd = await start()
 })
 test.after.always(async () => {
   for (const dir of dirs) closeMasters(dir)
@@ -69,7 +66,7 @@ const fails = async (t: ExecutionContext, work: Promise<unknown>, words: RegExp)
 }
 
 // The only one that changes the environment, so it runs alone.
-alone('without ssh on this computer the message says so', async (t) => {
+test.serial('without ssh on this computer the message says so', async (t) => {
   const path = process.env.PATH
   process.env.PATH = room
   try {
@@ -79,7 +76,7 @@ alone('without ssh on this computer the message says so', async (t) => {
   }
 })
 
-it('sends a script and bytes, and returns the output', async (t) => {
+test('sends a script and bytes, and returns the output', async (t) => {
   const { transport } = reach({ ssh: pinned() })
   const result = await transport.run('echo out; echo err >&2; exit 9 # end')
   t.deepEqual({ ...result, stdout: String(result.stdout) }, { stdout: 'out\n', stderr: 'err\n', code: 9 })
@@ -89,7 +86,7 @@ it('sends a script and bytes, and returns the output', async (t) => {
   t.is(transport.roundTrips(), 3)
 })
 
-it('a second run uses the open connection', async (t) => {
+test('a second run uses the open connection', async (t) => {
   const own = await start()
   const settings = { ssh: { port: own.port, identityFile: own.key, hostKeys: [own.hostKey] }, dir: join(room, 'warm') }
   const first = reach(settings)
@@ -104,7 +101,7 @@ it('a second run uses the open connection', async (t) => {
   t.is(own.logins(), 1)
 })
 
-it('never shares a connection between hosts with different trust settings', async (t) => {
+test('never shares a connection between hosts with different trust settings', async (t) => {
   const dir = mkdtempSync(join(room, 'd'))
   await reach({ ssh: pinned(), dir }).connect()
   await fails(t, reach({ dir }).connect(), /not known yet/)
@@ -113,7 +110,7 @@ it('never shares a connection between hosts with different trust settings', asyn
   await fails(t, reach({ dir: mkdtempSync(join(room, 'd')) }).connect(), /not known yet/)
 })
 
-it('a dead connection is replaced', async (t) => {
+test('a dead connection is replaced', async (t) => {
   const { print, dir } = reach({ ssh: pinned() })
   t.is(await print('echo 1'), '1\n')
   const config = readdirSync(join(dir, 'ssh')).find((name) => name.startsWith('config')) ?? ''
@@ -123,21 +120,21 @@ it('a dead connection is replaced', async (t) => {
   t.is(await reach({ ssh: pinned(), dir }).print('echo 3'), '3\n')
 })
 
-it('rejects an unknown host key, allows a prompt, and records nothing', async (t) => {
+test('rejects an unknown host key, allows a prompt, and records nothing', async (t) => {
   const { connect, dir } = reach()
   const error = await fails(t, connect(), /--accept-new-host-keys/)
   t.true(error instanceof AskableError)
   t.false(readdirSync(dir).includes('known_hosts'))
 })
 
-it('accepts and records a new host key on request', async (t) => {
+test('accepts and records a new host key on request', async (t) => {
   const { connect, dir } = reach({ acceptNewHostKeys: true })
   await connect()
   t.regex(readFileSync(join(dir, 'known_hosts'), 'utf8'), /ssh-ed25519/)
   t.is(await reach({ dir, ssh: { user: sshd.user } }).print('echo'), '\n')
 })
 
-it('a changed host key is refused, whatever is requested', async (t) => {
+test('a changed host key is refused, whatever is requested', async (t) => {
   const dir = mkdtempSync(join(room, 'd'))
   const [type, key] = newKey(join(room, 'changed')).split(' ')
   writeFileSync(join(dir, 'known_hosts'), `[127.0.0.1]:${sshd.port} ${type} ${key}\n`)
@@ -149,7 +146,7 @@ it('a changed host key is refused, whatever is requested', async (t) => {
   t.false((error as ConnectError).askable)
 })
 
-it('a host that shows another type of key than the known one is not new', async (t) => {
+test('a host that shows another type of key than the known one is not new', async (t) => {
   const port = await freePort()
   const old = await start({ port })
   const dir = mkdtempSync(join(room, 'd'))
@@ -162,7 +159,7 @@ it('a host that shows another type of key than the known one is not new', async 
   t.notRegex(readFileSync(join(dir, 'known_hosts'), 'utf8'), /ecdsa/)
 })
 
-it('reports a closed port, a wrong user and an unknown name', async (t) => {
+test('reports a closed port, a wrong user and an unknown name', async (t) => {
   const port = await freePort()
   await fails(t, reach({ ssh: { port } }).connect(), new RegExp(`refuses connections on port ${port}`))
   await fails(t, reach({ ssh: { ...pinned(), user: 'nobody' } }).connect(), /rejects the login of "nobody" with .*key/)
@@ -172,7 +169,7 @@ it('reports a closed port, a wrong user and an unknown name', async (t) => {
   await fails(t, reach({ ssh: { ...pinned(), identityFile: key } }).connect(), /rejects the login/)
 })
 
-it('a failed connection can be tried again', async (t) => {
+test('a failed connection can be tried again', async (t) => {
   const { connect, print, dir } = reach()
   await fails(t, connect(), /not known yet/)
   writeFileSync(join(dir, 'known_hosts'), `[127.0.0.1]:${sshd.port} ${sshd.hostKey}\n`)
@@ -180,7 +177,7 @@ it('a failed connection can be tried again', async (t) => {
   t.is(await print('echo now'), 'now\n')
 })
 
-it('works with a shell that prints a banner', async (t) => {
+test('works with a shell that prints a banner', async (t) => {
   const noise = `printf 'Welcome to \\033[1mbox\\033[0m, no newline'; echo 'more' >&2; eval "$SSH_ORIGINAL_COMMAND"`
   const own = await start({ config: [`ForceCommand ${noise}`] })
   const { transport } = reach({ ssh: { port: own.port, identityFile: own.key, hostKeys: [own.hostKey] } })
@@ -188,13 +185,13 @@ it('works with a shell that prints a banner', async (t) => {
   t.is((await transport.send('cat', Buffer.from('bytes'))).stdout.toString(), 'bytes')
 })
 
-it('reports the output of a shell that runs nothing', async (t) => {
+test('reports the output of a shell that runs nothing', async (t) => {
   const own = await start({ config: [`ForceCommand echo 'git only\u0007'; exit 3`] })
   const settings = { port: own.port, identityFile: own.key, hostKeys: [own.hostKey] }
   await fails(t, reach({ ssh: settings }).connect(), /ran no command \(exit 3\)\ngit only\\x07/)
 })
 
-it('distinguishes a dropped connection from a failed script', async (t) => {
+test('distinguishes a dropped connection from a failed script', async (t) => {
   const { transport } = reach({ ssh: pinned() })
   // Up to the sshd of this session, which is a child of ours.
   const cut = `p=$$; until case $(ps -o comm= -p $p) in sshd*) ;; *) false;; esac; do p=$(ps -o ppid= -p $p | tr -d ' '); done`
@@ -203,7 +200,7 @@ it('distinguishes a dropped connection from a failed script', async (t) => {
   t.is((await transport.run('echo after')).stdout.toString(), 'after\n')
 })
 
-it('timeout, cap and abort end a run but keep the connection', async (t) => {
+test('timeout, cap and abort end a run but keep the connection', async (t) => {
   const { transport } = reach({ ssh: pinned() })
   await fails(t, transport.run('sleep 5', { timeout: 0.3 }), /did not finish within 0.3 s/)
   await fails(t, transport.run('cat /dev/zero', { maxOutput: 5000 }), /more than 5000 bytes/)
@@ -211,7 +208,7 @@ it('timeout, cap and abort end a run but keep the connection', async (t) => {
   t.is((await transport.run('echo on')).stdout.toString(), 'on\n')
 })
 
-it('close ends running scripts', async (t) => {
+test('close ends running scripts', async (t) => {
   const { fleet, transport, connect } = reach({ ssh: pinned() })
   await connect()
   const running = transport.run('sleep 5')
@@ -219,7 +216,7 @@ it('close ends running scripts', async (t) => {
   await t.throwsAsync(running, { instanceOf: ConnectError })
 })
 
-it("supports the user's aliases and jump hosts, and their settings do not interfere", async (t) => {
+test("supports the user's aliases and jump hosts, and their settings do not interfere", async (t) => {
   const home = mkdtempSync(join(room, 'h'))
   const known = `[127.0.0.1]:${sshd.port} ${sshd.hostKey}\n`
   mkdirSync(join(home, 'more'))
@@ -267,7 +264,7 @@ it("supports the user's aliases and jump hosts, and their settings do not interf
   t.true(edited.transport.connectSeconds() > 0)
 })
 
-it('attributes an unknown or changed jump host key to the jump host, not to the target', async (t) => {
+test('attributes an unknown or changed jump host key to the jump host, not to the target', async (t) => {
   const hop = await start()
   const home = mkdtempSync(join(room, 'h'))
   const known = join(home, 'known')
@@ -287,7 +284,7 @@ it('attributes an unknown or changed jump host key to the jump host, not to the 
   t.is(await reachOver('RemoteCommand tmux', 'RequestTTY force').print('echo through'), 'through\n')
 })
 
-it("trusts only the pinned key, whatever the user's configuration trusts", async (t) => {
+test("trusts only the pinned key, whatever the user's configuration trusts", async (t) => {
   const config = join(mkdtempSync(join(room, 'h')), 'config')
   writeFileSync(`${config}.keys`, `node-1 ${sshd.hostKey}\n`)
   const vouching = `IgnoreUnknown KnownHostsCommand\nKnownHostsCommand /bin/cat ${config}.keys\n`
@@ -297,13 +294,13 @@ it("trusts only the pinned key, whatever the user's configuration trusts", async
   await fails(t, reach(other).connect(), /correct hostKeys of node-1/)
 })
 
-it('writes its SSH files with owner-only permissions', async (t) => {
+test('writes its SSH files with owner-only permissions', async (t) => {
   const { dir } = reach({ ssh: pinned() })
   t.is(statSync(join(dir, 'ssh')).mode & 0o777, 0o700)
   for (const name of readdirSync(join(dir, 'ssh'))) t.is(statSync(join(dir, 'ssh', name)).mode & 0o777, 0o600, name)
 })
 
-it('ask prompts only when needed, and fails as before when a prompt cannot help', async (t) => {
+test('ask prompts only when needed, and fails as before when a prompt cannot help', async (t) => {
   const never = () => t.fail() as never
   const person = { handOver: <T>(work: () => Promise<T>) => work(), print: never, askPassword: never }
   await reach({ ssh: pinned(), person }).ask()
@@ -312,7 +309,7 @@ it('ask prompts only when needed, and fails as before when a prompt cannot help'
   t.pass()
 })
 
-it('scans the host key without a login', async (t) => {
+test('scans the host key without a login', async (t) => {
   const own = await start()
   const [key, ...more] = await scanHostKeys('127.0.0.1', own.port)
   t.deepEqual(more, [])
@@ -323,7 +320,7 @@ it('scans the host key without a login', async (t) => {
   await t.throwsAsync(scanHostKeys('127.0.0.1', await freePort()), { instanceOf: ConnectError, message: /refuses/ })
 })
 
-it('connects to a loopback port any number of times', async (t) => {
+test('connects to a loopback port any number of times', async (t) => {
   const server = createServer((socket) => socket.end('hello')).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
@@ -333,19 +330,19 @@ it('connects to a loopback port any number of times', async (t) => {
   t.deepEqual(answers, ['hello', 'hello', 'hello'])
 })
 
-it('reports a port without a listener', async (t) => {
+test('reports a port without a listener', async (t) => {
   const { fleet, one } = reach({ ssh: pinned() })
   const port = await freePort()
   await fails(t, text(fleet.dial(one, port)), /cannot connect to port \d+ on the host/)
 })
 
-it('reports a host that forbids forwarding', async (t) => {
+test('reports a host that forbids forwarding', async (t) => {
   const strict = await start({ config: ['AllowTcpForwarding no'] })
   const { fleet, one } = reach({ ssh: { hostKeys: [strict.hostKey], port: strict.port, identityFile: strict.key } })
   await fails(t, text(fleet.dial(one, 22)), /AllowTcpForwarding must be yes or local/)
 })
 
-it('a large fleet runs scripts through its launcher, and sends uploads without it', async (t) => {
+test('a large fleet runs scripts through its launcher, and sends uploads without it', async (t) => {
   const { one, dir } = reach({ ssh: pinned() })
   const unused = Array.from({ length: 50 }, (_, index) => host(`unused-${index}`, `127.0.1.${index + 1}`))
   const transport = sshFleet([one, ...unused], { dir, acceptNewHostKeys: false, ownConfig: [] }).transport(one)

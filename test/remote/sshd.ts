@@ -1,16 +1,13 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const SSHD = '/usr/sbin/sshd'
-
-/** Why no sshd can be started here; undefined: it can. */
-export const noSshd = existsSync(SSHD) ? undefined : `${SSHD} is not installed`
 
 /** A private sshd on the loopback for one test file: the current user may log in with `key`. */
 export type Sshd = Readonly<{

@@ -1,7 +1,7 @@
-import test from 'ava'
 import { revealed, Secret } from '../../core/secrets/secret.ts'
 import consul from '../../roles/consul/index.ts'
 import nomad from '../../roles/nomad/index.ts'
+import { needs } from '../programs/needs.ts'
 import { againstApi } from './api-server.ts'
 import { byId, declared, facts, host, secretsOf } from './fixtures.ts'
 
@@ -21,7 +21,7 @@ const member = (Name: string, Addr: string, dc: string, Status: unknown) => ({
   ProtocolMin: 1,
 })
 
-test('consul identifies a host as the alive member at its address', async (t) => {
+needs('curl')('consul identifies a host as the alive member at its address', async (t) => {
   const token = secretsOf(consul.secrets).value('consul-dns-token')
   const told = [
     member('old', '10.33.0.2', 'dc0', 4),
@@ -41,7 +41,7 @@ const nomadApi = {
   token: secretsOf(nomad.secrets).value('nomad-management-token'),
 }
 
-test('nomad identifies a server as the alive member at its address, without the region', async (t) => {
+needs('curl')('nomad identifies a server as the alive member at its address, without the region', async (t) => {
   const told = [member('old.global', '10.33.0.2', 'dc0', 'left'), member('alpha.global', '10.33.0.2', 'dc1', 'alive')]
   const { stdout } = await againstApi(t, nomadApi, askOf(nomad, server), {
     '/v1/agent/members': [200, JSON.stringify({ ServerName: 'x', Members: told })],
@@ -49,7 +49,7 @@ test('nomad identifies a server as the alive member at its address, without the 
   t.is(stdout, 'alpha dc1\n')
 })
 
-test('nomad identifies a server whose response has sorted keys, as in 1.11', async (t) => {
+needs('curl')('nomad identifies a server whose response has sorted keys, as in 1.11', async (t) => {
   const sorted = (Name: string, Addr: string, Status: string) => ({
     ...{ Addr, DelegateCur: 4, Name, Port: 4648, ProtocolMin: 1, Status, Tags: { dc: 'dc1', role: 'nomad' } },
   })
@@ -70,7 +70,7 @@ const nodes: readonly string[] = [
   '{"ID":"x","Datacenter":"dc1","Name":"alpha","HostNetworks":{"loopback":{"Name":"loopback"}},"ModifyIndex":16}',
 ]
 for (const [index, node] of nodes.entries())
-  test(`nomad identifies a client by its node name, ${index + 1}`, async (t) => {
+  needs('curl')(`nomad identifies a client by its node name, ${index + 1}`, async (t) => {
     const script = askOf(nomad, client)
     // the id of its node is in a file
     const here = (revealed(script) as string).replace('read -r id </opt/nomad/data/client/client-id', 'id=x')

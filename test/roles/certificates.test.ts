@@ -3,14 +3,15 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, 
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import test, { type ExecutionContext } from 'ava'
+import type { ExecutionContext } from 'ava'
 import type { Cluster } from '../../core/declare/host.ts'
 import { isSecret } from '../../core/secrets/secret.ts'
 import haproxy from '../../roles/haproxy/index.ts'
 import { accountKeyFrom } from '../../roles/haproxy/publish/keys.ts'
+import { needs } from '../programs/needs.ts'
 import { sandbox } from '../resources/law.ts'
 import { declared, facts, hosts, releasesOf, secretsOf, textOf } from './fixtures.ts'
-import { consulProgram, NO_CONSUL, type RealConsul, realConsul } from './real-consul.ts'
+import { type RealConsul, realConsul } from './real-consul.ts'
 
 const MANAGEMENT = 'c0a80000-0000-4000-8000-000000000001'
 const cluster: Cluster = { name: 'caravan', datacenter: 'dc1', network: '10.33.0.0/16', expose: 'private' }
@@ -99,14 +100,8 @@ const challenged = async (t: ExecutionContext, thumb = thumbprint): Promise<{ po
   return { port: (server.address() as AddressInfo).port }
 }
 
-const started = async (t: ExecutionContext): Promise<RealConsul | undefined> => {
-  const program = consulProgram()
-  if (program === undefined) {
-    t.log(NO_CONSUL)
-    t.pass()
-    return undefined
-  }
-  const consul = await realConsul(t, program, MANAGEMENT)
+const started = async (t: ExecutionContext): Promise<RealConsul> => {
+  const consul = await realConsul(t, MANAGEMENT)
   const all = declared(
     haproxy,
     { ...hosts[0], vars: { haproxy: { publish: SHOP } } },
@@ -132,9 +127,13 @@ const revealedIn = (body: Record<string, unknown>): unknown =>
 
 const SHOP = { 'shop.example.com': { service: 'shop' } }
 
-test('for real: one host requests the certificate, all serve it, and a new host reuses it', async (t) => {
+needs(
+  'consul',
+  'age',
+  'curl',
+  'openssl',
+)('for real: one host requests the certificate, all serve it, and a new host reuses it', async (t) => {
   const consul = await started(t)
-  if (consul === undefined) return
   const port = await challenged(t)
   const nodes = [1, 2, 3].map(() => node(t, consul, SHOP, port))
   const ran = await Promise.all(nodes.map(({ call }) => call('run')))
@@ -163,9 +162,13 @@ test('for real: one host requests the certificate, all serve it, and a new host 
   t.regex(String(body), /^age-encryption\.org/)
 })
 
-test('for real: renews a certificate in the last third of its life, and deletes a removed domain', async (t) => {
+needs(
+  'consul',
+  'age',
+  'curl',
+  'openssl',
+)('for real: renews a certificate in the last third of its life, and deletes a removed domain', async (t) => {
   const consul = await started(t)
-  if (consul === undefined) return
   const port = await challenged(t)
   const [one, other] = [node(t, consul, SHOP, port), node(t, consul, SHOP, port)]
   const all = async () => [await one.call('run'), await other.call('run')]
@@ -198,9 +201,13 @@ test('for real: renews a certificate in the last third of its life, and deletes 
   t.is(status, 404)
 })
 
-test('for real: reports why a domain gets no certificate, and continues with other domains', async (t) => {
+needs(
+  'consul',
+  'age',
+  'curl',
+  'openssl',
+)('for real: reports why a domain gets no certificate, and continues with other domains', async (t) => {
   const consul = await started(t)
-  if (consul === undefined) return
   const why = async (own: Node) => {
     const ran = await own.call('run')
     t.is(ran.code, 0, ran.out)
@@ -256,9 +263,13 @@ test('for real: reports why a domain gets no certificate, and continues with oth
   t.deepEqual(both.served(), ['site.example.com.pem'])
 })
 
-test('for real: names a host that is off but still in DNS, and retries once its record is gone', async (t) => {
+needs(
+  'consul',
+  'age',
+  'curl',
+  'openssl',
+)('for real: names a host that is off but still in DNS, and retries once its record is gone', async (t) => {
   const consul = await started(t)
-  if (consul === undefined) return
   const { root, call, asked, served } = node(t, consul, SHOP, await challenged(t))
   const inDns = (addresses: string) =>
     writeFileSync(join(root, 'bin/getent'), `#!/bin/sh\nprintf '%s\\n' ${addresses}\n`)
@@ -277,7 +288,7 @@ test('for real: names a host that is off but still in DNS, and retries once its 
   t.deepEqual(served(), ['shop.example.com.pem'])
 })
 
-test("adds the DNS challenge to the domain's Hetzner zone, and removes it again", async (t) => {
+needs('curl')("adds the DNS challenge to the domain's Hetzner zone, and removes it again", async (t) => {
   const asked: string[] = []
   const server = createServer(async (request, response) => {
     const body = (await request.toArray()).join('')

@@ -6,6 +6,7 @@ import { Secret } from '../../core/secrets/secret.ts'
 import { consulCluster } from '../../roles/consul/cluster.ts'
 import { consulHealth } from '../../roles/consul/health.ts'
 import consul from '../../roles/consul/index.ts'
+import { needs } from '../programs/needs.ts'
 import { type Answers, againstApi } from './api-server.ts'
 import { host, secretsOf } from './fixtures.ts'
 
@@ -89,7 +90,7 @@ const handOvers: [title: string, answers: Answers, code: number, stderr: string]
   ['nobody takes it', { [TRANSFER]: [500, 'cannot find peer'] }, 1, 'answers 500: cannot find peer'],
 ]
 for (const [title, answers, code, stderr] of handOvers) {
-  test(`transfers leadership: ${title}`, async (t) => {
+  needs('curl')(`transfers leadership: ${title}`, async (t) => {
     const secrets = secretsOf(consul.secrets)
     const token = secrets.value('consul-management-token')
     const api = { url: 'http://127.0.0.1:8500', header: 'x-consul-token', token }

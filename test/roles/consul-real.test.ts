@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import test, { type ExecutionContext } from 'ava'
+import type { ExecutionContext } from 'ava'
 import type { Resource } from '../../core/declare/resource.ts'
 import { issue } from '../../core/resources/certificate/issue.ts'
 import { isPlainObject } from '../../core/secrets/secret.ts'
@@ -13,12 +13,14 @@ import acl from '../../roles/consul/acl.ts'
 import tokens, { agentTokens } from '../../roles/consul/tokens.ts'
 import nomadAcl from '../../roles/nomad/acl.ts'
 import inConsul from '../../roles/nomad/consul.ts'
+import { fileNeeds } from '../programs/needs.ts'
 import { differences, law, sandbox } from '../resources/law.ts'
 import { fragment } from '../resources/sh.ts'
 import { byId, declared, facts, host, releasesOf, secretsOf, textOf } from './fixtures.ts'
-import { consulProgram, NO_CONSUL, type RealConsul, realConsul } from './real-consul.ts'
+import { type RealConsul, realConsul } from './real-consul.ts'
 
-const program = consulProgram()
+const test = fileNeeds('consul', 'curl')
+
 const hosts = [host('node-1', '10.33.0.2', 0), host('node-4', '10.33.0.5', 3, [])] as const
 const secrets = secretsOf({ ...acl.secrets, ...nomadAcl.secrets })
 const of = (name: string): string => secrets.value(name).reveal()
@@ -57,17 +59,13 @@ const eventually = async (t: ExecutionContext, work: () => Promise<boolean>): Pr
   t.fail(`it did not come true; the last error was: ${last}`)
 }
 
-const start = async (t: ExecutionContext): Promise<RealConsul | undefined> => {
+const start = (t: ExecutionContext): Promise<RealConsul> => {
   t.timeout(300_000)
-  if (program !== undefined) return realConsul(t, program, of('consul-management-token'))
-  t.log(NO_CONSUL)
-  t.pass()
-  return undefined
+  return realConsul(t, of('consul-management-token'))
 }
 
 test('limits each agent to its own node, and migrates a cluster with a shared token', async (t) => {
   const consul = await start(t)
-  if (consul === undefined) return
   const urls = { 'http://127.0.0.1:8500': consul.url }
   const management = of('consul-management-token')
   const SHARED = 'ca7a7a00-0000-4000-8000-000000000001'
@@ -111,7 +109,6 @@ test('limits each agent to its own node, and migrates a cluster with a shared to
 
 test("Nomad's clients can register services, but not as nomad or consul, and cannot create tokens", async (t) => {
   const consul = await start(t)
-  if (consul === undefined) return
   const urls = { 'http://127.0.0.1:8500': consul.url }
   const clients = declared(nomadAcl, hosts[0], facts.debian12, {}, { ...given, releases: releasesOf('1.6.2') })
   await converge(t, at([...declared(inConsul, hosts[0], facts.debian12, {}, given), ...clients.slice(2, 4)], urls))
@@ -154,7 +151,6 @@ const identity = (key: KeyObject, claims: object): string => {
 
 test("a workload's identity gets a Consul token: a service may register itself, a task may read", async (t) => {
   const consul = await start(t)
-  if (consul === undefined) return
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
   // as of a Nomad that began before 1.7, until its keys are rotated
   const old = {

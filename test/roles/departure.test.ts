@@ -15,6 +15,7 @@ import {
   withoutNomad,
 } from '../../roles/nomad/departure.ts'
 import nomad from '../../roles/nomad/index.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
@@ -113,7 +114,7 @@ for (const [role, path, status, keys] of [
   [failedInNomad, 'nomad', { alive: 'alive', failed: 'failed' }, 'unsorted'],
   [failedInNomad, 'nomad', { alive: 'alive', failed: 'failed' }, 'sorted'],
 ] as const)
-  test(`${path} waits until a stopped host counts as failed, in a response with ${keys} keys`, async (t) => {
+  needs('curl')(`${path} waits until a stopped host counts as failed, in a response with ${keys} keys`, async (t) => {
     const [first] = on(role(gone))
     const port = path === 'consul' ? 8500 : 4646
     const scheme = path === 'consul' ? 'http' : 'https'

@@ -10,6 +10,7 @@ import {
   haproxyConfigType,
 } from '../../roles/haproxy/resource/haproxy-config.ts'
 import type { HaproxyConfigHave } from '../../roles/haproxy/resource/observe.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce, differences, HOSTILE, law, lawOfUnknown, me, observe, sandbox } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { fragment, sh } from '../resources/sh.ts'
@@ -366,12 +367,7 @@ for (const [title, content, message] of [
     await t.throwsAsync(differences(declared(directory)), { instanceOf: ProbeError, message })
   })
 
-test('the plan refuses a file with which HAProxy would not start', async (t) => {
-  if (!existsSync('/usr/sbin/haproxy')) {
-    t.log('skipped: no HAProxy here')
-    t.pass()
-    return
-  }
+needs('haproxy')('the plan refuses a file with which HAProxy would not start', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'haproxy.cfg')
   const validate = '/usr/sbin/haproxy -c -f "$1"'

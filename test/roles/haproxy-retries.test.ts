@@ -6,18 +6,16 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import test from 'ava'
 import haproxy from '../../roles/haproxy/index.ts'
 import { parseConfig } from '../../roles/haproxy/resource/text.ts'
+import { fileNeeds } from '../programs/needs.ts'
 import { declared, facts, hosts, releasesOf, secretsOf, textOf } from './fixtures.ts'
+
+const test = fileNeeds('haproxy', 'curl')
 
 const HAPROXY = '/usr/sbin/haproxy'
 
 test('for real: retries a failed SELECT, but never a statement that may write', async (t) => {
-  if (!existsSync(HAPROXY)) {
-    t.log(`skipped: ${HAPROXY} is not installed`)
-    return t.pass()
-  }
   const asked = new Map<string, number>()
   const server = createServer(async (request, response) => {
     const body = (await request.toArray()).join('')

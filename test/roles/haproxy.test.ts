@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer as createHttp } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -18,6 +18,7 @@ import { haproxyConfig } from '../../roles/haproxy/resource/haproxy-config.ts'
 import { baseBefore, mergeConfigs } from '../../roles/haproxy/resource/merge.ts'
 import { parseConfig, renderConfig } from '../../roles/haproxy/resource/text.ts'
 import { haproxyOn } from '../../roles/haproxy/series.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce, me, sandbox } from '../resources/law.ts'
 import { patient, sh } from '../resources/sh.ts'
 import {
@@ -186,7 +187,7 @@ test('haproxy reports an ID of its loaded configuration, which differs after eac
   t.is(revision({}, hosts[1]), revision({}, hosts[0]), 'plans of hosts that differ by their address are shown together')
 })
 
-test('checks that haproxy runs the file, including foreign parts, and names what is missing', async (t) => {
+needs('curl')('checks that haproxy runs the file, including foreign parts, and names what is missing', async (t) => {
   const port = await new Promise<number>((resolve) => {
     const server = createHttp((_, response) => response.end(loaded)).listen(0, '127.0.0.1', () =>
       resolve((server.address() as AddressInfo).port),
@@ -210,44 +211,47 @@ test('checks that haproxy runs the file, including foreign parts, and names what
   t.regex((await said(text)).answer, /^HAProxy runs with another configuration/)
 })
 
-test('haproxy works beside an existing `listen stats`, and adopts its sections under old names', async (t) => {
-  const directory = sandbox(t)
-  const path = join(directory, 'haproxy.cfg')
-  const text = configOf(on())
-  const former = text.replaceAll('caravan_stats', 'stats').replaceAll('caravan_revision', 'revision')
-  const { own, formerly } = byId(on(), '/etc/haproxy/haproxy.cfg').want
-  const config = (content: string) =>
-    haproxyConfig(path, {
-      ...me,
-      content,
-      own,
-      formerly,
-      state: join(directory, 'state'),
-      validate: '/usr/sbin/haproxy -c -f "$1"',
-    })
-  const written = async (content: string) => {
-    const ran = await applyOnce(config(content))
-    t.is(ran.code, 0, `${ran.stdout}${ran.stderr}`)
-    return [...parseConfig(readFileSync(path, 'utf8')).keys()]
-  }
-  const theirs =
-    'global\n  daemon\ndefaults\n  mode http\n  timeout connect 5s\n  timeout client 5s\n  timeout server 5s\n'
-  writeFileSync(path, `${theirs}\nlisten stats\n  bind *:7000\n  mode http\n  stats enable\n  stats uri /\n`)
-  t.true((await written(text)).includes('listen stats'))
+needs('haproxy')(
+  'haproxy works beside an existing `listen stats`, and adopts its sections under old names',
+  async (t) => {
+    const directory = sandbox(t)
+    const path = join(directory, 'haproxy.cfg')
+    const text = configOf(on())
+    const former = text.replaceAll('caravan_stats', 'stats').replaceAll('caravan_revision', 'revision')
+    const { own, formerly } = byId(on(), '/etc/haproxy/haproxy.cfg').want
+    const config = (content: string) =>
+      haproxyConfig(path, {
+        ...me,
+        content,
+        own,
+        formerly,
+        state: join(directory, 'state'),
+        validate: '/usr/sbin/haproxy -c -f "$1"',
+      })
+    const written = async (content: string) => {
+      const ran = await applyOnce(config(content))
+      t.is(ran.code, 0, `${ran.stdout}${ran.stderr}`)
+      return [...parseConfig(readFileSync(path, 'utf8')).keys()]
+    }
+    const theirs =
+      'global\n  daemon\ndefaults\n  mode http\n  timeout connect 5s\n  timeout client 5s\n  timeout server 5s\n'
+    writeFileSync(path, `${theirs}\nlisten stats\n  bind *:7000\n  mode http\n  stats enable\n  stats uri /\n`)
+    t.true((await written(text)).includes('listen stats'))
 
-  rmSync(path)
-  rmSync(join(directory, 'state'), { recursive: true })
-  await written(former)
-  const names = await written(text)
-  t.deepEqual(
-    names.filter((name) => /stats|revision/.test(name)),
-    ['frontend caravan_stats', 'backend caravan_revision'],
-  )
-  t.regex(
-    configOf(on({ extra: 'frontend stats\n  stats admin if TRUE\n' })),
-    /frontend caravan_stats\n {2}stats admin if TRUE/,
-  )
-})
+    rmSync(path)
+    rmSync(join(directory, 'state'), { recursive: true })
+    await written(former)
+    const names = await written(text)
+    t.deepEqual(
+      names.filter((name) => /stats|revision/.test(name)),
+      ['frontend caravan_stats', 'backend caravan_revision'],
+    )
+    t.regex(
+      configOf(on({ extra: 'frontend stats\n  stats admin if TRUE\n' })),
+      /frontend caravan_stats\n {2}stats admin if TRUE/,
+    )
+  },
+)
 
 test('haproxy adds inventory lines to the existing section', (t) => {
   const config = parseConfig(
@@ -305,16 +309,8 @@ test('configures the Data Plane API for its version', (t) => {
 const HAPROXY = '/usr/sbin/haproxy'
 const run = promisify(execFile)
 
-/** As `haproxy -c` says it; undefined, and said so, where there is none. */
-const judged = async (
-  t: { log: (text: string) => void; pass: () => void },
-  text: string,
-): Promise<string | undefined> => {
-  if (!existsSync(HAPROXY)) {
-    t.log(`skipped: ${HAPROXY} is not installed`)
-    t.pass()
-    return undefined
-  }
+/** The output of `haproxy -c`. */
+const judged = async (text: string): Promise<string> => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-haproxy-'))
   writeFileSync(join(directory, 'haproxy.cfg'), text)
   try {
@@ -335,12 +331,12 @@ const VARIANTS: readonly (readonly [string, Record<string, unknown>, More])[] = 
   ['with lists', { httpBind: ['*:80', '[::1]:81', '10.33.0.2:82 accept-proxy'], retries: 0, slots: 200 }, given()],
 ]
 for (const [title, vars, more] of VARIANTS)
-  test(`HAProxy accepts the configuration, as declared and as written: ${title}`, async (t) => {
+  needs('haproxy')(`HAProxy accepts the configuration, as declared and as written: ${title}`, async (t) => {
     const text = configOf(on(vars, more))
     for (const form of [text, renderConfig(parseConfig(text))]) {
-      const said = await judged(t, form)
-      if (said !== undefined) t.regex(said, /Configuration file is valid/)
-      if (said !== undefined) t.notRegex(said, /WARNING|ALERT/, said)
+      const said = await judged(form)
+      t.regex(said, /Configuration file is valid/)
+      t.notRegex(said, /WARNING|ALERT/, said)
     }
   })
 
@@ -371,7 +367,7 @@ backend shop
 	server one 10.0.0.1:80 check
 `
 
-test("HAProxy accepts existing sections beside the role's, with their earlier defaults", async (t) => {
+needs('haproxy')("HAProxy accepts existing sections beside the role's, with their earlier defaults", async (t) => {
   const text = configOf(on())
   const [ours, theirs] = [parseConfig(text), parseConfig(BEFORE)]
   const merged = mergeConfigs(baseBefore(ours, theirs), ours, theirs)
@@ -379,13 +375,13 @@ test("HAProxy accepts existing sections beside the role's, with their earlier de
   t.is(merged.get('frontend shop')?.head, 'frontend shop from unnamed_defaults_1')
   t.true(merged.get('global')?.lines.includes('stats timeout 30s'))
   t.deepEqual(merged.get('frontend to_crate_http'), ours.get('frontend to_crate_http'))
-  const said = await judged(t, renderConfig(merged))
-  if (said !== undefined) t.regex(said, /Configuration file is valid/)
+  const said = await judged(renderConfig(merged))
+  t.regex(said, /Configuration file is valid/)
 })
 
-test('HAProxy rejects an invalid configuration', async (t) => {
-  const said = await judged(t, configOf(on({ extra: 'backend crate_http\n  nonsense 5\n' })))
-  if (said !== undefined) t.regex(said, /unknown keyword 'nonsense' in 'backend' section|has the same name/)
+needs('haproxy')('HAProxy rejects an invalid configuration', async (t) => {
+  const said = await judged(configOf(on({ extra: 'backend crate_http\n  nonsense 5\n' })))
+  t.regex(said, /unknown keyword 'nonsense' in 'backend' section|has the same name/)
 })
 
 const VITALS = { skew: 0, timeSynchronised: true }
@@ -502,7 +498,7 @@ test('checks the PostgreSQL handshake, and fails on other protocols', async (t) 
   t.deepEqual(requests, ['0000000804d2162f'])
 })
 
-test('checks that HTTP requires a password when CrateDB does, without sending one', async (t) => {
+needs('curl')('checks that HTTP requires a password when CrateDB does, without sending one', async (t) => {
   let status = 401
   const server = createHttp(({ headers }, response) => {
     t.is(headers.authorization, undefined)
@@ -527,7 +523,7 @@ test('checks that HTTP requires a password when CrateDB does, without sending on
   }
 })
 
-test('checks the Data Plane API of either major version with its password', async (t) => {
+needs('curl')('checks the Data Plane API of either major version with its password', async (t) => {
   let known = '/v3/info'
   const server = createHttp(({ url, headers }, response) => {
     const right = headers.authorization === `Basic ${Buffer.from('admin:password-number-1').toString('base64')}`

@@ -2,6 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import type { ServerHealth } from '../../core/declare/cluster.ts'
 import { nomadCluster } from '../../roles/nomad/cluster.ts'
 import nomad from '../../roles/nomad/index.ts'
+import { needs } from '../programs/needs.ts'
 import { type Answers, againstApi } from './api-server.ts'
 import { host, secretsOf } from './fixtures.ts'
 
@@ -64,7 +65,7 @@ const RAFT = '/v1/operator/raft/configuration'
 
 const MEMBERS = '/v1/agent/members'
 
-test('queries a server for its leader, then the voters, then the members', async (t) => {
+needs('curl')('queries a server for its leader, then the voters, then the members', async (t) => {
   const members = [
     ['node-1.global', '10.33.0.2', 'alive'],
     ['old.global', '10.33.0.2', 'failed'],
@@ -89,7 +90,7 @@ test('queries a server for its leader, then the voters, then the members', async
   })
 })
 
-test('queries the peers when the token is refused before the ACL bootstrap', async (t) => {
+needs('curl')('queries the peers when the token is refused before the ACL bootstrap', async (t) => {
   const peers = '["10.33.0.2:4647"]'
   const { stdout } = await observe(t, {
     [LEADER]: [200, '"10.33.0.2:4647"'],
@@ -99,7 +100,7 @@ test('queries the peers when the token is refused before the ACL bootstrap', asy
   t.like(nomadCluster.parse(stdout, own), { healthy: true, leader: true, voter: true })
 })
 
-test('sends no more queries to a server without a leader, because they would block', async (t) => {
+needs('curl')('sends no more queries to a server without a leader, because they would block', async (t) => {
   const { stdout, asked } = await observe(t, { [LEADER]: [200, '""'] })
   t.like(nomadCluster.parse(stdout, own), out)
   t.is(asked.length, 1)
@@ -123,7 +124,7 @@ const handOvers: [title: string, answers: Answers, code: number, last: string][]
   ['an older Nomad', {}, 0, `${TRANSFER}10.33.0.3:4647`],
 ]
 for (const [title, answers, code, last] of handOvers) {
-  test(`transfers leadership to another server: ${title}`, async (t) => {
+  needs('curl')(`transfers leadership to another server: ${title}`, async (t) => {
     const peers = '["10.33.0.2:4647","10.33.0.3:4647","10.33.0.4:4647"]'
     const came = await againstApi(t, api, nomadCluster.handOver?.(own, secrets), {
       '/v1/status/peers': [200, peers],
@@ -135,36 +136,42 @@ for (const [title, answers, code, last] of handOvers) {
   })
 }
 
-test('lists the jobs whose templates read Consul without an identity, before an upgrade to 1.10 or newer', async (t) => {
-  const listed = (from: string, to: string) => nomadCluster.incompatible?.list(secrets, from, to)
-  t.is(listed('1.6.3', '1.7.7'), undefined)
-  t.is(listed('1.10.5', '1.11.3'), undefined)
-  // as Nomad 1.9.7 answers
-  const summary = (id: string, namespace = 'default') =>
-    `{"CreateIndex":1,"ID":"${id}","JobSummary":{"JobID":"${id}","ModifyIndex":2,"Namespace":"${namespace}"},"Name":"x"}`
-  const job = (text: string, more = '"Stop":false') => {
-    const template = { ChangeMode: 'restart', EmbeddedTmpl: text, Envvars: false }
-    return `{"TaskGroups":[{"Tasks":[{"Templates":[${JSON.stringify(template)}]}]}],${more}}`
-  }
-  const jobs: Readonly<Record<string, string>> = {
-    key: job('a = {{ key "apps/web" }}'),
-    service: job('{{- range $one := service "db" }}{{ .Address }}{{ end }}'),
-    piped: job('{{ "apps/web" | keyOrDefault "x" }}'),
-    'a/b': job('{{with key "x"}}{{.}}{{end}}'),
-    plain: job('key = "service" {{ env "service" }} {{ .key }} {{ $key }}'),
-    nomads: job('{{ range nomadService "db" }}{{ end }}{{ with nomadVar "x" }}{{ .service }}{{ end }}'),
-    identity: job('{{ key "x" }}', '"Identities":[{"Name":"consul_default"}]'),
-    stopped: job('{{ key "x" }}', '"Stop":true'),
-    'key/periodic-1': job('{{ key "x" }}'),
-  }
-  const answers: Record<string, [number, string]> = {
-    '/v1/jobs?namespace=*': [200, `[${[...Object.keys(jobs).map((id) => summary(id)), summary('key', 'web')].join()}]`],
-    '/v1/job/key?namespace=web': [200, job('{{ key "x" }}')],
-  }
-  for (const [id, text] of Object.entries(jobs))
-    answers[`/v1/job/${encodeURIComponent(id)}?namespace=default`] = [200, text]
-  const { code, stdout, stderr } = await againstApi(t, api, listed('1.9.7', '1.11.3'), answers)
-  t.deepEqual([code, stderr], [0, ''])
-  t.deepEqual(stdout.trim().split('\n'), ['key', 'service', 'piped', 'a/b', 'key in web'])
-  t.is((await againstApi(t, api, listed('1.9.7', '2.0.7'), {})).code, 1)
-})
+needs('curl')(
+  'lists the jobs whose templates read Consul without an identity, before an upgrade to 1.10 or newer',
+  async (t) => {
+    const listed = (from: string, to: string) => nomadCluster.incompatible?.list(secrets, from, to)
+    t.is(listed('1.6.3', '1.7.7'), undefined)
+    t.is(listed('1.10.5', '1.11.3'), undefined)
+    // as Nomad 1.9.7 answers
+    const summary = (id: string, namespace = 'default') =>
+      `{"CreateIndex":1,"ID":"${id}","JobSummary":{"JobID":"${id}","ModifyIndex":2,"Namespace":"${namespace}"},"Name":"x"}`
+    const job = (text: string, more = '"Stop":false') => {
+      const template = { ChangeMode: 'restart', EmbeddedTmpl: text, Envvars: false }
+      return `{"TaskGroups":[{"Tasks":[{"Templates":[${JSON.stringify(template)}]}]}],${more}}`
+    }
+    const jobs: Readonly<Record<string, string>> = {
+      key: job('a = {{ key "apps/web" }}'),
+      service: job('{{- range $one := service "db" }}{{ .Address }}{{ end }}'),
+      piped: job('{{ "apps/web" | keyOrDefault "x" }}'),
+      'a/b': job('{{with key "x"}}{{.}}{{end}}'),
+      plain: job('key = "service" {{ env "service" }} {{ .key }} {{ $key }}'),
+      nomads: job('{{ range nomadService "db" }}{{ end }}{{ with nomadVar "x" }}{{ .service }}{{ end }}'),
+      identity: job('{{ key "x" }}', '"Identities":[{"Name":"consul_default"}]'),
+      stopped: job('{{ key "x" }}', '"Stop":true'),
+      'key/periodic-1': job('{{ key "x" }}'),
+    }
+    const answers: Record<string, [number, string]> = {
+      '/v1/jobs?namespace=*': [
+        200,
+        `[${[...Object.keys(jobs).map((id) => summary(id)), summary('key', 'web')].join()}]`,
+      ],
+      '/v1/job/key?namespace=web': [200, job('{{ key "x" }}')],
+    }
+    for (const [id, text] of Object.entries(jobs))
+      answers[`/v1/job/${encodeURIComponent(id)}?namespace=default`] = [200, text]
+    const { code, stdout, stderr } = await againstApi(t, api, listed('1.9.7', '1.11.3'), answers)
+    t.deepEqual([code, stderr], [0, ''])
+    t.deepEqual(stdout.trim().split('\n'), ['key', 'service', 'piped', 'a/b', 'key in web'])
+    t.is((await againstApi(t, api, listed('1.9.7', '2.0.7'), {})).code, 1)
+  },
+)

@@ -8,6 +8,7 @@ import { Secret } from '../../core/secrets/secret.ts'
 import acl from '../../roles/nomad/acl.ts'
 import inConsul, { rulesFor } from '../../roles/nomad/consul.ts'
 import nomad from '../../roles/nomad/index.ts'
+import { needs } from '../programs/needs.ts'
 import { sandbox } from '../resources/law.ts'
 import { againstApi } from './api-server.ts'
 import { byId, declared, facts, found, host, type More, names, releasesOf, secretsOf, textOf } from './fixtures.ts'
@@ -475,7 +476,7 @@ const nodes: [title: string, node: object, status: number, said: string][] = [
   ['down', { Drivers: { docker: driver(true) }, LastDrain: { Status: 'complete' }, Status: 'down' }, 1, 'not ready'],
 ]
 for (const [title, node, status, said] of nodes) {
-  test(`a node queries its own state with its own secret: ${title}`, async (t) => {
+  needs('curl')(`a node queries its own state with its own secret: ${title}`, async (t) => {
     const directory = sandbox(t)
     writeFileSync(join(directory, 'client-id'), 'id-of-the-node')
     writeFileSync(join(directory, 'secret-id'), 'own-secret')

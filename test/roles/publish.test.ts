@@ -16,6 +16,7 @@ import haproxy from '../../roles/haproxy/index.ts'
 import { publishHealth } from '../../roles/haproxy/publish/health.ts'
 import { parseConfig, renderConfig } from '../../roles/haproxy/resource/text.ts'
 import { HaproxyVars } from '../../roles/haproxy/vars.ts'
+import { needs } from '../programs/needs.ts'
 import { byId, declared, facts, found, hosts, names, releasesOf, secretsOf, textOf } from './fixtures.ts'
 
 const run = promisify(execFile)
@@ -219,9 +220,11 @@ const serving = async (t: ExecutionContext, publish: Record<string, unknown>) =>
   }
 }
 
-const installed = existsSync(HAPROXY) ? test : test.skip
-
-installed('for real: published sites are served as the inventory says', async (t) => {
+needs(
+  'haproxy',
+  'openssl',
+  'curl',
+)('for real: published sites are served as the inventory says', async (t) => {
   const get = await serving(t, {
     'shop.example.com': { service: 'shop' },
     'shop.example.com/admin': { service: 'shop', login: true },
@@ -288,7 +291,7 @@ const withOwn = (text: string, publish: Record<string, unknown>) => {
   return declared(haproxy, hosts[0], facts.debian12, { publish }, given)
 }
 
-test('finds user-supplied certificates by name, each with its key', async (t) => {
+needs('openssl')('finds user-supplied certificates by name, each with its key', async (t) => {
   const [shop, all] = [await signed('shop.example.com'), await signed('*.example.net')]
   const text = [shop.certificate, all.key, all.certificate, shop.key].join('')
   const resources = withOwn(text, {
@@ -305,7 +308,7 @@ test('finds user-supplied certificates by name, each with its key', async (t) =>
   t.true(names(reloadOn).includes('file /etc/haproxy/caravan-certificates/served/shop.example.com.pem'))
 })
 
-test('rejects unusable user-supplied certificates before any host is changed', async (t) => {
+needs('openssl')('rejects unusable user-supplied certificates before any host is changed', async (t) => {
   const [shop, other] = [await signed('shop.example.com'), await signed('other.example.com')]
   const publish = { 'shop.example.com': { service: 'shop', certificate: 'own' } }
   const said = (text: string) => t.throws(() => withOwn(text, publish))?.message ?? ''

@@ -1,11 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ExecutionContext } from 'ava'
-import { binariesOf } from '../../lab/mirror/paths.ts'
-import { PROGRAMS } from '../../lab/mirror/programs.ts'
+import { locate } from '../programs/known.ts'
 import { freePort } from '../remote/sshd.ts'
 import { sandbox } from '../resources/law.ts'
 
@@ -22,17 +21,9 @@ export type RealConsul = Readonly<{
   restart: () => Promise<void>
 }>
 
-/** The program of the lab's mirror; undefined where this computer has not built it. */
-export const consulProgram = (): string | undefined => {
-  const program = PROGRAMS.find(({ product, use }) => product === 'consul' && use === 'lab')
-  const path = program && join(binariesOf(program), 'consul')
-  return path !== undefined && existsSync(path) ? path : undefined
-}
-
-/** What is told of a test that cannot be made here. */
-export const NO_CONSUL = 'skipped: the real Consul is not here; `npx zx playbooks/lab.mjs up` builds it'
-
-export const realConsul = async (t: ExecutionContext, program: string, management: string): Promise<RealConsul> => {
+/** The test must declare `consul`. */
+export const realConsul = async (t: ExecutionContext, management: string): Promise<RealConsul> => {
+  const program = locate('consul') ?? 'consul'
   const directory = sandbox(t)
   const config = join(directory, 'config')
   mkdirSync(config)

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { inspect } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
+import { needs } from '../programs/needs.ts'
 import fc from '../property.ts'
 import { hostile, rendered, TRIES } from './hostile.ts'
 import { readCorefile, readHaproxy, readHcl, readUnit } from './readers.ts'
@@ -51,11 +52,7 @@ test('escapes for sh, checked with a real shell', (t) => {
   t.deepEqual(spawnSync('sh', { input, maxBuffer: 1e9 }).stdout.toString().split('\0'), [...values, ''])
 })
 
-test("escapes for hcl, checked with terraform's parser", (t) => {
-  if (spawnSync('terraform', ['version']).status !== 0) {
-    t.log('skipped: no terraform here')
-    return t.pass()
-  }
+needs('terraform')("escapes for hcl, checked with terraform's parser", (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-hcl-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   const values = fc.sample(hostile, numRuns).filter((value) => value === value.normalize('NFC'))

@@ -13,6 +13,7 @@ import type { SecretKind } from '../../core/secrets/kinds.ts'
 import { makeSecret, unfit } from '../../core/secrets/kinds.ts'
 import { openSecrets, type SecretsInput } from '../../core/secrets/open.ts'
 import { writeStore } from '../../core/secrets/store.ts'
+import { needs } from '../programs/needs.ts'
 import './quick-passphrase.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'caravan-life-'))
@@ -215,7 +216,7 @@ test('generates a valid secret of each kind', async (t) => {
     for (const bad of ['', 'x', 1, null, {}]) t.truthy(unfit(kind, bad))
 })
 
-test('openssl accepts a CA and the certificates that it signs', async (t) => {
+needs('openssl')('openssl accepts a CA and the certificates that it signs', async (t) => {
   const dir = mkdtempSync(join(room, 'ssl'))
   const made = await makeAuthority('Caravan test CA')
   // as `consul tls ca create` writes it

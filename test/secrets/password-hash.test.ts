@@ -3,10 +3,11 @@ import test from 'ava'
 import { makeSecret, unfit } from '../../core/secrets/kinds.ts'
 import { passwordHash } from '../../core/secrets/password-hash.ts'
 import { Secret } from '../../core/secrets/secret.ts'
+import { needs } from '../programs/needs.ts'
 
 const salt = async () => Secret.of('s', String(await makeSecret('s', 'salt')))
 
-test('produces the same hash as openssl for the same salt, every time', async (t) => {
+needs('openssl')('produces the same hash as openssl for the same salt, every time', async (t) => {
   for (const password of ['abcdefghijkl', 'Hello world!', 'x'.repeat(200), 'A1b2C3d4E5f6G7h8J9k0L1m2N3p4Q5r6']) {
     const own = await salt()
     const hash = passwordHash(Secret.of('p', password), own).reveal()

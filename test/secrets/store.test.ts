@@ -7,6 +7,7 @@ import test from 'ava'
 import { CaravanError } from '../../core/errors.ts'
 import { identityPath, makeIdentity, readIdentities, recipientsOf } from '../../core/secrets/identity.ts'
 import { type FileKey, keyKindOf, readEncrypted, type Store, unlock, writeStore } from '../../core/secrets/store.ts'
+import { needs } from '../programs/needs.ts'
 import fc from '../property.ts'
 import './quick-passphrase.ts'
 
@@ -25,15 +26,6 @@ test.before(async () => {
   others = await recipientsOf([await generateIdentity()])
 })
 const age = (...args: readonly string[]) => execFileSync('age', args, { encoding: 'utf8' })
-const withAge = (() => {
-  try {
-    return age('--version') !== ''
-  } catch {
-    return false
-  }
-})()
-if (!withAge) console.warn('skipped: what the program age makes of our files, because it is not installed')
-const byAge = withAge ? test : test.skip
 
 test('reads back any values that it wrote', async (t) => {
   const path = fresh('secrets.age')
@@ -134,7 +126,7 @@ test('rejects an identity that is invalid or readable by other users', async (t)
   }
 })
 
-byAge('the program age opens what we wrote, and we open what it wrote', async (t) => {
+needs('age')('the program age opens what we wrote, and we open what it wrote', async (t) => {
   const [path, identity] = [fresh('secrets.age'), fresh('id')]
   const recipient = await makeIdentity(identity)
   const lock: FileKey = { kind: 'identities', identities: (await readIdentities(identity)) ?? [] }

@@ -1,10 +1,10 @@
 import { fileURLToPath } from 'node:url'
-import test from 'ava'
-import { type Answer, CTRL_C, noTerminal, onTerminal } from './pty.ts'
+import { fileNeeds } from '../programs/needs.ts'
+import { type Answer, CTRL_C, onTerminal } from './pty.ts'
+
+const test = fileNeeds('script')
 
 const replay = fileURLToPath(new URL('replay.ts', import.meta.url))
-const it = noTerminal === undefined ? test : test.skip
-if (noTerminal !== undefined) console.warn(`skipped: tests on a terminal, because ${noTerminal}`)
 
 /** Runs the replay and answers once a text appears. */
 const watch = (args: string, answer: Answer, env = {}) =>
@@ -13,7 +13,7 @@ const watch = (args: string, answer: Answer, env = {}) =>
 const QUESTION = 'Apply these changes?'
 const cursorIsBack = (screen: string) => screen.lastIndexOf('\u001b[?25h') > screen.lastIndexOf('\u001b[?25l')
 
-it('a yes applies; the live display updates, then leaves a table and restores the cursor', async (t) => {
+test('a yes applies; the live display updates, then leaves a table and restores the cursor', async (t) => {
   const { code, screen } = await watch(
     'failing --ask --speed 10 --hold "applied","host":"node-1"=node-1.*package.jq --hold "phaseEnd","host":"node-1","phase":"verify"=node-1.*verifying',
     [QUESTION, 'y'],
@@ -30,7 +30,7 @@ it('a yes applies; the live display updates, then leaves a table and restores th
 })
 
 for (const [name, keys] of Object.entries({ n: 'n', Enter: '\r', 'Ctrl-C': CTRL_C, Esc: '\u001b' })) {
-  it(`treats ${name} at the prompt as no`, async (t) => {
+  test(`treats ${name} at the prompt as no`, async (t) => {
     const { code, screen } = await watch('apply --ask --speed 40', [QUESTION, keys])
     t.is(code, 1)
     t.true(screen.includes('not applied'))
@@ -40,7 +40,7 @@ for (const [name, keys] of Object.entries({ n: 'n', Enter: '\r', 'Ctrl-C': CTRL_
   })
 }
 
-it('Ctrl-C during apply reports at once what will finish, and a second one restores the cursor', async (t) => {
+test('Ctrl-C during apply reports at once what will finish, and a second one restores the cursor', async (t) => {
   const applying = 'base › package'
   const { screen } = await watch('apply --speed 10 --hold "applied"=finishes.base', [applying, CTRL_C])
   t.regex(screen, /finishes base › package \S+.*Ctrl-C again leaves it alone/)
@@ -52,14 +52,14 @@ it('Ctrl-C during apply reports at once what will finish, and a second one resto
   t.true(cursorIsBack(left.screen))
 })
 
-it('prompts on a dumb terminal without escape codes', async (t) => {
+test('prompts on a dumb terminal without escape codes', async (t) => {
   const { code, screen } = await watch('apply --ask --speed 40', [QUESTION, 'y\r'], { TERM: 'dumb' })
   t.is(code, 0)
   t.regex(screen, /\d+ changes made/)
   t.false(screen.includes('\u001b'))
 })
 
-it('does not echo a password, and reports it as missing after Ctrl-C', async (t) => {
+test('does not echo a password, and reports it as missing after Ctrl-C', async (t) => {
   const given = await watch('quiet --password --speed 40', ['sudo password', 'hunter2\r'])
   t.is(given.code, 0)
   t.true(given.screen.includes('7 characters'))
@@ -69,7 +69,7 @@ it('does not echo a password, and reports it as missing after Ctrl-C', async (t)
   t.true(refused.screen.includes('no answer to: sudo password of node-1'))
 })
 
-it('shows slow hosts in one line, and removes the line afterwards', async (t) => {
+test('shows slow hosts in one line, and removes the line afterwards', async (t) => {
   const { screen } = await watch('quiet --hold "phaseEnd".*"probe"=probing.node-1,.node-2,.node-3', ['-', ''])
   t.true(screen.includes('0 of 3 hosts · probing node-1, node-2, node-3'))
   const end = screen.slice(screen.lastIndexOf('\r\u001b[K'))
@@ -77,7 +77,7 @@ it('shows slow hosts in one line, and removes the line afterwards', async (t) =>
   t.false(end.includes('probing'))
 })
 
-it('uses the default width and still prompts on a terminal with 0 columns', async (t) => {
+test('uses the default width and still prompts on a terminal with 0 columns', async (t) => {
   const words = [process.execPath, replay, 'failing', '--ask', '--speed', '40']
   const { code, text } = await onTerminal(words, [[QUESTION, 'y\r']], { columns: 0 })
   t.is(code, 0)
@@ -87,7 +87,7 @@ it('uses the default width and still prompts on a terminal with 0 columns', asyn
   t.true(text.split('\n').every((line) => line.length <= 100 || line.startsWith('  | ')))
 })
 
-it('50 hosts fit on 30 rows', async (t) => {
+test('50 hosts fit on 30 rows', async (t) => {
   const { screen } = await watch('apply --hosts 50 --speed 10 --hold "applied"=and.\\d+.more', ['-', ''])
   t.regex(screen, /\d+ of 50 hosts done · \d+ at work/)
   t.regex(screen, /and \d+ more/)

@@ -1,10 +1,6 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { stripVTControlCharacters } from 'node:util'
-
-/** Why no program can be run on a terminal here; undefined: it can. */
-export const noTerminal =
-  spawnSync('script', ['--version']).error === undefined ? undefined : 'script(1) of util-linux is not installed'
 
 /** Where Node keeps compiled code, for the environment of a program that a test starts: it halves the time of a start. */
 export const COMPILED = { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE }

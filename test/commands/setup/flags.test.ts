@@ -6,6 +6,7 @@ import test from 'ava'
 import { refuseMissing, setupCommon, setupFlags, textsOf } from '../../../commands/setup/answers.ts'
 import { UsageError } from '../../../core/errors.ts'
 import { parseCommandLine } from '../../../core/terminal/cli.ts'
+import { needs } from '../../programs/needs.ts'
 import { runHere } from '../in-process.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'cv-setup-flags-'))
@@ -126,7 +127,7 @@ test('replaces an existing inventory only with --overwrite', async (t) => {
   t.false(readdirSync(room).some((name) => name.includes('.bak-')))
 })
 
-test('names an unreachable machine in the error, and writes nothing', async (t) => {
+needs('ssh')('names an unreachable machine in the error, and writes nothing', async (t) => {
   const path = join(room, 'none.yaml')
   const flags = ['--hosts', '127.0.0.1', '--port', '1', '--user', 'root', '--network', '10.33.0.0/16']
   const { status, stderr } = await setup(...flags, '--names', 'a', '--write', '--yes', '--inventory', path)

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
 import { configuredUser, sshAliases } from '../../../commands/setup/own-ssh.ts'
+import { needs } from '../../programs/needs.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'cv-setup-ssh-'))
 test.after.always(() => rmSync(room, { recursive: true }))
@@ -44,7 +45,7 @@ test('returns no aliases without a configuration', (t) => {
   t.deepEqual(sshAliases(join(room, 'none')), [])
 })
 
-test('returns the configured user, or none when it is not set', async (t) => {
+needs('ssh')('returns the configured user, or none when it is not set', async (t) => {
   const own = [
     write('users', 'Host web-*\n  User deploy\nHost db-1\n  HostName 203.0.113.2\n'),
     write('system', 'Host db-*\n  User postgres\n'),

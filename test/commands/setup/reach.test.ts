@@ -1,24 +1,22 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import anyTest, { type TestFn } from 'ava'
 import type { Login } from '../../../commands/setup/machine.ts'
 import { type Reaching, reachAll } from '../../../commands/setup/reach.ts'
 import { CaravanError } from '../../../core/errors.ts'
+import { fileNeeds } from '../../programs/needs.ts'
 import { closeMasters } from '../../remote/masters.ts'
-import { newKey, noSshd, type Sshd, startSshd } from '../../remote/sshd.ts'
+import { newKey, type Sshd, startSshd } from '../../remote/sshd.ts'
 import { dialogWith, person, silently } from './dialogs.ts'
 
-const test = anyTest as TestFn
-const it = noSshd === undefined ? test : test.skip
-if (noSshd !== undefined) console.warn(`skipped: tests against a real sshd, because ${noSshd}`)
+const test = fileNeeds('sshd')
 
 const room = mkdtempSync(join(tmpdir(), 'cv-reach-'))
 process.env.XDG_CACHE_HOME = room
 let sshd: Sshd
 const dirs: string[] = []
 test.before(async () => {
-  if (noSshd === undefined) sshd = await startSshd({ config: ['ListenAddress ::1'] })
+  sshd = await startSshd({ config: ['ListenAddress ::1'] })
 })
 test.after.always(async () => {
   for (const dir of dirs) closeMasters(dir)
@@ -48,7 +46,7 @@ const reach = async (logins: readonly Login[], way: Reaching) => {
   return { ...reached, failures }
 }
 
-it('reads the facts of a reachable machine and records its host key', async (t) => {
+test('reads the facts of a reachable machine and records its host key', async (t) => {
   const way = reaching({ acceptNewHostKeys: true })
   const { machines, failures } = await reach([login()], way)
   t.deepEqual(failures, [])
@@ -61,7 +59,7 @@ it('reads the facts of a reachable machine and records its host key', async (t) 
 
 const hasIpv6 = networkInterfaces().lo?.some(({ address }) => address === '::1') === true
 if (!hasIpv6) console.warn('skipped: a machine with an IPv6 address, because this computer has no ::1')
-const byIpv6 = hasIpv6 ? it : test.skip
+const byIpv6 = hasIpv6 ? test : test.skip
 
 byIpv6('a machine with an IPv6 address lets us in as any other, also by the key that is recorded', async (t) => {
   const way = reaching({ acceptNewHostKeys: true })
@@ -71,7 +69,7 @@ byIpv6('a machine with an IPv6 address lets us in as any other, also by the key 
   t.deepEqual([again.failures, again.machines.length], [[], 1])
 })
 
-it('rejects an unknown host key without a terminal, and names the flag', async (t) => {
+test('rejects an unknown host key without a terminal, and names the flag', async (t) => {
   const { machines, failures } = await reach([login()], reaching())
   t.deepEqual(machines, [])
   t.deepEqual(failures, [
@@ -79,7 +77,7 @@ it('rejects an unknown host key without a terminal, and names the flag', async (
   ])
 })
 
-it('prompts for new host keys, and stops when the answer is no', async (t) => {
+test('prompts for new host keys, and stops when the answer is no', async (t) => {
   t.is((await reach([login()], reaching({}, true))).machines.length, 1)
   await t.throwsAsync(reachAll([login()], reaching({}, false)), {
     instanceOf: CaravanError,
@@ -87,7 +85,7 @@ it('prompts for new host keys, and stops when the answer is no', async (t) => {
   })
 })
 
-it('accepts a known host key without a prompt, and rejects a changed key', async (t) => {
+test('accepts a known host key without a prompt, and rejects a changed key', async (t) => {
   const known = (key: string) => ({ known: new Map([['127.0.0.1', [key]]]) })
   const way = reaching(known(sshd.hostKey), false)
   t.is((await reach([login()], way)).machines.length, 1)
@@ -97,7 +95,7 @@ it('accepts a known host key without a prompt, and rejects a changed key', async
   t.deepEqual(failures, ['127.0.0.1: its host key has changed / is it another machine?'])
 })
 
-it('reports why each unusable machine failed, and continues with the rest', async (t) => {
+test('reports why each unusable machine failed, and continues with the rest', async (t) => {
   const key = join(room, 'stranger')
   newKey(key)
   const logins = [
@@ -121,7 +119,7 @@ it('reports why each unusable machine failed, and continues with the rest', asyn
   )
 })
 
-it('reports a rejected login for a user that does not exist', async (t) => {
+test('reports a rejected login for a user that does not exist', async (t) => {
   const { failures } = await reach([login({ user: 'nobody-of-that-name' })], reaching({ acceptNewHostKeys: true }))
   t.regex(failures[0] ?? '', /127\.0\.0\.1: the host rejects the login of "nobody-of-that-name" with/)
 })

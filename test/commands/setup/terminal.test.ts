@@ -2,12 +2,11 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writ
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import test from 'ava'
 import { keptPath } from '../../../commands/setup/kept.ts'
-import { type Answer, CTRL_C, noTerminal, onTerminal } from '../../terminal/pty.ts'
+import { fileNeeds } from '../../programs/needs.ts'
+import { type Answer, CTRL_C, onTerminal } from '../../terminal/pty.ts'
 
-const it = noTerminal === undefined ? test.serial : test.skip
-if (noTerminal !== undefined) console.warn(`skipped: the set-up on a terminal, because ${noTerminal}`)
+const test = fileNeeds('script')
 
 const room = mkdtempSync(join(tmpdir(), 'cv-setup-tty-'))
 const inventory = join(room, 'inventory.yaml')
@@ -34,7 +33,7 @@ const walk = async (
 /** Without what was answered before. */
 const anew = (...argv: readonly string[]) => ['--fresh', ...argv]
 
-it('offers the hosts of the SSH configuration as an optional choice', async (t) => {
+test.serial('offers the hosts of the SSH configuration as an optional choice', async (t) => {
   mkdirSync(join(room, '.ssh'), { recursive: true })
   t.teardown(() => rmSync(join(room, '.ssh'), { recursive: true }))
   writeFileSync(join(room, '.ssh', 'config'), 'Host web-1 web-2 db-1\nHost *\n  Compression yes\n')
@@ -53,7 +52,7 @@ it('offers the hosts of the SSH configuration as an optional choice', async (t) 
   t.regex(typed.screen, /stopped: nothing was written/)
 })
 
-it('Ctrl-C at a question exits with one line and writes nothing', async (t) => {
+test.serial('Ctrl-C at a question exits with one line and writes nothing', async (t) => {
   const { code, screen } = await walk(anew(), [['Which machines?', CTRL_C]])
   t.is(code, 1)
   t.regex(screen, /\nstopped: nothing was written\n$/)
@@ -61,7 +60,7 @@ it('Ctrl-C at a question exits with one line and writes nothing', async (t) => {
   t.false(existsSync(inventory))
 })
 
-it('a column of addresses can be pasted', async (t) => {
+test.serial('a column of addresses can be pasted', async (t) => {
   const pasted = '203.0.113.1\r203.0.113.2\r203.0.113.3\r'
   const { code, screen } = await walk(anew(), [
     ['Which machines?', '\r'],
@@ -72,7 +71,7 @@ it('a column of addresses can be pasted', async (t) => {
   t.regex(screen, /Machines · 203\.0\.113\.1 203\.0\.113\.2 203\.0\.113\.3/)
 })
 
-it('Ctrl-C saves the answers privately, the next start resumes there, and Esc goes back', async (t) => {
+test.serial('Ctrl-C saves the answers privately, the next start resumes there, and Esc goes back', async (t) => {
   const { screen } = await walk(anew(), [
     ['Which machines?', '\r'],
     ['Machines', '203.0.113.1\r'],
@@ -103,7 +102,7 @@ it('Ctrl-C saves the answers privately, the next start resumes there, and Esc go
   t.false(readdirSync('.caravan').includes(kept.slice('.caravan/'.length)))
 })
 
-it('reports an invalid answer at once and lets the user fix it', async (t) => {
+test.serial('reports an invalid answer at once and lets the user fix it', async (t) => {
   const { screen } = await walk(anew('--hosts', '127.0.0.1', '--port', '1'), [
     ['SSH user', 'jane doe\r'],
     // Ctrl-U
@@ -113,7 +112,7 @@ it('reports an invalid answer at once and lets the user fix it', async (t) => {
   t.regex(screen, /SSH user · root/)
 })
 
-it('an early Enter does not answer the next question', async (t) => {
+test.serial('an early Enter does not answer the next question', async (t) => {
   const { screen } = await walk(anew('--hosts', '127.0.0.1'), [
     ['SSH user', '\r\r'],
     ['Private key', CTRL_C],
@@ -122,7 +121,7 @@ it('an early Enter does not answer the next question', async (t) => {
   t.notRegex(screen, /is not a user name/)
 })
 
-it('asks the questions again when a machine is unreachable', async (t) => {
+test.serial('asks the questions again when a machine is unreachable', async (t) => {
   const { code, screen } = await walk(anew('--hosts', '127.0.0.1', '--user', 'root', '--port', '1'), [
     ['Private key', '\r'],
     ['What now?', `${DOWN}\r`],
@@ -138,7 +137,7 @@ it('asks the questions again when a machine is unreachable', async (t) => {
   t.regex(screen, /stopped: nothing was written/)
 })
 
-it('on 60 columns no word is cut', async (t) => {
+test.serial('on 60 columns no word is cut', async (t) => {
   const { bytes } = await walk(
     anew(),
     [
@@ -157,7 +156,7 @@ it('on 60 columns no word is cut', async (t) => {
   t.true(lines.includes('  Their addresses, DNS names or ssh aliases, separated by'))
 })
 
-it('prompts on a dumb terminal without escape codes, and < goes back', async (t) => {
+test.serial('prompts on a dumb terminal without escape codes, and < goes back', async (t) => {
   const { code, screen, bytes } = await walk(
     anew(),
     [

@@ -8,6 +8,7 @@ import { type AgentHave, type AgentOptions, agent, agentType } from '../../../co
 import { sha256Of } from '../../../core/resources/common/observe.ts'
 import { Secret } from '../../../core/secrets/secret.ts'
 import { serve } from '../../artifacts/server.ts'
+import { needs } from '../../programs/needs.ts'
 import { observe, sandbox } from '../law.ts'
 import { diffTable, garbageTable, wrongTable } from '../tables.ts'
 
@@ -140,7 +141,7 @@ test('probe: finds data in the default and configured directories, and returns o
   t.deepEqual(await look(), { ...nothing, signed: true, keys: [sum(KEY), sum(OTHER)] })
 })
 
-test("probe: finds a running agent's data through its open files, and reports its servers", async (t) => {
+needs('curl')("probe: finds a running agent's data through its open files, and reports its servers", async (t) => {
   const { dir, write, look } = place(t)
   const { url } = await serve(t, new Map([['/v1/status/peers', Buffer.from('["10.0.0.1:8300","10.0.0.9:8300"]')]]))
   write('running/raft/raft.db', '')

@@ -10,6 +10,7 @@ import {
 } from '../../../core/resources/apt/apt-repository.ts'
 import { fingerprintsOf, keyringOf } from '../../../core/resources/apt/openpgp.ts'
 import { type PathState, sha256Of } from '../../../core/resources/common/observe.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, law, lawOfUnknown, observe, sandbox, type World } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { sh } from '../sh.ts'
@@ -153,8 +154,8 @@ touch /var/lib/apt/lists/theirs_InRelease /var/lib/apt/lists`
 type Place = World & { options: { inside: number; env: Record<string, string> }; keyOf: (who: string) => Buffer }
 
 const place = async (t: ExecutionContext): Promise<Place | undefined> => {
-  if (!existsSync('/usr/bin/apt-get') || !existsSync('/usr/bin/gpg')) {
-    t.log('skipped: it takes apt and gpg')
+  if (!existsSync('/usr/bin/apt-get')) {
+    t.log('skipped: no apt here')
     t.pass()
     return undefined
   }
@@ -189,7 +190,7 @@ const local = (content: Buffer) =>
     key: { content, fingerprint: fingerprintsOf(keyringOf(content)) },
   })
 
-test('law: adds a signed repository with the real apt', async (t) => {
+needs('gpg')('law: adds a signed repository with the real apt', async (t) => {
   const world = await place(t)
   if (world === undefined) return
   const run = async (script: string) => (await sh(script, world.options)).stdout
@@ -232,7 +233,7 @@ test('law: adds a signed repository with the real apt', async (t) => {
   await lawOfUnknown(t, world, resource)
 })
 
-test('a key that did not sign it, or a repository that does not answer, leaves all as it was', async (t) => {
+needs('gpg')('a key that did not sign it, or a repository that does not answer, leaves all as it was', async (t) => {
   const world = await place(t)
   if (world === undefined) return
   const files = async () =>

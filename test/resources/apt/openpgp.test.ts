@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import test from 'ava'
 import { fingerprintsOf, keyringOf } from '../../../core/resources/apt/openpgp.ts'
+import { needs } from '../../programs/needs.ts'
 import fc from '../../property.ts'
 import { sandbox } from '../law.ts'
 
@@ -67,11 +67,7 @@ test('returns fingerprints or throws a TypeError for any bytes', (t) => {
   t.pass()
 })
 
-test('agrees with gpg for all its key types', (t) => {
-  if (!existsSync('/usr/bin/gpg')) {
-    t.log('skipped: no gpg here')
-    return t.pass()
-  }
+needs('gpg')('agrees with gpg for all its key types', (t) => {
   const home = sandbox(t)
   const gpg = (...words: string[]) =>
     execFileSync('gpg', ['--homedir', home, '--batch', '--no-tty', ...words], { stdio: 'pipe' })

@@ -26,6 +26,7 @@ import {
 import type { Stamp } from '../../../core/resources/artifact/stamp.ts'
 import { makeZip } from '../../artifacts/make-zip.ts'
 import { serve, sha256 } from '../../artifacts/server.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, differences, HOSTILE, law, lawOfUnknown, me, observe, sandbox, snapshot } from '../law.ts'
 import { fragment } from '../sh.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../tables.ts'
@@ -228,7 +229,7 @@ const place = async (t: ExecutionContext, more: readonly (readonly [string, Uint
   return { ...server, directory, bin: join(directory, 'bin'), at, world, env }
 }
 
-test('law: installs one file from a zip that the host downloads', async (t) => {
+needs('curl', 'unzip')('law: installs one file from a zip that the host downloads', async (t) => {
   const { at, world, bin, requests, directory } = await place(t)
   const one = at('/x.zip', { member: 'nomad' })
   t.deepEqual((await law(t, world, one)).map(show), ['state: absent → x.zip'])
@@ -250,7 +251,7 @@ const prefetch = ({ id, want }: Resource<ArtifactWant>, env: Readonly<Record<str
     env,
   })
 
-test('installs what a prefetch downloaded, and leaves nothing of it behind', async (t) => {
+needs('curl', 'unzip')('installs what a prefetch downloaded, and leaves nothing of it behind', async (t) => {
   const { at, world, env, bin, requests, directory } = await place(t)
   const one = at('/x.zip', { member: 'nomad' })
   for (const _ of ['fetches', 'finds it fetched']) t.like(await prefetch(one, env), { code: 0 })
@@ -261,7 +262,7 @@ test('installs what a prefetch downloaded, and leaves nothing of it behind', asy
   t.deepEqual(readdirSync(join(directory, 'state/artifacts')), ['x'])
 })
 
-test('downloads once when a prefetch and an apply run at the same time', async (t) => {
+needs('curl', 'unzip')('downloads once when a prefetch and an apply run at the same time', async (t) => {
   const { at, env, bin, requests } = await place(t)
   const one = at('/x2.zip', { member: 'nomad' })
   const [, { code, stderr }] = await Promise.all([prefetch(one, env), applyOnce(one, { env })])
@@ -270,7 +271,7 @@ test('downloads once when a prefetch and an apply run at the same time', async (
   t.deepEqual(requests, ['/x2.zip'])
 })
 
-test('ignores a prefetch of another release, of another boot, or with a wrong sum', async (t) => {
+needs('curl', 'unzip')('ignores a prefetch of another release, of another boot, or with a wrong sum', async (t) => {
   const { at, world, env, bin, requests, directory } = await place(t)
   const [old, newer] = [at('/x.zip', { member: 'nomad' }), at('/x2.zip', { member: 'nomad' })]
   const work = join(directory, 'state/artifacts/.x.work')
@@ -295,30 +296,33 @@ test('prefetches nothing for a change of owner, or when the controller downloads
   t.deepEqual([scriptOf('host', 'owner'), scriptOf('controller', 'state')], [undefined, undefined])
 })
 
-test("an upgrade keeps a running program's file, and the path is never missing or partial", async (t) => {
-  const sleep = readFileSync(execFileSync('sh', ['-c', 'command -v sleep']).toString().trim())
-  const { at, bin, env } = await place(t, [
-    ['/1.zip', makeZip([{ name: 'nomad', content: sleep }])],
-    ['/2.zip', makeZip([{ name: 'nomad', content: Buffer.concat([sleep, Buffer.from('2')]) }])],
-  ])
-  const path = join(bin, 'x')
-  t.is((await applyOnce(at('/1.zip', { member: 'nomad' }), { env })).code, 0)
-  const { ino } = statSync(path)
-  const running = spawn(path, ['30'], { stdio: 'ignore' })
-  t.teardown(() => running.kill())
-  await once(running, 'spawn')
-  const sizes = new Set([statSync(path).size])
-  const watch = setInterval(() => sizes.add(statSync(path, { throwIfNoEntry: false })?.size ?? -1), 1)
-  const { code, stderr } = await applyOnce(at('/2.zip', { member: 'nomad' }), { env })
-  clearInterval(watch)
-  t.deepEqual([code, stderr], [0, ''])
-  t.deepEqual([...sizes.add(statSync(path).size)], [sleep.length, sleep.length + 1])
-  t.not(statSync(path).ino, ino)
-  t.is(statSync(`/proc/${running.pid}/exe`).ino, ino)
-  t.is(running.exitCode, null)
-})
+needs('curl', 'unzip')(
+  "an upgrade keeps a running program's file, and the path is never missing or partial",
+  async (t) => {
+    const sleep = readFileSync(execFileSync('sh', ['-c', 'command -v sleep']).toString().trim())
+    const { at, bin, env } = await place(t, [
+      ['/1.zip', makeZip([{ name: 'nomad', content: sleep }])],
+      ['/2.zip', makeZip([{ name: 'nomad', content: Buffer.concat([sleep, Buffer.from('2')]) }])],
+    ])
+    const path = join(bin, 'x')
+    t.is((await applyOnce(at('/1.zip', { member: 'nomad' }), { env })).code, 0)
+    const { ino } = statSync(path)
+    const running = spawn(path, ['30'], { stdio: 'ignore' })
+    t.teardown(() => running.kill())
+    await once(running, 'spawn')
+    const sizes = new Set([statSync(path).size])
+    const watch = setInterval(() => sizes.add(statSync(path, { throwIfNoEntry: false })?.size ?? -1), 1)
+    const { code, stderr } = await applyOnce(at('/2.zip', { member: 'nomad' }), { env })
+    clearInterval(watch)
+    t.deepEqual([code, stderr], [0, ''])
+    t.deepEqual([...sizes.add(statSync(path).size)], [sleep.length, sleep.length + 1])
+    t.not(statSync(path).ino, ino)
+    t.is(statSync(`/proc/${running.pid}/exe`).ino, ino)
+    t.is(running.exitCode, null)
+  },
+)
 
-test('law: downloads nothing when only the mode differs', async (t) => {
+needs('curl', 'unzip')('law: downloads nothing when only the mode differs', async (t) => {
   const { at, world, bin, requests } = await place(t)
   await law(t, world, at('/bare', {}))
   const { ino } = statSync(join(bin, 'x'))
@@ -326,7 +330,7 @@ test('law: downloads nothing when only the mode differs', async (t) => {
   t.deepEqual([requests.length, statSync(join(bin, 'x')).ino], [1, ino])
 })
 
-test('law: unpacks a whole tar archive into a directory, with and without strip', async (t) => {
+needs('curl', 'unzip')('law: unpacks a whole tar archive into a directory, with and without strip', async (t) => {
   const { at, world, bin, directory } = await place(t)
   await law(t, world, at('/x.tgz', { to: `${bin}/` }))
   const names = ['bridge', 'build', 'build/below', "build/below/it's $(touch pwned)", 'build/dataplaneapi', 'loopback']
@@ -362,7 +366,7 @@ test('law: unpacks a whole tar archive into a directory, with and without strip'
 })
 
 for (const name of HOSTILE.filter((one) => !/[\n\r]/.test(one)))
-  test(`law: ${JSON.stringify(name)}`, async (t) => {
+  needs('curl', 'unzip')(`law: ${JSON.stringify(name)}`, async (t) => {
     const { at, world, bin } = await place(t)
     mkdirSync(join(bin, name))
     await law(t, world, at('/bare', { to: join(bin, name, name) }))
@@ -373,7 +377,7 @@ for (const name of HOSTILE.filter((one) => !/[\n\r]/.test(one)))
     t.deepEqual(readdirSync(bin).sort(), [name, `${name}2`, 'all'].sort())
   })
 
-test('detects most changes through the stamp, and the rest only by hashing', async (t) => {
+needs('curl', 'unzip')('detects most changes through the stamp, and the rest only by hashing', async (t) => {
   const { at, world, bin, directory, env } = await place(t)
   const one = at('/bare', {})
   const again = async (resource: Resource<ArtifactWant>) => (await differences(resource, { env })).map(show)
@@ -412,7 +416,7 @@ test('detects most changes through the stamp, and the rest only by hashing', asy
   )
 })
 
-test('refuses to write to a subdirectory that other users can change', async (t) => {
+needs('curl', 'unzip')('refuses to write to a subdirectory that other users can change', async (t) => {
   const { at, bin, env } = await place(t)
   mkdirSync(join(bin, 'build'))
   chmodSync(join(bin, 'build'), 0o777)
@@ -422,7 +426,7 @@ test('refuses to write to a subdirectory that other users can change', async (t)
   t.deepEqual(readdirSync(join(bin, 'build')), [])
 })
 
-test('an interrupted run installs nothing, and the next run resumes', async (t) => {
+needs('curl', 'unzip')('an interrupted run installs nothing, and the next run resumes', async (t) => {
   const { at, world, bin, directory } = await place(t)
   mkdirSync(join(directory, 'state/artifacts/.x.work/out'), { recursive: true })
   writeFileSync(join(bin, '.x.caravan'), 'half')
@@ -445,7 +449,7 @@ const byController = async (resource: Resource<ArtifactWant>, directory: string,
   return { ran: await fragment(text, { env: { ...env, PATH: `${directory}/path:${process.env.PATH}` } }), sent, text }
 }
 
-test.serial('by the controller: installs on a host without network access', async (t) => {
+needs('curl', 'unzip').serial('by the controller: installs on a host without network access', async (t) => {
   const { at, bin, directory, env, requests } = await place(t)
   process.env.XDG_CACHE_HOME = sandbox(t)
   mkdirSync(join(directory, 'path'))
@@ -500,7 +504,7 @@ test.serial('by the controller: rejects an upload that was changed in transit', 
   }
 })
 
-test('fails, names the URL and what came, and leaves what is there', async (t) => {
+needs('curl', 'unzip')('fails, names the URL and what came, and leaves what is there', async (t) => {
   const link = tar(t, (directory) => symlinkSync('/etc/passwd', join(directory, 'nomad')))
   const outside = makeZip([{ name: '../../outside', content: 'x' }])
   const { at, url, bin, directory, env } = await place(t, [
@@ -575,7 +579,7 @@ test('fails, names the URL and what came, and leaves what is there', async (t) =
   t.false(existsSync(join(directory, 'outside')))
 })
 
-test('fails when a directory is in the place of one of many files', async (t) => {
+needs('curl', 'unzip')('fails when a directory is in the place of one of many files', async (t) => {
   const { at, bin, env } = await place(t)
   mkdirSync(join(bin, 'bridge'))
   const { code, stderr } = await applyOnce(at('/x.tgz', { to: `${bin}/` }), { env })
@@ -591,7 +595,12 @@ const pathOf = (program: string): string =>
     .toString()
     .trim()
 
-test('names a tool that the host lacks, and how to fix it', async (t) => {
+needs(
+  'curl',
+  'unzip',
+  'bsdtar',
+  'python3',
+)('names a tool that the host lacks, and how to fix it', async (t) => {
   const { at, directory, env } = await place(t)
   const only = (...programs: string[]) => {
     const path = join(directory, 'only')
@@ -628,10 +637,6 @@ test('names a tool that the host lacks, and how to fix it', async (t) => {
   t.regex((await applyOnce(one, only())).stderr, /curl is not installed on the host: .*by: controller\)\n$/)
   t.regex((await applyOnce(one, only('curl'))).stderr, /the host cannot unpack zip archives: install unzip first\n$/)
   for (const program of ['unzip', 'bsdtar', 'python3']) {
-    if (execFileSync('sh', ['-c', `command -v ${program} || :`]).length === 0) {
-      t.log(`skipped: no ${program} here`)
-      continue
-    }
     await law(
       t,
       { options: only('curl', program), snapshot: async (times) => snapshot(directory, { times }) },

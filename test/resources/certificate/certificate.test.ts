@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect, createServer } from 'node:tls'
 import test, { type ExecutionContext } from 'ava'
@@ -16,6 +16,7 @@ import {
 import { issue } from '../../../core/resources/certificate/issue.ts'
 import type { PathState } from '../../../core/resources/common/observe.ts'
 import { asAuthority, type CertificateAuthority, makeAuthority } from '../../../core/secrets/authority.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, differences, HOSTILE, law, lawOfUnknown, me, observe, sandbox, snapshot } from '../law.ts'
 import { fragment } from '../sh.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../tables.ts'
@@ -175,7 +176,7 @@ test('issues a certificate with the right names, times, usages and key', async (
   t.true(one.validFromDate.getTime() < Date.now())
 })
 
-test('OpenSSL and a TLS server accept the single file', async (t) => {
+needs('openssl')('OpenSSL and a TLS server accept the single file', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x.pem')
   for (const by of [ca, other]) {
@@ -195,16 +196,13 @@ test('OpenSSL and a TLS server accept the single file', async (t) => {
     t.true(client.authorized)
     client.destroy()
     server.close()
-    if (!existsSync('/usr/bin/openssl')) t.log('skipped: no openssl here')
-    else {
-      const file = join(directory, 'ca.pem')
-      writeFileSync(file, by.certificate)
-      for (const purpose of ['sslserver', 'sslclient'])
-        t.is(
-          execFileSync('openssl', ['verify', '-x509_strict', '-purpose', purpose, '-CAfile', file, path]).toString(),
-          `${path}: OK\n`,
-        )
-    }
+    const file = join(directory, 'ca.pem')
+    writeFileSync(file, by.certificate)
+    for (const purpose of ['sslserver', 'sslclient'])
+      t.is(
+        execFileSync('openssl', ['verify', '-x509_strict', '-purpose', purpose, '-CAfile', file, path]).toString(),
+        `${path}: OK\n`,
+      )
   }
 })
 

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
-import test from 'ava'
 import { servesCertificate } from '../../../core/resources/certificate/served.ts'
+import { needs } from '../../programs/needs.ts'
 import { sandbox } from '../law.ts'
 import { fragment } from '../sh.ts'
 
@@ -16,7 +16,7 @@ const make = (directory: string, name: string): string => {
   return path
 }
 
-test("detects whether the served certificate is the file's, a different one, or missing", async (t) => {
+needs('openssl')("detects whether the served certificate is the file's, a different one, or missing", async (t) => {
   const directory = sandbox(t)
   const [own, other] = [make(directory, 'own'), make(directory, 'other')]
   const server = createServer({ key: readFileSync(`${own}.key`), cert: readFileSync(`${own}.pem`) })

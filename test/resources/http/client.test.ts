@@ -4,9 +4,10 @@ import type { AddressInfo } from 'node:net'
 import test from 'ava'
 import { withApi } from '../../../core/resources/http/client.ts'
 import { revealed, Secret } from '../../../core/secrets/secret.ts'
+import { needs } from '../../programs/needs.ts'
 import { fragment } from '../sh.ts'
 
-test('a script calls an API without the token in any argument', async (t) => {
+needs('curl')('a script calls an API without the token in any argument', async (t) => {
   const server = createServer((request, response) => {
     let body = ''
     request.on('data', (piece: Buffer) => {
@@ -38,7 +39,7 @@ test('a script calls an API without the token in any argument', async (t) => {
   )
 })
 
-test('a script calls an API with a user and password', async (t) => {
+needs('curl')('a script calls an API with a user and password', async (t) => {
   const server = createServer(({ headers }, response) => response.end(headers.authorization)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => server.close())

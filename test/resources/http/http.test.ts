@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -11,6 +11,7 @@ import { ProbeError } from '../../../core/errors.ts'
 import { noAnswer } from '../../../core/resources/http/access.ts'
 import { type HttpHave, type HttpOptions, http, httpType } from '../../../core/resources/http/http.ts'
 import { Secret } from '../../../core/secrets/secret.ts'
+import { needs } from '../../programs/needs.ts'
 import fc from '../../property.ts'
 import { applyOnce, differences, HOSTILE, law, lawOfUnknown, observe, sandbox, unobserved } from '../law.ts'
 import { fragment } from '../sh.ts'
@@ -179,7 +180,7 @@ const at = (url: string, name: string, body: object, more: Partial<HttpOptions> 
     ...more,
   })
 
-test('law: creates, changes and keeps an object with hostile names and values', async (t) => {
+needs('curl')('law: creates, changes and keeps an object with hostile names and values', async (t) => {
   const one = await api(t)
   for (const name of HOSTILE) {
     t.deepEqual((await law(t, worldOf(one), at(one.url, name, { [name]: name }))).map(show), [
@@ -194,7 +195,7 @@ test('law: creates, changes and keeps an object with hostile names and values', 
   t.is(one.requests.find(({ method }) => method === 'PUT')?.headers['content-type'], 'application/json')
 })
 
-test('sends any JSON unchanged', async (t) => {
+needs('curl')('sends any JSON unchanged', async (t) => {
   const one = await api(t)
   const json = fc.dictionary(fc.string({ unit: 'binary' }), fc.jsonValue({ stringUnit: 'binary' }))
   await fc.assert(
@@ -210,7 +211,7 @@ test('sends any JSON unchanged', async (t) => {
   )
 })
 
-test('sends a large body in full', async (t) => {
+needs('curl')('sends a large body in full', async (t) => {
   const one = await api(t)
   const body = { a: 'x"\\\n'.repeat(500_000) }
   const ran = await applyOnce(at(one.url, 'large', { b: 1 }, { apply: { method: 'PUT', path: '/v1/large', body } }))
@@ -218,7 +219,7 @@ test('sends a large body in full', async (t) => {
   t.true(one.requests.at(-1)?.body === `${JSON.stringify(body)}\n`)
 })
 
-test('sends the token, and keeps it out of arguments and the environment', async (t) => {
+needs('curl')('sends the token, and keeps it out of arguments and the environment', async (t) => {
   const token = Secret.of('token', `a"b\\c'd$(id)`)
   const one = await api(t, token.reveal())
   const own = at(one.url, 'x', { ID: Secret.of('id', 'hidden-value') }, { token, tokenHeader: 'X-Token' })
@@ -248,7 +249,7 @@ test('sends the token, and keeps it out of arguments and the environment', async
   t.notRegex(stdout, /hidden-value|a"b/)
 })
 
-test('builds the request from the observed state', async (t) => {
+needs('curl')('builds the request from the observed state', async (t) => {
   const one = await api(t)
   one.store.set('/v1/x', '{"ID":"id 1","Rules":"old"}')
   const resource = http('x', {
@@ -266,7 +267,7 @@ test('builds the request from the observed state', async (t) => {
   t.like(one.requests[0], { method: 'POST', body: '{"stmt":"SELECT 1"}\n' })
 })
 
-test('reports unknown when an API does not respond, and skips its other requests', async (t) => {
+needs('curl')('reports unknown when an API does not respond, and skips its other requests', async (t) => {
   const one = await api(t)
   const dead = await api(t)
   dead.server.close()
@@ -314,7 +315,7 @@ test('reports unknown when an API does not respond, and skips its other requests
   t.deepEqual(await observe([at(one.url, 'a', {})], { env: { PATH: '/nonexistent' } }), [noAnswer(127)])
 })
 
-test('sends a shared request once, and reads a token from a file on the host', async (t) => {
+needs('curl')('sends a shared request once, and reads a token from a file on the host', async (t) => {
   const one = await api(t, 'own-token')
   one.store.set('/v1/all', '[{"ID":"a","Rules":"read"},{"ID":"b","Rules":"old"}]')
   const tokenFile = join(sandbox(t), "it's a token")
@@ -343,7 +344,7 @@ test('sends a shared request once, and reads a token from a file on the host', a
   ])
 })
 
-test('does not create an object twice, and accepts deleting a missing object', async (t) => {
+needs('curl')('does not create an object twice, and accepts deleting a missing object', async (t) => {
   const one = await api(t)
   const made = at(
     one.url,
@@ -356,7 +357,7 @@ test('does not create an object twice, and accepts deleting a missing object', a
   t.is((await applyOnce(at(one.url, 'y', {}, { apply: { method: 'DELETE', path: '/v1/y' } }))).code, 0)
 })
 
-test('skips a request when its object is already gone', async (t) => {
+needs('curl')('skips a request when its object is already gone', async (t) => {
   const one = await api(t)
   const asking = (still: string) =>
     applyOnce(at(one.url, 'x', { a: 1 }, { apply: { method: 'POST', path: '/bad', body: {}, still } }))
@@ -366,7 +367,7 @@ test('skips a request when its object is already gone', async (t) => {
   t.is((await asking('"Name":"x"')).code, 1)
 })
 
-test("fails with the API's message", async (t) => {
+needs('curl')("fails with the API's message", async (t) => {
   const one = await api(t)
   const to = (path: string) => applyOnce(at(one.url, 'x', { a: 1 }, { apply: { method: 'POST', path, body: {} } }))
   const refused = await to('/bad')
@@ -381,11 +382,7 @@ test("fails with the API's message", async (t) => {
   t.regex(stderr, /^PUT .* is not answered: Failed to connect to 127\.0\.0\.1 .*\n$/)
 })
 
-test('TLS: trusts only the named CA', async (t) => {
-  if (!existsSync('/usr/bin/openssl')) {
-    t.log('skipped: no openssl here')
-    return t.pass()
-  }
+needs('curl', 'openssl')('TLS: trusts only the named CA', async (t) => {
   const directory = sandbox(t)
   const [key, cert] = [join(directory, 'key.pem'), join(directory, "it's a ca.pem")]
   execFileSync(

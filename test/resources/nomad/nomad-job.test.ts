@@ -12,6 +12,7 @@ import {
   type SubmittedJob,
 } from '../../../core/resources/nomad/nomad-job.ts'
 import { Secret } from '../../../core/secrets/secret.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, differences, law, lawOfUnknown, observe, unobserved } from '../law.ts'
 import { fragment } from '../sh.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../tables.ts'
@@ -128,7 +129,7 @@ test('rejects unexpected output from the deployment probe', (t) => {
     })
 })
 
-test('law: submits, changes and keeps a job, and passes hostile text unchanged', async (t) => {
+needs('curl')('law: submits, changes and keeps a job, and passes hostile text unchanged', async (t) => {
   const nomad = await fakeNomad(t)
   for (const [index, hcl] of [
     'job',
@@ -142,7 +143,7 @@ test('law: submits, changes and keeps a job, and passes hostile text unchanged',
   await lawOfUnknown(t, worldOf(nomad), pair({ url: nomad.url, hcl: 'unknown' })[0])
 })
 
-test('ignores fields that a newer Nomad adds to a job, but reports foreign edits', async (t) => {
+needs('curl')('ignores fields that a newer Nomad adds to a job, but reports foreign edits', async (t) => {
   const nomad = await fakeNomad(t)
   // without its text too: a Caravan of before did not submit it
   for (const source of ['it\'s "this" \\ job', undefined]) {
@@ -159,21 +160,24 @@ test('ignores fields that a newer Nomad adds to a job, but reports foreign edits
   }
 })
 
-test('requests one plan for a job that was submitted with the declared text, and two for another text', async (t) => {
-  const nomad = await fakeNomad(t)
-  const hcl = 'it\'s "this" * [job] \\ <&>'
-  t.is((await applyOnce(pair({ url: nomad.url, hcl })[0], { env })).code, 0)
-  const planned = async (declared: string) => {
-    nomad.asked.length = 0
-    const changes = await differences(pair({ url: nomad.url, hcl: declared })[0])
-    return [changes.length, nomad.asked.filter((one) => one.endsWith('/plan')).length]
-  }
-  t.deepEqual(await planned(hcl), [0, 1])
-  t.deepEqual(await planned(hcl.slice(0, -1)), [1, 2])
-  t.deepEqual(await planned('*'), [1, 2])
-})
+needs('curl')(
+  'requests one plan for a job that was submitted with the declared text, and two for another text',
+  async (t) => {
+    const nomad = await fakeNomad(t)
+    const hcl = 'it\'s "this" * [job] \\ <&>'
+    t.is((await applyOnce(pair({ url: nomad.url, hcl })[0], { env })).code, 0)
+    const planned = async (declared: string) => {
+      nomad.asked.length = 0
+      const changes = await differences(pair({ url: nomad.url, hcl: declared })[0])
+      return [changes.length, nomad.asked.filter((one) => one.endsWith('/plan')).length]
+    }
+    t.deepEqual(await planned(hcl), [0, 1])
+    t.deepEqual(await planned(hcl.slice(0, -1)), [1, 2])
+    t.deepEqual(await planned('*'), [1, 2])
+  },
+)
 
-test('defers a change that is not worth a restart until something else changes', async (t) => {
+needs('curl')('defers a change that is not worth a restart until something else changes', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'old')
   const found = async (hcl: string, notWorthRestart: readonly string[]) =>
@@ -184,7 +188,7 @@ test('defers a change that is not worth a restart until something else changes',
   t.is(await found('new, in place', ['g.Raw']), 1)
 })
 
-test('sends the token', async (t) => {
+needs('curl')('sends the token', async (t) => {
   const token = Secret.of('token', 'a-b-c')
   const nomad = await fakeNomad(t, { token: 'a-b-c' })
   await law(t, worldOf(nomad), pair({ url: nomad.url, token })[0])
@@ -192,7 +196,7 @@ test('sends the token', async (t) => {
   t.deepEqual(await observe([pair({ url: nomad.url })[1]]), [noAnswer(403, 'Permission denied')])
 })
 
-test('reports unknown when Nomad does not respond, and fails the plan when it rejects the job', async (t) => {
+needs('curl')('reports unknown when Nomad does not respond, and fails the plan when it rejects the job', async (t) => {
   t.deepEqual(await observe([pair({ url: 'http://127.0.0.1:1' })[0]]), [noAnswer(0)])
   t.deepEqual(await observe([pair({ url: 'http://127.0.0.1:1' })[1]]), [noAnswer(0)])
   t.deepEqual(await observe([pair()[0]], { env: { PATH: '/nonexistent' } }), [noAnswer(127)])
@@ -208,7 +212,7 @@ test('reports unknown when Nomad does not respond, and fails the plan when it re
   )
 })
 
-test('does not replace a running foreign job', async (t) => {
+needs('curl')('does not replace a running foreign job', async (t) => {
   const nomad = await fakeNomad(t)
   const isOurs: NomadJobOptions['isOurs'] = ({ TaskGroups }) => TaskGroups?.[0]?.Services?.[0]?.Meta !== undefined
   const [job] = pair({ url: nomad.url, isOurs })
@@ -222,7 +226,7 @@ test('does not replace a running foreign job', async (t) => {
   t.deepEqual(await found('ours'), ['g.Raw: ours → job'])
 })
 
-test('rejects an upgrade that the publisher does not support, unless the job was stopped', async (t) => {
+needs('curl')('rejects an upgrade that the publisher does not support, unless the job was stopped', async (t) => {
   const nomad = await fakeNomad(t)
   const { upgrades } = readCatalogue('versions.yaml').images.crate
   const found = async (raw: string, version: string) => {
@@ -246,7 +250,7 @@ test('rejects an upgrade that the publisher does not support, unless the job was
     t.deepEqual(await found(raw, '6.2.11'), [`g.Raw: ${raw} → job`])
 })
 
-test('does not submit a job that cannot be placed', async (t) => {
+needs('curl')('does not submit a job that cannot be placed', async (t) => {
   const nomad = await fakeNomad(t)
   const ran = await applyOnce(pair({ url: nomad.url, hcl: 'huge' })[0], { env })
   t.is(ran.code, 1)
@@ -257,27 +261,30 @@ test('does not submit a job that cannot be placed', async (t) => {
   t.is(nomad.jobs.size, 0)
 })
 
-test('checks mayReplace before it replaces allocations, but not for new jobs or in-place changes', async (t) => {
-  const nomad = await fakeNomad(t)
-  const submit = (hcl: string, mayReplace: string | Secret) =>
-    applyOnce(pair({ url: nomad.url, hcl, mayReplace })[0], { env })
-  const no = 'echo "all: $all"; exit 1'
-  t.is((await submit('first', no)).code, 0)
-  t.is((await submit('second, in place', no)).code, 0)
-  for (const [hcl, all] of [
-    ['third', 'no'],
-    ['third task', 'yes'],
-  ] as const) {
-    const { code, stderr } = await submit(hcl, Secret.of('question', no))
-    t.is(code, 1)
-    t.is(stderr, `nothing that runs may be replaced now, so the job was not submitted: all: ${all}\n`)
-  }
-  t.is(nomad.jobs.get('toy')?.raw, 'second, in place')
-  t.is((await submit('third', ':')).code, 0)
-  t.is(nomad.jobs.get('toy')?.raw, 'third')
-})
+needs('curl')(
+  'checks mayReplace before it replaces allocations, but not for new jobs or in-place changes',
+  async (t) => {
+    const nomad = await fakeNomad(t)
+    const submit = (hcl: string, mayReplace: string | Secret) =>
+      applyOnce(pair({ url: nomad.url, hcl, mayReplace })[0], { env })
+    const no = 'echo "all: $all"; exit 1'
+    t.is((await submit('first', no)).code, 0)
+    t.is((await submit('second, in place', no)).code, 0)
+    for (const [hcl, all] of [
+      ['third', 'no'],
+      ['third task', 'yes'],
+    ] as const) {
+      const { code, stderr } = await submit(hcl, Secret.of('question', no))
+      t.is(code, 1)
+      t.is(stderr, `nothing that runs may be replaced now, so the job was not submitted: all: ${all}\n`)
+    }
+    t.is(nomad.jobs.get('toy')?.raw, 'second, in place')
+    t.is((await submit('third', ':')).code, 0)
+    t.is(nomad.jobs.get('toy')?.raw, 'third')
+  },
+)
 
-test('stops and resubmits a job that never worked, without checking mayReplace', async (t) => {
+needs('curl')('stops and resubmits a job that never worked, without checking mayReplace', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'crashes at its start')
   const [job] = pair({ url: nomad.url, hcl: 'corrected', mayReplace: 'echo "its checks fail"; exit 1' })
@@ -290,7 +297,7 @@ test('stops and resubmits a job that never worked, without checking mayReplace',
   t.false(nomad.asked.includes('DELETE /v1/job/toy'), 'what worked once is never stopped as a whole')
 })
 
-test('does not overwrite a job that changed since the plan', async (t) => {
+needs('curl')('does not overwrite a job that changed since the plan', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'old')
   const [job] = pair({ url: nomad.url })
@@ -315,7 +322,7 @@ const wait = async (t: ExecutionContext, hcl: string, within: `${number}s` = '60
   return { code, ...told, nomad, job, deployment }
 }
 
-test('waits for a deployment', async (t) => {
+needs('curl')('waits for a deployment', async (t) => {
   t.is((await wait(t, 'job')).code, 0)
   const slow = await wait(t, 'hangs', '1s')
   t.is(slow.code, 1)
@@ -323,7 +330,7 @@ test('waits for a deployment', async (t) => {
   t.is((await wait(t, '', '1s')).stderr, 'the job toy is gone\n')
 })
 
-test('stops waiting when Nomad gives up on a job, and names the setting that allows it', async (t) => {
+needs('curl')('stops waiting when Nomad gives up on a job, and names the setting that allows it', async (t) => {
   const began = Date.now()
   const { code, stderr } = await wait(t, 'hangs for ever', '600s')
   t.is(code, 1)
@@ -334,7 +341,7 @@ test('stops waiting when Nomad gives up on a job, and names the setting that all
   )
 })
 
-test('accepts a job without a deployment, unless its placement failed', async (t) => {
+needs('curl')('accepts a job without a deployment, unless its placement failed', async (t) => {
   t.is((await wait(t, 'undeployed', '1s')).code, 0)
   t.is((await wait(t, 'older', '1s')).code, 0)
   const blocked = await wait(t, 'undeployed, blocked', '1s')
@@ -345,7 +352,7 @@ test('accepts a job without a deployment, unless its placement failed', async (t
   )
 })
 
-test('reports the cause of a Java failure, not the stack trace', async (t) => {
+needs('curl')('reports the cause of a Java failure, not the stack trace', async (t) => {
   const { stdout, stderr } = await wait(t, 'java, fails')
   const cause = 'java.lang.IllegalArgumentException: unknown setting [foo.bar] please check '
   t.regex(
@@ -359,7 +366,7 @@ test('reports the cause of a Java failure, not the stack trace', async (t) => {
   t.true(lines[2]?.startsWith(`  stdout: ${cause}`))
 })
 
-test('reports events and output of a failed deployment, and does not resubmit the same job', async (t) => {
+needs('curl')('reports events and output of a failed deployment, and does not resubmit the same job', async (t) => {
   const { code, stdout, stderr, nomad, job, deployment } = await wait(t, 'fails')
   const reason =
     'the deployment of toy failed: Failed due to progress deadline; toy.g[1] on node-2: Failed to pull "x": not \\ found at all'

@@ -1,0 +1,69 @@
+/** The programs that tests can declare. Tests use those of Debian's base system (priority `important`) and Node freely. */
+import { existsSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { binariesOf, mirrorPath } from '../../lab/mirror/paths.ts'
+import { PROGRAMS } from '../../lab/mirror/programs.ts'
+
+type Known = Readonly<{
+  /** The Debian packages that have it. */
+  apt?: readonly string[]
+  /** The command that installs it, where Debian has no package. */
+  install?: string
+  /** True: its one package runs without being installed, so `npm test` unpacks it into the cache. */
+  fetch?: true
+  /** Other programs that come with it. */
+  also?: readonly string[]
+  /** Its path, where it is not on the PATH. */
+  path?: () => string
+}>
+
+const SSH = ['ssh-add', 'ssh-agent', 'ssh-keygen', 'ssh-keyscan']
+
+const labConsul = (): string => {
+  const program = PROGRAMS.find(({ product, use }) => product === 'consul' && use === 'lab')
+  return program === undefined ? '' : join(binariesOf(program), 'consul')
+}
+
+const TABLE = {
+  age: { apt: ['age'], fetch: true, also: ['age-keygen'] },
+  bsdtar: { apt: ['libarchive-tools'] },
+  consul: { install: 'npx zx playbooks/lab.mjs up', path: labConsul },
+  curl: { apt: ['curl'] },
+  git: { apt: ['git'], also: ['git-receive-pack', 'git-upload-pack'] },
+  gpg: { apt: ['gpg', 'gpg-agent'], also: ['gpg-agent', 'gpg-connect-agent', 'gpgconf'] },
+  haproxy: { apt: ['haproxy'] },
+  hcloud: { apt: ['hcloud-cli'], fetch: true },
+  jq: { apt: ['jq'] },
+  openssl: { apt: ['openssl'] },
+  python3: { apt: ['python3'] },
+  script: { apt: ['bsdutils'] },
+  shellcheck: { apt: ['shellcheck'], fetch: true },
+  skopeo: { apt: ['skopeo'] },
+  ssh: { apt: ['openssh-client'], also: SSH },
+  sshd: { apt: ['openssh-server'], also: ['ssh', ...SSH] },
+  'syslog-ng': { apt: ['syslog-ng-core', 'syslog-ng-mod-http'], also: ['syslog-ng-ctl'] },
+  terraform: { install: 'micromamba install -c conda-forge terraform' },
+  unzip: { apt: ['unzip'], fetch: true },
+  zip: { apt: ['zip'], fetch: true },
+} satisfies Record<string, Known>
+
+export type Program = keyof typeof TABLE
+export const KNOWN: Readonly<Record<Program, Known>> = TABLE
+export const NAMES = Object.keys(KNOWN) as readonly Program[]
+
+/** This PATH, then the daemons, which only root has on its PATH, then the cache. */
+export const PATH = [
+  process.env.PATH,
+  '/usr/sbin',
+  ...Object.values(KNOWN).flatMap(({ apt = [], fetch }) => (fetch ? mirrorPath('debian', ...apt, 'usr/bin') : [])),
+].join(delimiter)
+
+/** The path of a program. Undefined if it is missing. */
+export const locate = (name: Program): string | undefined => {
+  const own = KNOWN[name].path?.()
+  return (own === undefined ? PATH.split(delimiter).map((directory) => join(directory, name)) : [own]).find(existsSync)
+}
+
+/** The programs that a test may start when it declares these. */
+export const allowedBy = (names: readonly Program[]): readonly string[] =>
+  names.flatMap((name) => [name, ...(KNOWN[name].also ?? [])])
