@@ -61,3 +61,15 @@ syslog-ng-ctl stats | awk -F';' '$1 ~ /^dst/ && $5 == "queued" && $6 >= most { m
   remedy: ['logs', 'syslog-ng', '--limit', 'HOSTS'],
   judge: (answer) => /^\d+$/.test(answer) && Number(answer) < 500,
 }
+
+export const droppedHealth: HealthCheck = {
+  name: 'lines that were dropped',
+  ask: `${onlyIfActive(UNIT)}
+syslog-ng-ctl stats | awk -F';' '$1 ~ /^dst/ && $5 == "dropped" { sum += $6 } END { print sum }'`,
+  expect: '0',
+  warns: true,
+  problem: (answer) =>
+    /^\d+$/.test(answer) ? `the log server has rejected batches with ${answer} lines since syslog-ng started` : answer,
+  remedy: ['logs', 'syslog-ng', '--limit', 'HOSTS'],
+  judge: (answer) => answer === '0',
+}

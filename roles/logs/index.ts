@@ -1,5 +1,5 @@
 import { defineOptionalRole, directory, file, leftovers, notOverruled, service } from '../../core/index.ts'
-import { forwarding, forwardingHealth, isForwarding, noForwarding } from './forward.ts'
+import { droppedHealth, forwarding, forwardingHealth, isForwarding, noForwarding } from './forward.ts'
 import { LogsVars } from './vars.ts'
 
 const DROP_INS = '/etc/systemd/journald.conf.d'
@@ -29,7 +29,7 @@ MaxFileSec=1day
   },
   {
     off: () => [noForwarding(), leftovers('of logs', { marker: CONF, after: 'systemctl restart systemd-journald' })],
-    health: ({ vars }) => (isForwarding(vars) ? [forwardingHealth] : []),
+    health: ({ vars }) => (isForwarding(vars) ? [forwardingHealth, droppedHealth] : []),
     secrets: { 'logs-password': 'given' },
   },
 )

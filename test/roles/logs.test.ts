@@ -1,0 +1,82 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import type { ExecutionContext } from 'ava'
+import { poll } from '../../core/local/poll.ts'
+import { droppedHealth } from '../../roles/logs/forward.ts'
+import logs from '../../roles/logs/index.ts'
+import { fileNeeds } from '../programs/needs.ts'
+import { sandbox } from '../resources/law.ts'
+import { sh } from '../resources/sh.ts'
+import { declared, facts, hosts, textOf } from './fixtures.ts'
+
+const test = fileNeeds('syslog-ng')
+
+/** The real syslog-ng with our configuration. It reads a file in place of the journal, and sends to a receiver on loopback. */
+const forwarder = async (t: ExecutionContext, kind: string, statusOf: (body: string) => number) => {
+  const requests: Readonly<{ body: string; status: number }>[] = []
+  const server = createServer(async (request, response) => {
+    const body = await text(request)
+    const status = statusOf(body)
+    requests.push({ body, status })
+    response.writeHead(status).end()
+  }).listen(0, '127.0.0.1')
+  t.teardown(() => server.close().closeAllConnections())
+  await once(server, 'listening')
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/push`
+  const room = sandbox(t)
+  const at = (name: string) => join(room, name)
+  const all = declared(logs, hosts[0], facts.debian12, { enabled: true, [kind]: url })
+  const source = `file("${at('lines')}" flags(no-parse) log-iw-size(1000));`
+  const conf = textOf(all, '/etc/syslog-ng/caravan.conf').replace(/systemd-journal\(.*\);(?= })/, source)
+  writeFileSync(at('conf'), conf.replace(/time-reopen\(\d+\)/, 'time-reopen(1)'))
+  writeFileSync(at('lines'), '')
+  const files = ['-f', at('conf'), '-R', at('persist'), '-p', at('pid'), '-c', at('control')]
+  const daemon = spawn('syslog-ng', ['--foreground', '--stderr', '--no-caps', ...files], { stdio: 'ignore' })
+  t.teardown(() => void daemon.kill('SIGKILL'))
+  const arrives = (line: string, status: number) =>
+    poll(Date.now() + 30_000, async () => requests.find((one) => one.status === status && one.body.includes(line)))
+  return {
+    requests,
+    /** Logs the lines, and waits until the receiver has answered the last one with this status. */
+    send: async (lines: readonly string[], status: number) => {
+      appendFileSync(at('lines'), `${lines.join('\n')}\n`)
+      t.truthy(await arrives(lines.at(-1) ?? '', status), `a response with status ${status}`)
+    },
+    isHealthy: async () => {
+      // without its first line, which asks systemd
+      const ask = String(droppedHealth.ask).replace(/.*\n/, '')
+      const { stdout, code } = await sh(ask.replace(' stats', ` stats -c ${at('control')}`))
+      return droppedHealth.judge(stdout.trim(), code)
+    },
+  }
+}
+
+for (const kind of ['loki', 'otlp']) {
+  for (const status of [400, 413])
+    test(`${kind}: drops a batch, warns and sends later lines when the receiver returns ${status}`, async (t) => {
+      const { send, isHealthy } = await forwarder(t, kind, (body) => (body.includes('rejected') ? status : 204))
+      await send(['first'], 204)
+      t.true(await isHealthy())
+      await send(['rejected'], status)
+      await send(['later'], 204)
+      t.false(await isHealthy())
+    })
+
+  test(`${kind}: sends a batch again when the receiver returns 429 or 503`, async (t) => {
+    const statuses = [429, 503]
+    const { send } = await forwarder(t, kind, () => statuses.shift() ?? 204)
+    await send(['kept'], 204)
+  })
+
+  test(`${kind}: keeps each request below 1 MiB when lines are long`, async (t) => {
+    const { send, requests } = await forwarder(t, kind, () => 204)
+    await send([...Array<string>(60).fill('x'.repeat(48_000)), 'last'], 204)
+    for (const { body } of requests) t.true(JSON.parse(body) !== null && Buffer.byteLength(body) < 2 ** 20)
+    t.is(requests.flatMap(({ body }) => body.match(/x{48000}/g) ?? []).length, 60)
+  })
+}
