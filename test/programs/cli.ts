@@ -2,19 +2,26 @@
  * `fetch` unpacks missing programs into the cache, and `report` prints those that are still missing.
  * For CI, `packages` prints the Debian packages that are missing, and `names` prints all programs.
  */
-import { debianPackage } from '../../lab/mirror/debian.ts'
-import { mirrorPath } from '../../lab/mirror/paths.ts'
-import { allowedBy, KNOWN, locate, NAMES, type Program } from './known.ts'
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { allowedBy, CACHE, KNOWN, locate, NAMES, type Program } from './known.ts'
 
 const missing = NAMES.filter((name) => locate(name) === undefined)
 const packagesOf = (name: Program) => KNOWN[name].apt ?? []
 
+// Needs no root, unlike the lab's cache. The rename is atomic.
+const UNPACK = `mkdir -p "$1" && work=$(mktemp -d "$1/.XXXXXX") && trap 'rm -rf "$work"' EXIT && cd "$work" &&
+timeout 60 apt-get -q -o Acquire::Retries=0 download "$3" && dpkg-deb --extract ./*.deb root && mv -T root "$1/$2"`
+
+/** The program stays missing without apt, its package lists or a network. */
+const unpack = (name: Program): Promise<void> =>
+  promisify(execFile)('sh', ['-c', UNPACK, 'sh', CACHE, name, ...packagesOf(name)]).then(
+    () => console.log(`unpacked ${name} into ${CACHE}`),
+    ({ stderr }) => console.log(`cannot fetch ${name}: ${String(stderr).trim().split('\n').at(-1)}`),
+  )
+
 const COMMANDS: Readonly<Record<string, () => unknown>> = {
-  // without apt, its lists or a network, the program stays missing
-  fetch: () => {
-    const packages = missing.filter((name) => KNOWN[name].fetch).flatMap(packagesOf)
-    return Promise.allSettled(packages.map((name) => debianPackage(name, console.log)))
-  },
+  fetch: () => Promise.all(missing.filter((name) => KNOWN[name].fetch).map(unpack)),
   report: () => {
     if (missing.length > 0) console.log('\nTests that need these programs were skipped. To install them, run as root:')
     for (const name of missing)
@@ -22,7 +29,7 @@ const COMMANDS: Readonly<Record<string, () => unknown>> = {
   },
   packages: () => {
     // the cache does not count, because CI guards only installed programs
-    const absent = NAMES.filter((name) => locate(name)?.startsWith(mirrorPath()) ?? true)
+    const absent = NAMES.filter((name) => locate(name)?.startsWith(CACHE) ?? true)
     for (const name of absent.flatMap(packagesOf)) console.log(name)
   },
   names: () => console.log([...new Set(allowedBy(NAMES))].join('\n')),

@@ -1,7 +1,8 @@
 /** The programs that tests can declare. Tests use those of Debian's base system (priority `important`) and Node freely. */
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { binariesOf, mirrorPath } from '../../lab/mirror/paths.ts'
+import { cacheDirectory } from '../../core/local/directories.ts'
+import { binariesOf } from '../../lab/mirror/paths.ts'
 import { PROGRAMS } from '../../lab/mirror/programs.ts'
 
 type Known = Readonly<{
@@ -51,11 +52,14 @@ export type Program = keyof typeof TABLE
 export const KNOWN: Readonly<Record<Program, Known>> = TABLE
 export const NAMES = Object.keys(KNOWN) as readonly Program[]
 
+/** The directory with the unpacked package of each fetched program. */
+export const CACHE = join(cacheDirectory(), 'test-programs')
+
 /** This PATH, then the daemons, which only root has on its PATH, then the cache. */
 export const PATH = [
   process.env.PATH,
   '/usr/sbin',
-  ...Object.values(KNOWN).flatMap(({ apt = [], fetch }) => (fetch ? mirrorPath('debian', ...apt, 'usr/bin') : [])),
+  ...NAMES.filter((name) => KNOWN[name].fetch).map((name) => join(CACHE, name, 'usr/bin')),
 ].join(delimiter)
 
 /** The path of a program. Undefined if it is missing. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { keptPath } from '../../../commands/setup/kept.ts'
-import { fileNeeds } from '../../programs/needs.ts'
+import { fileNeeds, needs } from '../../programs/needs.ts'
 import { type Answer, CTRL_C, onTerminal } from '../../terminal/pty.ts'
 
 const test = fileNeeds('script')
@@ -121,7 +121,7 @@ test.serial('an early Enter does not answer the next question', async (t) => {
   t.notRegex(screen, /is not a user name/)
 })
 
-test.serial('asks the questions again when a machine is unreachable', async (t) => {
+needs('script', 'ssh').serial('asks the questions again when a machine is unreachable', async (t) => {
   const { code, screen } = await walk(anew('--hosts', '127.0.0.1', '--user', 'root', '--port', '1'), [
     ['Private key', '\r'],
     ['What now?', `${DOWN}\r`],
