@@ -44,8 +44,8 @@ const TABLE = {
   sshd: { apt: ['openssh-server'], also: ['ssh', ...SSH] },
   'syslog-ng': { apt: ['syslog-ng-core', 'syslog-ng-mod-http'], also: ['syslog-ng-ctl'] },
   terraform: { install: 'micromamba install -c conda-forge terraform' },
-  unzip: { apt: ['unzip'], fetch: true },
-  zip: { apt: ['zip'], fetch: true },
+  unzip: { apt: ['unzip'] },
+  zip: { apt: ['zip'] },
 } satisfies Record<string, Known>
 
 export type Program = keyof typeof TABLE
