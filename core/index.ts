@@ -28,6 +28,7 @@ export {
 export { isServer, publicNamesOf, serversOf } from './declare/servers.ts'
 export { atLeast } from './declare/version.ts'
 export { CaravanError } from './errors.ts'
+export { quote } from './remote/shell.ts'
 export { group } from './resources/accounts/group.ts'
 export { user } from './resources/accounts/user.ts'
 export { agent } from './resources/agent/agent.ts'

@@ -17,6 +17,8 @@ export type Secrets = Readonly<{
    * Empty with a passphrase.
    */
   recipients: readonly string[]
+  /** The edition of the defaults with which the cluster began. Undefined: 1, or the secrets were not opened. */
+  edition?: number | undefined
 }>
 
 /** A CA. `trusted` is the PEM bundle to trust: its certificate, and during a rotation also the other CA's. */
@@ -61,6 +63,7 @@ export const handles =
         return typeof other === 'string' ? { secret: Secret.of(name, other), ended: stage === 'end' } : undefined
       },
       recipients: store?.recipients ?? [],
+      edition: store?.edition,
     } satisfies Secrets
   }
 

@@ -18,11 +18,13 @@ export const mergeStores = (base: Store, ours: Store, theirs: Store): Store => {
   const rotating = mergeValues(base.rotating ?? {}, ours.rotating ?? {}, theirs.rotating ?? {})
   const since = mergeValues(base.since ?? {}, ours.since ?? {}, theirs.since ?? {}).merged
   const people = orNothing(mergeValues(base.people ?? {}, ours.people ?? {}, theirs.people ?? {}).merged)
+  const { edition } = ours.edition === base.edition ? theirs : ours
   refuseTwoRotations(Object.keys(rotating.undecided))
   return {
     recipients: mergeRecipients(base.recipients, ours.recipients, theirs.recipients),
     ...(people && { people }),
     cluster,
+    ...(edition !== undefined && { edition }),
     secrets: secrets.merged,
     undecided: orNothing(undecided),
     rotating: orNothing(rotating.merged),

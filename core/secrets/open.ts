@@ -7,7 +7,7 @@ import { undecidedError } from './merge.ts'
 import { isForeign, namedBeside, refuseForeign } from './path.ts'
 import { type Recipients, requireAccess, sameRecipients, withPeople } from './recipients.ts'
 import { today, type Values } from './rotation.ts'
-import { type FileKey, keyKindOf, readEncrypted, type Store, unlock } from './store.ts'
+import { EDITION, type FileKey, keyKindOf, readEncrypted, type Store, unlock } from './store.ts'
 
 export type SecretsInput = Readonly<{
   /**
@@ -119,7 +119,7 @@ export const newStore = async (identity: string): Promise<Omit<Opened, 'file'>> 
       hint: 'npx zx playbooks/secrets.mjs init makes one; or CARAVAN_AGE_IDENTITY names yours',
     })
   return {
-    store: { recipients: await recipientsOf(identities), secrets: {} },
+    store: { recipients: await recipientsOf(identities), edition: EDITION, secrets: {} },
     key: { kind: 'identities', identities },
   }
 }

@@ -25,11 +25,16 @@ export type Store = Values &
     people?: Readonly<Record<string, string>> | undefined
     /** The cluster's name in the inventory. Undefined: the lab, or an older file without a name. */
     cluster?: string | undefined
+    /** The `EDITION` of the Caravan that created the file. Undefined: 1. */
+    edition?: number | undefined
     /** The other side's values for secrets that both sides of a merge changed. The user must choose. */
     undecided?: Readonly<Record<string, StoredValue>> | undefined
     /** The digests of all earlier versions, oldest first. After reading, the file's own digest is the last. */
     history?: readonly string[] | undefined
   }>
+
+/** The defaults that a new cluster gets. A cluster keeps its edition, so a new default does not change it. */
+export const EDITION = 2
 
 const name = z.string().regex(/^[a-z][a-z0-9-]*$/)
 const value = z.union([z.string(), z.strictObject({ certificate: z.string(), key: z.string() })])
@@ -41,6 +46,7 @@ const schema = z.strictObject({
     .string()
     .regex(/^[a-z0-9-]{1,63}$/)
     .optional(),
+  edition: z.int().min(1).optional(),
   secrets: values,
   // a user who deletes all entries may leave the key
   undecided: values.nullish().transform((all) => all ?? undefined),

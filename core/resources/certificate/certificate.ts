@@ -25,10 +25,12 @@ export type CertificateOptions = OwnershipOptions &
     ca: CertificateAuthority
     /** The lifetime of a new certificate in days. Default 365. */
     days?: number
+    /** True: a new certificate is not valid for a client. Default false. */
+    serverOnly?: boolean
   }>
 
 export type CertificateWant = Ownership &
-  Readonly<{ subject: string; names: readonly string[]; ca: CertificateAuthority; days: number }>
+  Readonly<{ subject: string; names: readonly string[]; ca: CertificateAuthority; days: number; serverOnly?: boolean }>
 
 export type CertificateHave = Readonly<{
   state: PathState
@@ -128,7 +130,7 @@ const dueAt = (notBefore: number, notAfter: number): number => notAfter - (notAf
 export const certificate = (path: string, options: CertificateOptions): Resource<CertificateWant> => {
   const resource = `certificate ${path}`
   checkFilePath('certificate', path)
-  const { subject, names, ca, days = 365 } = options
+  const { subject, names, ca, days = 365, serverOnly } = options
   // Source: RFC 5280 A.1, ub-common-name
   if (!/^[A-Za-z0-9.*_ -]{1,64}$/.test(subject))
     throw declarationError(resource, `${JSON.stringify(subject)} is not a common name`)
@@ -141,7 +143,8 @@ export const certificate = (path: string, options: CertificateOptions): Resource
   if (!Number.isInteger(days) || days < 1 || days > 3650)
     throw declarationError(resource, `days ${days} is not 1 to 3650`)
   checkAuthority(resource, ca)
-  return declare(certificateType, path, { ...ownershipOf(resource, options, '0600'), subject, names, ca, days })
+  const ownership = ownershipOf(resource, options, '0600')
+  return declare(certificateType, path, { ...ownership, subject, names, ca, days, ...(serverOnly && { serverOnly }) })
 }
 
 const checkAuthority = (resource: string, ca: CertificateAuthority): void => {

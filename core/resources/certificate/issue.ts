@@ -9,6 +9,7 @@ export type CertificateRequest = Readonly<{
   /** The lifetime in days, capped at the CA's expiry. */
   days: number
   ca: CertificateAuthority
+  serverOnly?: boolean
 }>
 
 const SECOND = 1000
@@ -26,16 +27,17 @@ export const endOf = (ca: CertificateAuthority, now: number): Date => {
 }
 
 /**
- * Creates a key (ECDSA P-256) and a server and client certificate. Returns one PEM text: certificate, then key.
+ * Creates a key (ECDSA P-256) and a certificate for TLS. Returns one PEM text: certificate, then key.
  * Source: RFC 5280 4.2; the same extensions as `consul tls cert create` and `nomad tls cert create` write.
  * @throws ApplyError if the CA expires within a day.
  */
-export const issue = async ({ subject, names, days, ca }: CertificateRequest): Promise<string> => {
+export const issue = async ({ subject, names, days, ca, serverOnly }: CertificateRequest): Promise<string> => {
   const now = Date.now()
   const caEnd = endOf(ca, now)
   const x509 = await loadX509()
   const issuer = new x509.X509Certificate(ca.certificate)
   const keys = await newKeys()
+  const { serverAuth, clientAuth } = x509.ExtendedKeyUsage
   const certificate = await x509.X509CertificateGenerator.create({
     subject: [{ CN: [subject] }],
     issuer: issuer.subjectName,
@@ -47,7 +49,7 @@ export const issue = async ({ subject, names, days, ca }: CertificateRequest): P
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
+      new x509.ExtendedKeyUsageExtension(serverOnly ? [serverAuth] : [serverAuth, clientAuth]),
       new x509.SubjectAlternativeNameExtension(
         names.map((value) => ({ type: isIP(value) === 0 ? ('dns' as const) : ('ip' as const), value })),
       ),

@@ -36,13 +36,19 @@ export type NomadJobOptions = NomadAccess &
     release?: Wanted & Readonly<{ of: (job: SubmittedJob) => string | undefined }>
     /** Properties not worth a restart, such as `web.MaxClientDisconnect`. They wait until something else changes. */
     notWorthRestart?: readonly string[]
+    /** An argument that all allocations must share. A change that adds or removes it stops the whole job first. */
+    stopsFor?: string
   }>
 
 export type NomadJobWant = Readonly<{ access: HttpAccess }> &
-  Pick<NomadJobOptions, 'hcl' | 'mayReplace' | 'isOurs' | 'release' | 'notWorthRestart'>
+  Pick<NomadJobOptions, 'hcl' | 'mayReplace' | 'isOurs' | 'release' | 'notWorthRestart' | 'stopsFor'>
 
-/** `from`: the running version, if known. */
-export type NomadJobHave = Readonly<{ kind: 'foreign' }> | (JobPlan & Readonly<{ from?: string | undefined }>)
+/** `from`: the running version, if known. `mustStop`: the running job differs in `stopsFor`. */
+export type NomadJobHave =
+  | Readonly<{ kind: 'foreign' }>
+  | (JobPlan & Readonly<{ from?: string | undefined; mustStop?: true }>)
+
+const OUTAGE = { property: 'outage', from: 'running', to: 'stopped on all hosts, then started again' }
 
 export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
   name: 'nomadJob',
@@ -56,7 +62,10 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
       const running = runningIn(own[0])
       if (running !== undefined && want.isOurs?.(running) === false) return { kind: 'foreign' }
       const have = jobPlanIn(own, want.hcl)
-      return running === undefined || Unknown.is(have) ? have : { ...have, from: want.release?.of(running) }
+      if (running === undefined || Unknown.is(have)) return have
+      const { stopsFor, hcl, release } = want
+      const has = (text = '') => stopsFor !== undefined && text.includes(JSON.stringify(stopsFor))
+      return { ...have, from: release?.of(running), ...(has(own[0]?.text) !== has(hcl) && { mustStop: true }) }
     })
   },
   diff: ({ release, notWorthRestart = [] }, have) => {
@@ -69,12 +78,14 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
       notWorthRestart.some((name) => property === name || property.startsWith(`${name}.`))
     if (!have.inPlace && have.changes.every(({ property }) => isMinor(property))) return []
     if (release !== undefined && have.changes.length > 0) checkStep(release, have.from)
-    return have.changes
+    return have.mustStop ? [OUTAGE, ...have.changes] : have.changes
   },
   asksProgram: true,
   replacesProgram: () => true,
   apply: ({ id, want, have }) =>
-    registerJob(id, want, Unknown.is(have) || have.kind !== 'planned' ? undefined : have.index),
+    Unknown.is(have) || have.kind !== 'planned'
+      ? registerJob(id, want)
+      : registerJob(id, want, have.index, have.mustStop),
 }
 
 /**
@@ -91,13 +102,14 @@ export const nomadJob = (name: string, options: NomadJobOptions): readonly Resou
   const access = nomadAccess(resource, options)
   for (const task of options.tasks) checkNomadName(resource, task)
   const within = checkSeconds(resource, 'within', options.within)
-  const { hcl, mayReplace, isOurs, release, notWorthRestart } = options
+  const { hcl, mayReplace, isOurs, release, notWorthRestart, stopsFor } = options
   const job = declare(nomadJobType, name, {
     ...{ access, hcl },
     ...(mayReplace && { mayReplace }),
     ...(isOurs && { isOurs }),
     ...(release && { release }),
     ...(notWorthRestart && { notWorthRestart }),
+    ...(stopsFor && { stopsFor }),
   })
   return [job, nomadDeployment({ access, job, tasks: options.tasks, within, again: options.again })]
 }

@@ -11,11 +11,13 @@ type Submission = Readonly<{ access: HttpAccess; hcl: string; mayReplace?: strin
  * Retries for a while: nodes may still be starting, or the last replacement may still be in progress.
  * CARAVAN_PAUSE is for tests that cannot wait. Source of Nomad's task and update annotations: scheduler/annotate.go
  * @param index the job's modify index at plan time
+ * @param mustStop old and new allocations cannot run together
  */
 export const registerJob = (
   id: string,
   { access, hcl, mayReplace }: Submission,
-  index: number | undefined,
+  index?: number,
+  mustStop = false,
 ): string => `${ASK}${accessOf(access)}
 changed() {
   printf 'the job changed after the plan, so it was not submitted: run again\\n' >&2
@@ -29,7 +31,16 @@ worked() {
   ask ${quote(`/v1/job/${id}/versions`)}
   [ "$code" != 200 ] || printf %s "$answer" | grep -q '"Stable":true'
 }
-index=${index ?? ''}
+# Nomad would replace allocations that still run one at a time. After the timeout the job is submitted anyway.
+all_ended() {
+  for _ in $(seq 900); do
+    down=
+    ask ${quote(`/v1/job/${id}/allocations`)}
+    [ "$code" != 200 ] || printf %s "$answer" | grep -qE '"ClientStatus":"(running|pending)"' || break
+    sleep "\${CARAVAN_PAUSE:-1}"
+  done
+}
+index=${index ?? ''} stop=${mustStop ? 'yes' : ''}
 tries=30
 while :; do
 ${planJob(id, hcl)}
@@ -41,11 +52,12 @@ ${planJob(id, hcl)}
     why="Nomad could not place all of it, so it was not submitted (fix the nodes that are out, or ask for less): \${why:-$(said)}"
   elif ! printf %s "$answer" | grep -qE '"DestructiveUpdate":[1-9]'; then
     break
-  elif planned=$(field JobModifyIndex) && ! worked; then
+  elif planned=$(field JobModifyIndex) && { [ -n "$stop" ] || ! worked; }; then
     # replaced one after the other, the first one would wait for the others
     [ "\${index:=$planned}" = "$planned" ] || changed
     ask ${quote(`/v1/job/${id}`)} DELETE
-    [ "$code" = 200 ] || { printf 'Nomad did not stop the job, which never worked (%s): %s\\n' "$code" "$(said)" >&2; exit 1; }
+    [ "$code" = 200 ] || { printf 'Nomad did not stop the job (%s): %s\\n' "$code" "$(said)" >&2; exit 1; }
+    [ -z "$stop" ] || all_ended
     ask ${quote(`/v1/job/${id}`)}
     index=$(field JobModifyIndex)
     break

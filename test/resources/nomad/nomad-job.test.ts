@@ -297,6 +297,24 @@ needs('curl')('stops and resubmits a job that never worked, without checking may
   t.false(nomad.asked.includes('DELETE /v1/job/toy'), 'what worked once is never stopped as a whole')
 })
 
+needs('curl')('stops the whole job first when a change adds or removes stopsFor', async (t) => {
+  for (const [running, hcl, stops] of [
+    ['old', 'args = ["-tls"]', true],
+    ['-tls', 'new', true],
+    ['-tls', 'args = ["-tls"]', false],
+    ['old', 'new', false],
+  ] as const) {
+    const nomad = await fakeNomad(t)
+    nomad.change('toy', running)
+    const [job] = pair({ url: nomad.url, hcl, stopsFor: '-tls' })
+    const [have] = await observe([job])
+    t.is(job.type.diff(job.want, have, { triggersRestart: () => false })[0]?.property === 'outage', stops, hcl)
+    t.is((await applyOnce(job, { env })).code, 0)
+    t.is(nomad.jobs.get('toy')?.raw, hcl)
+    t.is(nomad.asked.includes('DELETE /v1/job/toy'), stops, hcl)
+  }
+})
+
 needs('curl')('does not overwrite a job that changed since the plan', async (t) => {
   const nomad = await fakeNomad(t)
   nomad.change('toy', 'old')
