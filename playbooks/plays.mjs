@@ -11,7 +11,7 @@ import { noServerOfConsul } from '../roles/consul/departure.ts'
 import consul from '../roles/consul/index.ts'
 import consulTokens from '../roles/consul/tokens.ts'
 import coredns from '../roles/coredns/index.ts'
-import crate from '../roles/crate/index.ts'
+import crate, { crateKeys } from '../roles/crate/index.ts'
 import docker from '../roles/docker/index.ts'
 import hetznerFirewall from '../roles/firewall/hetzner.ts'
 import firewall from '../roles/firewall/index.ts'
@@ -51,6 +51,8 @@ export const plays = [
   play(consulTokens, { needs: ['consul'] }),
   // before the agents that offer the volumes
   play(storage),
+  // before Nomad, which starts a node as soon as its volume is offered
+  play(crateKeys),
   // before Nomad, which starts jobs at once; a new Nomad has none, and waits for its nodes to register
   play(coredns, { atFirstBootAfter: nomadAcl }),
   play(resolved, { atFirstBootAfter: nomadAcl }),

@@ -34,7 +34,7 @@ await tunnel(
       path: '',
       private: true,
       password: 'crate-admin-password',
-      command: 'psql -h 127.0.0.1 -p PORT -U admin',
+      command: 'psql -h 127.0.0.1 -p PORT -U admin -d doc',
     },
   ],
 )

@@ -37,6 +37,19 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
     ['roles/firewall.test.ts', 'for real: who reaches what, containers too'],
   ],
   [
+    "It cannot join CrateDB as a node, because it has no certificate from CrateDB's CA.",
+    ['crate/tls.test.ts', 'rejects another node once TLS is on, and keeps the data through the switch'],
+  ],
+  [
+    'The certificates of Consul, Nomad and HAProxy do not admit it either.',
+    ['crate/tls.test.ts', 'admits only the certificate of a node to the transport port'],
+  ],
+  [
+    "The key of a CrateDB node is not in the job, and only root and the owner of the node's volume can read it.",
+    ['roles/crate-tls.test.ts', 'writes the stores as the owner of the volume, and repairs them'],
+    ['roles/crate-tls.test.ts', 'requires a certificate from nodes, and names only files in the job'],
+  ],
+  [
     'The key of a certificate authority reaches no host, so that no certificate can be signed there.',
     ['resources/certificate/certificate.test.ts', 'never sends the key of a CA to a host'],
   ],

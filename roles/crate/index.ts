@@ -7,7 +7,10 @@ import { crateHealth } from './health.ts'
 import { crateJob, isOurJob, sparesCopies, versionOf } from './job.ts'
 import { crateUser } from './resource/crate-user.ts'
 import { crateSizing, memoryFindings, sizesFor } from './sizes.ts'
+import { TLS_ARGUMENT, usesTls } from './tls.ts'
 import { type CrateSettings, CrateVars } from './vars.ts'
+
+export { crateKeys } from './keys.ts'
 
 const TASK = 'crate'
 
@@ -23,7 +26,7 @@ export default defineRole(
     const nomad = typeof own === 'string' ? own : releases('nomad').version
     const job = nomadJob('crate', {
       ...apiOf(secrets),
-      hcl: crateJob(vars, { datacenter: cluster.datacenter, nomad, program }),
+      hcl: crateJob({ ...vars, tls: usesTls(vars, secrets) }, { datacenter: cluster.datacenter, nomad, program }),
       tasks: [TASK],
       // nodes are replaced one at a time, and an apply is limited to an hour
       within: `${Math.min(vars.nodes * vars.healthyDeadline + 300, 3540)}s`,
@@ -32,6 +35,7 @@ export default defineRole(
       release: { ...program, of: versionOf },
       // Nomad up to 1.7 has only MaxClientDisconnect
       notWorthRestart: ['crate.MaxClientDisconnect', 'crate.Disconnect'],
+      stopsFor: TLS_ARGUMENT,
       ...(sparesCopies(vars) && { mayReplace: mayReplace(secrets) }),
     })
     if (vars.authentication === 'none') return onOne(...job)

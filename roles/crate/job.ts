@@ -1,6 +1,7 @@
 import { type Image, type SubmittedJob, template } from '../../core/index.ts'
 import { COPIES, copiesCheck } from './copies.ts'
 import { entrypoint } from './entrypoint.ts'
+import { POLL, STORE_PASSWORD, STORES } from './tls.ts'
 import type { CrateSettings } from './vars.ts'
 
 /** The job's inputs besides its vars. */
@@ -76,6 +77,7 @@ const settingsOf = (vars: CrateSettings, datacenter: string): readonly Setting[]
     ['gateway.recover_after_data_nodes', Math.floor(nodes / 2) + 1],
     ['gateway.recover_after_time', '5m'],
     ...(authentication === 'password' ? PASSWORDS : []),
+    ...(vars.tls ? [...TLS, ...NODES] : []),
     ...(vars.backups === undefined ? [] : [['path.repo', '/backups'] as const]),
   ]
   const known = new Map(ours)
@@ -91,4 +93,23 @@ const PASSWORDS: readonly Setting[] = [
   ['auth.host_based.config.0.address', '_local_'],
   ['auth.host_based.config.0.method', 'trust'],
   ['auth.host_based.config.99.method', 'password'],
+]
+
+// Source: CrateDB reference, "Secured communications (SSL/TLS)"
+const TLS: readonly Setting[] = [
+  ['ssl.transport.mode', 'on'],
+  ['ssl.psql.enabled', true],
+  ['ssl.keystore_filepath', `/data/${STORES}/key.p12`],
+  ['ssl.keystore_password', STORE_PASSWORD],
+  ['ssl.keystore_key_password', STORE_PASSWORD],
+  ['ssl.truststore_filepath', `/data/${STORES}/trust.p12`],
+  ['ssl.resource_poll_interval', `${POLL}s`],
+]
+
+// Without this rule, TLS only encrypts. Rules are sorted as text, and this name leaves all numbers to `settings`.
+// Source: CrateDB reference, "Host-Based Authentication (HBA)", "Node-to-node communication"
+const NODES: readonly Setting[] = [
+  ['auth.host_based.config.0_nodes.protocol', 'transport'],
+  ['auth.host_based.config.0_nodes.ssl', 'on'],
+  ['auth.host_based.config.0_nodes.method', 'cert'],
 ]

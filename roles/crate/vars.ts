@@ -33,6 +33,10 @@ export const CrateVars = z
       .enum(['password', 'none'])
       .default('password')
       .meta({ description: 'none: every client is the superuser' }),
+    tls: z.boolean().optional().meta({
+      description:
+        'TLS between nodes and for clients. A change stops CrateDB once. Default: true, except in clusters older than this var',
+    }),
     adminUser: z
       .string()
       .regex(/^(?!crate$)[a-z_][a-z0-9_]{0,62}$/, 'must be small letters, digits and _, and not crate')

@@ -11,6 +11,7 @@ import {
 } from '../../core/index.ts'
 import { CrateVars, USED_AFTER_LEAVING } from '../crate/vars.ts'
 import { metricsAddress } from '../monitoring/vars.ts'
+import { HTTPS_CERTIFICATE, httpsBinds } from './https.ts'
 import { aliveAs, endpointOf, listeningOf, STATS_PORT } from './listen.ts'
 import { publishSections } from './publish/config.ts'
 import { publishBinds } from './publish/ports.ts'
@@ -33,6 +34,7 @@ export const configText = (input: Input): ConfigText => {
   const data = {
     ...vars,
     ...listeningOf(input),
+    https: httpsBinds(input).map((bind) => `${bind} ssl crt ${HTTPS_CERTIFICATE}`),
     httpService: vars.httpService ?? crate.httpService,
     pgService: vars.pgService ?? crate.pgService,
     metrics: metricsAddress(host, 'haproxy'),
@@ -103,7 +105,7 @@ const VALIDATE = `! grep -q httpclient "$1" &&
 /** Succeeds if HAProxy runs this configuration and listens on its addresses. Source: ss(8) */
 export const runsConfig = (input: Input, { revision }: ConfigText): string => {
   const { http, pg } = listeningOf(input)
-  const sockets = [...http, ...pg, ...publishBinds(input.vars)].map((bind) => {
+  const sockets = [...http, ...httpsBinds(input), ...pg, ...publishBinds(input.vars)].map((bind) => {
     const { address, port } = endpointOf(bind)
     const filter = address === '*' ? `sport = :${port}` : `src ${address}:${port}`
     const [place = ''] = bind.split(' ')

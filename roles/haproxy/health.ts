@@ -9,6 +9,7 @@ import {
 } from '../../core/index.ts'
 import { CrateVars } from '../crate/vars.ts'
 import { CONFIG, configText, PASSWORD, runsConfig } from './config.ts'
+import { httpsLasts } from './https.ts'
 import { API_PORT, aliveAs, listeningOf, reachedAt, STATS_PORT } from './listen.ts'
 import { publishHealth } from './publish/health.ts'
 import type { HaproxyVars } from './vars.ts'
@@ -32,6 +33,7 @@ export const haproxyHealth = (input: Input): readonly HealthCheck[] => [
   ...listeningOf(input).pg.map(postgresql),
   servers(input, 'crate_http'),
   servers(input, 'crate_pg'),
+  ...httpsLasts(input),
   ...publishHealth(input.vars),
   ...(input.vars.dataplaneapi ? [dataPlane(input)] : []),
 ]

@@ -10,12 +10,14 @@ import {
 } from '../../core/index.ts'
 import { BackupVars } from '../backup/vars.ts'
 import { downloadFindings } from '../base/downloads.ts'
+import { CA } from '../crate/tls.ts'
 import { CrateVars } from '../crate/vars.ts'
 import { guarded } from '../firewall/guarded.ts'
 import { FirewallVars } from '../firewall/vars.ts'
 import { config, configText, PASSWORD, runsConfig, SALT } from './config.ts'
 import { dataplaneapi, noDataplaneapi } from './dataplaneapi.ts'
 import { haproxyHealth } from './health.ts'
+import { httpsCertificate } from './https.ts'
 import { findings, haproxyPorts } from './listen.ts'
 import { beforeConfig, certificates } from './publish/certificates.ts'
 import { CERTIFICATES_KEY, DNS_TOKEN, LOGIN, LOGIN_SALT, OWN_CERTIFICATES } from './publish/config.ts'
@@ -36,7 +38,7 @@ export default defineRole(
     const installed = packages([{ name: 'haproxy', hold: true, ...(vars.version && { version: vars.version }) }])
     const text = configText(input)
     const configured = config(input, text)
-    const brought = ownCertificates(input)
+    const brought = [...ownCertificates(input), ...httpsCertificate(input)]
     return [
       ...guarded('haproxy', { ...input, ports: haproxyPorts(input) }),
       readsOurFile,
@@ -78,6 +80,7 @@ export default defineRole(
     secrets: {
       [PASSWORD]: 'password',
       [SALT]: 'salt',
+      [CA]: 'ca',
       [CERTIFICATES_KEY]: 'key',
       [OWN_CERTIFICATES]: 'pem',
       [DNS_TOKEN]: 'given',

@@ -1,6 +1,7 @@
-import { type Cluster, type Finding, type Host, type HostWithFacts, type Port, varsOf } from '../../core/index.ts'
+import { type Cluster, type Finding, type Host, type Port, type RoleInput, varsOf } from '../../core/index.ts'
 import { type CrateSettings, CrateVars } from '../crate/vars.ts'
 import { publicBinds } from './extra-binds.ts'
+import { HTTPS_PORT, httpsBinds, httpsWithoutTls } from './https.ts'
 import { publishBinds, publishPorts } from './publish/ports.ts'
 import { sitesOf } from './publish/vars.ts'
 import type { HaproxyVars } from './vars.ts'
@@ -56,6 +57,10 @@ export const haproxyPorts = (input: Input): readonly Port[] => {
   ]
   return [
     ...served('HTTP of CrateDB, by HAProxy', http, true),
+    // ports do not depend on the cluster's edition, so a default for the network would change older firewalls
+    ...(vars.httpsBind === undefined
+      ? [{ port: HTTPS_PORT, what: 'HTTPS of CrateDB, by HAProxy', for: 'cluster' } as const]
+      : served('HTTPS of CrateDB, by HAProxy', vars.httpsBind, true)),
     ...served('PostgreSQL of CrateDB, by HAProxy', pg, vars.pgBind !== undefined),
     ...(cluster.expose === 'management' ? pages : []),
     ...publishPorts(vars),
@@ -67,7 +72,8 @@ const PRIVATE = ['network'] as const
 const PUBLIC = ['everybody'] as const
 const MANAGED = ['network', 'management'] as const
 
-export const findings = (input: Input & Readonly<{ host: HostWithFacts }>): readonly Finding[] => [
+export const findings = (input: RoleInput<HaproxyVars>): readonly Finding[] => [
+  ...httpsWithoutTls(input),
   ...clashes(input),
   ...tooFewSlots(input),
   ...pagesForNobody(input),
@@ -96,10 +102,11 @@ const pagesForNobody = ({ cluster, vars }: Input): readonly Finding[] =>
             ],
       )
 
-const clashes = (input: Input): readonly Finding[] => {
+const clashes = (input: RoleInput<HaproxyVars>): readonly Finding[] => {
   const { http, pg, stats, api } = listeningOf(input)
   const all = [
     ...http.map((bind) => ({ of: 'httpBind', bind })),
+    ...httpsBinds(input).map((bind) => ({ of: 'httpsBind', bind })),
     ...pg.map((bind) => ({ of: 'pgBind', bind })),
     { of: 'the page of statistics', bind: stats },
     ...publishBinds(input.vars).map((bind) => ({ of: 'publish', bind })),
@@ -110,7 +117,9 @@ const clashes = (input: Input): readonly Finding[] => {
       const [a, b] = [endpointOf(one.bind), endpointOf(other.bind)]
       if (a.port !== b.port || (a.address !== b.address && a.address !== '*' && b.address !== '*')) return []
       const message = `port ${a.port} is used twice: by ${one.of} (${one.bind}) and by ${other.of} (${other.bind})`
-      return [{ level: 'error', message, hint: 'give haproxy.httpBind or haproxy.pgBind another port' }]
+      return [
+        { level: 'error', message, hint: 'give haproxy.httpBind, haproxy.httpsBind or haproxy.pgBind another port' },
+      ]
     }),
   )
 }

@@ -38,6 +38,10 @@ export const HaproxyVars = z.strictObject({
   httpBind: z.array(bind).optional().meta({
     description: 'Where HTTP is served: addresses with ports, and options. Default: port 4200 of the private address',
   }),
+  httpsBind: z.array(bind).optional().meta({
+    description:
+      'Where HTTPS is served, with crate.tls. Default: port 4443 of the private address, open only to hosts and containers of the cluster',
+  }),
   pgBind: z.array(bind).optional().meta({
     description:
       'Where PostgreSQL is served. Default: port 5432 of the private address; of all addresses with expose: management',

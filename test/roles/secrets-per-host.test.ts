@@ -21,7 +21,7 @@ const kinds = new Map(plays.flatMap(({ role }) => Object.entries(role.secrets)))
 const made = await Promise.all(
   [...kinds].map(async ([name, kind]) => [name, await makeSecret(name, isGiven(kind) ? 'key' : kind)] as const),
 )
-const secrets = handles({ recipients: [], secrets: Object.fromEntries(made) })
+const secrets = handles({ recipients: [], edition: 2, secrets: Object.fromEntries(made) })
 const ownTokens = hosts.map(({ name }) => {
   const consul = plays.find(({ role }) => 'consul-agent-key' in role.secrets)
   return [`agent of ${name}`, agentTokens(name, secrets(consul?.role as never, true)).secret.reveal()] as const
@@ -93,6 +93,7 @@ for (const own of hosts.filter(isServer))
       'consul-agent-key',
       'consul-ca',
       'consul-monitoring-token',
+      'crate-ca',
       'hetzner-dns-token',
       'logs-password',
       'nomad-ca',

@@ -34,6 +34,12 @@ func main() {
 	if err := becomeCrate("/data"); err != nil {
 		log.Fatalf("/data: %v", err)
 	}
+	// it speaks no TLS, but like CrateDB it does not start without its stores
+	for _, name := range []string{"ssl.keystore_filepath", "ssl.truststore_filepath"} {
+		if _, err := os.ReadFile(settings[name]); settings[name] != "" && err != nil {
+			log.Fatalf("%s: %v", name, err)
+		}
+	}
 	node, err := open("/data/data/node.json", settings)
 	if err != nil {
 		log.Fatalf("the data directory cannot be used: %v", err)

@@ -1,0 +1,105 @@
+import {
+  absent,
+  CaravanError,
+  certificate,
+  certificateLasts,
+  command,
+  defineRole,
+  directory,
+  file,
+  type HealthCheck,
+  type Host,
+  insideTask,
+  quote,
+  type Resource,
+  varsOf,
+} from '../../core/index.ts'
+import { NomadVars } from '../nomad/vars.ts'
+import { dataOf, StorageVars } from '../storage/index.ts'
+import { CA, namesOf, POLL, STORE_PASSWORD, STORES, TLS_ARGUMENT, usesTls } from './tls.ts'
+import { trustStore } from './trust-store.ts'
+import { type CrateSettings, CrateVars } from './vars.ts'
+
+const DIRECTORY = '/etc/crate-tls'
+const CA_FILE = `${DIRECTORY}/ca.pem`
+const CERTIFICATE = `${DIRECTORY}/node.pem`
+
+/** The first half of the crate role, for all hosts: the CA's certificate for clients, and the key of the host's node. */
+export const crateKeys = defineRole(
+  'crate',
+  CrateVars,
+  ({ host, hosts, cluster, vars, secrets }) => {
+    if (!usesTls(vars, secrets)) return []
+    const ca = secrets.ca(CA)
+    const forClients = [directory(DIRECTORY, { mode: '0755', secret: true }), file(CA_FILE, { content: ca.trusted })]
+    if (!hasNode(host, vars)) return [...forClients, absent(CERTIFICATE)]
+    const names = namesOf([vars.pgService], cluster.datacenter, hosts)
+    return [
+      ...forClients,
+      certificate(CERTIFICATE, { subject: `crate-${host.slot}`, names, ca }),
+      stores(DIRECTORY, volumeOf(host, vars), ca.trusted),
+    ]
+  },
+  {
+    reads: [StorageVars, NomadVars],
+    secrets: { [CA]: 'ca' },
+    builtOn: ['nomad'],
+    health: ({ host, vars, secrets }) =>
+      !hasNode(host, vars) || vars.tls === false
+        ? []
+        : [nodesUseTls, ...(usesTls(vars, secrets) ? [certificateLasts(CERTIFICATE)] : [])],
+  },
+)
+
+const hasNode = ({ slot }: Host, { nodes }: CrateSettings): boolean => slot !== undefined && slot < nodes
+
+/** The host directory that the node mounts as /data. @throws CaravanError */
+const volumeOf = (host: Host, { volume: name }: CrateSettings): string => {
+  const stored = varsOf(host, StorageVars).volumes[name]
+  if (stored !== undefined) return dataOf({ name, ...stored })
+  const { hostVolumes } = varsOf(host, NomadVars)
+  const path = (hostVolumes[`${name}[slot]`] ?? hostVolumes[`${name}[${host.slot}]`])?.path
+  if (path !== undefined) return path
+  throw new CaravanError(`${host.name} does not have the volume ${name}, which holds the key of its CrateDB node`, {
+    hint: 'add it to storage.volumes, or correct crate.volume',
+  })
+}
+
+/**
+ * Converts node.pem and the trusted CAs into Java's stores, in the volume. The volume's owner reads and writes there,
+ * because root never follows a user. The digest is written last, so an interrupted run is repeated.
+ * Source: openssl-pkcs12(1); setpriv(1); CrateDB reference, "Secured communications (SSL/TLS)"
+ */
+export const stores = (from: string, volume: string, trusted: string): Resource => {
+  const prelude = `cd ${quote(volume)} || exit 1
+trusted=${trustStore(trusted).toString('base64')}
+as_owner() { setpriv --reuid "$(stat -c %u .)" --regid "$(stat -c %g .)" --clear-groups "$@"; }
+digest() {
+  { echo "$trusted"; cat ${from}/node.pem; as_owner cat ${STORES}/key.p12 ${STORES}/trust.p12; as_owner stat -c %a ${STORES}/key.p12; } | sha256sum
+}`
+  return command('crate has its key and trusts its CA', {
+    unless: `${prelude}\n[ "$(digest)" = "$(cat ${from}/stored)" ]`,
+    run: `${prelude}
+put() { as_owner sh -c 'umask 077; mkdir -p ${STORES} && rm -f $1.new && cat >$1.new && [ -s $1.new ] && mv $1.new $1' - ${STORES}/$1; }
+was_used=$(as_owner ls ${STORES} 2>/dev/null) || :
+echo "$trusted" | base64 -d | put trust.p12 || exit
+openssl pkcs12 -export -in ${from}/node.pem -passout pass:${STORE_PASSWORD} | put key.p12 || exit
+# a running node must load them before the next step of a rotation
+[ -z "$was_used" ] || sleep ${2 * POLL + 1}
+digest >${from}/stored`,
+    within: '60s',
+  })
+}
+
+const nodesUseTls: HealthCheck = {
+  name: 'nodes use TLS',
+  ask: `${insideTask('crate')}
+[ -n "$task" ] || { echo 'no node'; exit; }
+if docker inspect -f '{{json .Args}}' "$task" | grep -qF '"${TLS_ARGUMENT}"'; then echo TLS; else echo plain; fi`,
+  expect: 'TLS',
+  problem: "CrateDB's nodes do not use TLS, so any container can join them and read all data",
+  remedy: ['docs', 'roles/crate'],
+  warns: true,
+  // another check reports a missing node
+  judge: (answer) => answer === 'TLS' || answer === 'no node',
+}

@@ -1,0 +1,28 @@
+import type { Host, Secrets } from '../../core/index.ts'
+import type { CrateSettings } from './vars.ts'
+
+/** CrateDB admits every client certificate of its CA as a node. So it shares no CA with the agents of Consul or Nomad. */
+export const CA = 'crate-ca'
+
+/** The directory of the stores, in the node's volume. */
+export const STORES = 'tls'
+
+/** Java requires a password for a key store. The file's mode protects the key. */
+export const STORE_PASSWORD = 'not-secret'
+
+/** Seconds between two checks of CrateDB for changed stores. */
+export const POLL = 2
+
+/** The argument of a node that uses TLS. Such a node cannot talk to a node without it, in any `ssl.transport.mode`. */
+export const TLS_ARGUMENT = '-Cssl.transport.mode=on'
+
+/** Whether the cluster uses TLS. Without the var, a cluster from before edition 2 stays as it is. */
+export const usesTls = ({ tls }: CrateSettings, { edition = 1 }: Secrets): boolean => tls ?? edition >= 2
+
+/** The names under which clients reach the database. The HAProxy of any host forwards them to any node. */
+export const namesOf = (services: readonly string[], datacenter: string, hosts: readonly Host[]): readonly string[] => [
+  ...services.flatMap((service) => [`${service}.service.consul`, `${service}.service.${datacenter}.consul`]),
+  'localhost',
+  '127.0.0.1',
+  ...hosts.map(({ privateIp }) => privateIp),
+]

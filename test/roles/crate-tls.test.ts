@@ -1,0 +1,98 @@
+import { execFileSync } from 'node:child_process'
+import { X509Certificate } from 'node:crypto'
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import test from 'ava'
+import { issue } from '../../core/resources/certificate/issue.ts'
+import { makeAuthority } from '../../core/secrets/authority.ts'
+import { mergeStores } from '../../core/secrets/merge.ts'
+import crate, { crateKeys } from '../../roles/crate/index.ts'
+import { stores } from '../../roles/crate/keys.ts'
+import { trustStore } from '../../roles/crate/trust-store.ts'
+import haproxy from '../../roles/haproxy/index.ts'
+import { type Given, inputOf, resourcesOf } from '../../testing/index.ts'
+import { fragment } from '../resources/sh.ts'
+import { byId, host, hosts, names, secretsOf, textOf } from './fixtures.ts'
+
+const secrets = secretsOf({ ...crate.secrets, ...haproxy.secrets })
+const OLD = { secrets }
+const NEW = { secrets: { ...secrets, edition: 2 } }
+const ca = secrets.ca('crate-ca')
+
+const job = ({ vars, ...given }: Given): string =>
+  byId(resourcesOf(crate, { ...given, vars: { nodes: 2, ...vars } }), 'crate').want.hcl
+
+for (const [title, given, tls, expected] of [
+  ['uses TLS in a new cluster', NEW, undefined, true],
+  ['leaves an older cluster without TLS', OLD, undefined, false],
+  ['uses TLS in an older cluster that asks for it', OLD, true, true],
+  ['leaves a new cluster without TLS when it is turned off', NEW, false, false],
+] as const)
+  test(title, (t) => {
+    t.is(job({ ...given, vars: { tls } }).includes('ssl'), expected)
+    t.is(resourcesOf(crateKeys, { ...given, vars: { tls } }).length > 0, expected)
+    const proxy = resourcesOf(haproxy, { ...given, host: { ...hosts[0], vars: { crate: { tls } } } })
+    t.is(textOf(proxy, '/etc/haproxy/haproxy.cfg').includes('10.33.0.2:4443 ssl crt'), expected)
+  })
+
+test('keeps the edition when secrets are merged or edited', (t) => {
+  const store = { recipients: [], secrets: {}, edition: 2 }
+  t.is(mergeStores(store, store, store).edition, 2)
+  t.is(mergeStores({ recipients: [], secrets: {} }, store, store).edition, 2)
+})
+
+test('requires a certificate from nodes, and names only files in the job', (t) => {
+  t.regex(job(NEW), /0_nodes\.protocol=transport",\s+\S+0_nodes\.ssl=on",\s+\S+0_nodes\.method=cert"/)
+  t.notRegex(job(NEW), /BEGIN|MII/)
+})
+
+test('gives a client certificate only to a host with a node', async (t) => {
+  const worker = { ...NEW, host: host('node-4', '10.33.0.5', 3, []) }
+  t.true(names(resourcesOf(crateKeys, NEW)).includes('certificate /etc/crate-tls/node.pem'))
+  t.true(names(resourcesOf(crateKeys, worker)).includes('absent /etc/crate-tls/node.pem'))
+  const served = new X509Certificate(await issue(byId(resourcesOf(haproxy, worker), '/etc/haproxy/crate.pem').want))
+  t.deepEqual(served.keyUsage, ['1.3.6.1.5.5.7.3.1'])
+})
+
+test('warns about a node without TLS, unless the inventory turns TLS off', (t) => {
+  const [check] = crateKeys.health(inputOf(crateKeys, OLD))
+  t.deepEqual([check?.warns, check?.judge('plain', 0), check?.judge('TLS', 0)], [true, false, true])
+  t.deepEqual(crateKeys.health(inputOf(crateKeys, { ...OLD, vars: { tls: false } })), [])
+})
+
+test('rejects httpsBind without TLS, and a volume that the host does not have', (t) => {
+  const input = inputOf(haproxy, { ...OLD, vars: { httpsBind: ['*:4443'] } })
+  const findings = haproxy.preflight({ ...input, vitals: { skew: 0, timeSynchronised: true } })
+  t.true(findings.some(({ message }) => message.includes('does not use TLS')))
+  t.throws(() => resourcesOf(crateKeys, { ...NEW, vars: { volume: 'other' } }), { message: /the volume other/ })
+})
+
+test('puts both CAs of a rotation into the trust store', async (t) => {
+  const input = trustStore(ca.certificate + (await makeAuthority('next')).certificate)
+  const listed = execFileSync('openssl', ['pkcs12', '-nomacver', '-passin', 'pass:'], { input, encoding: 'utf8' })
+  t.is(listed.match(/BEGIN CERTIFICATE/g)?.length, 2)
+})
+
+const asRoot = process.getuid?.() === 0 ? test : test.skip
+
+asRoot('writes the stores as the owner of the volume, and repairs them', async (t) => {
+  const room = mkdtempSync(join(tmpdir(), 'caravan-stores-'))
+  t.teardown(() => rmSync(room, { recursive: true }))
+  const volume = join(room, "a volume's path")
+  const key = join(volume, 'tls/key.p12')
+  mkdirSync(volume)
+  chownSync(volume, 1000, 1000)
+  const renew = async () =>
+    writeFileSync(join(room, 'node.pem'), await issue({ subject: 'crate-0', names: ['localhost'], days: 1, ca }))
+  const { run, unless } = stores(room, volume, ca.trusted).want
+  const holds = async () => (await fragment(unless)).code === 0
+  for (const drift of [renew, renew, () => chmodSync(key, 0o644), () => rmSync(key)]) {
+    await drift()
+    t.false(await holds())
+    t.like(await fragment(`sleep() { :; }\n${run}`), { code: 0, stdout: '' })
+    t.true(await holds())
+    t.like(statSync(key), { uid: 1000, mode: 0o100600 })
+  }
+  t.not((await fragment(stores(room, volume, '').want.unless)).code, 0)
+})
