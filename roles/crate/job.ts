@@ -18,6 +18,8 @@ export const crateJob = (vars: CrateSettings, { datacenter, nomad, program }: Ar
     image: program.name,
     version: program.version ?? false,
     heap,
+    // see STORE_PASSWORD. Source: the JDK's conf/security/java.security
+    javaOptions: vars.tls ? '-Dkeystore.pkcs12.keyPbeIterationCount=1' : false,
     memory,
     cpu,
     volume,

@@ -83,7 +83,7 @@ digest() {
 put() { as_owner sh -c 'umask 077; mkdir -p ${STORES} && rm -f $1.new && cat >$1.new && [ -s $1.new ] && mv $1.new $1' - ${STORES}/$1; }
 was_used=$(as_owner ls ${STORES} 2>/dev/null) || :
 echo "$trusted" | base64 -d | put trust.p12 || exit
-openssl pkcs12 -export -in ${from}/node.pem -passout pass:${STORE_PASSWORD} | put key.p12 || exit
+openssl pkcs12 -export -noiter -nomaciter -in ${from}/node.pem -passout pass:${STORE_PASSWORD} | put key.p12 || exit
 # a running node must load them before the next step of a rotation
 [ -z "$was_used" ] || sleep ${2 * POLL + 1}
 digest >${from}/stored`,

@@ -7,7 +7,10 @@ export const CA = 'crate-ca'
 /** The directory of the stores, in the node's volume. */
 export const STORES = 'tls'
 
-/** Java requires a password for a key store. The file's mode protects the key. */
+/**
+ * Java requires a password for a key store. The file's mode protects the key. CrateDB derives keys from the password for
+ * every connection, so the store and the job set one iteration. With the defaults, busy nodes never finish a handshake.
+ */
 export const STORE_PASSWORD = 'not-secret'
 
 /** Seconds between two checks of CrateDB for changed stores. */

@@ -36,7 +36,6 @@ test('rejects another node once TLS is on, and keeps the data through the switch
   await healthy()
   await startOther()
   await patiently(async () => ((await others()) === '1' ? 1 : Promise.reject(new Error('it did not join'))), 300)
-  await purge('other')
 
   const plan = planOf(await site(['--check', ...ON]), 'node-1')
   t.regex(plan.join('\n'), /nomadJob crate: outage, /)
@@ -46,10 +45,9 @@ test('rejects another node once TLS is on, and keeps the data through the switch
   changedNothing(t, await site(['--yes', ...ON]))
   t.regex((await outputOf('status', '--roles', 'crate,haproxy', ...ON)).stdout, /all is well/)
 
-  await startOther()
-  // it reports this after it has tried all nodes for ten seconds
-  const gaveUp = "grep -qs 'master not discovered' /opt/nomad/data/alloc/*/alloc/logs/other.stdout.0"
-  await Promise.any(['node-1', 'node-2', 'node-3'].map((name) => eventually(name, gaveUp, 240)))
+  // the other node still runs, and tries again
+  const log = `/proc/$(docker inspect -f '{{.State.Pid}}' "$(${CONTAINER})")/root/alloc/logs/crate.stdout.*`
+  await eventually('node-1', `grep -q 'not an SSL/TLS record' ${log}`, 60)
   t.is(await others(), '0')
 })
 

@@ -43,6 +43,18 @@ const input = (at: { file: string; identity: string }, more: Partial<SecretsInpu
   ...more,
 })
 
+test('records the edition in a new file, and adds none to an older file', async (t) => {
+  const [fresh, old] = [await place(), await place()]
+  const identities = (await readIdentities(old.identity)) ?? []
+  const recipients = await recipientsOf(identities)
+  await writeStore(old.file, { recipients, secrets: {} }, { kind: 'identities', identities })
+  const edition = async (at: typeof old) => {
+    await (await openSecrets(input(at))).file?.save(new Map())
+    return (await openSecrets(input(at))).secrets(consul, true).edition
+  }
+  t.deepEqual([await edition(fresh), await edition(old)], [2, undefined])
+})
+
 test('keeps new secrets in memory until they are saved, and reads the same values back', async (t) => {
   const at = await place()
   const first = await openSecrets(input(at))
