@@ -22,13 +22,13 @@ test('removes what Caravan created, and leaves foreign resources unchanged', asy
   writeFileSync(path('daemon.json'), '{\n  "debug": true\n}\n')
   const before = snapshot(room)
   const made: readonly Resource[] = [
-    directory(path('ours')),
-    directory(path('ours/below')),
-    directory(path('theirs')),
-    file(path('ours/below/a.conf'), { content: 'a' }),
-    symlink(path('ours/b'), 'below/a.conf'),
+    directory(path('ours'), me),
+    directory(path('ours/below'), me),
+    directory(path('theirs'), me),
+    file(path('ours/below/a.conf'), { content: 'a', ...me }),
+    symlink(path('ours/b'), 'below/a.conf', me),
     block(path('hosts'), { name: 'a.b', content: '10.33.0.2 node-1\n' }),
-    json(path('daemon.json'), { merge: { mtu: 1450 }, stamp: path('stamps/daemon.json') }),
+    json(path('daemon.json'), { merge: { mtu: 1450 }, stamp: path('stamps/daemon.json'), ...me }),
   ]
   for (const one of made) t.is((await applyOnce(one)).code, 0, describe(one))
   t.notDeepEqual(snapshot(room), before)

@@ -54,7 +54,7 @@ const refusal = async (t: ExecutionContext, release: () => Promise<unknown>): Pr
 
 const download = async (url: string): Promise<Buffer> => Buffer.from(await (await fetch(url)).arrayBuffer())
 
-needs('zip')('the installer accepts a zip with signed checksums', async (t) => {
+needs('zip', 'python3')('the installer accepts a zip with signed checksums', async (t) => {
   const { path, url, release } = await mirror(t, NOMAD)
   const { url: archive, sha256: sum, member } = await release()
   t.is(archive, `${url}/${nomad}_linux_${ARCH}.zip`)
