@@ -34,11 +34,8 @@ export const crateKeys = defineRole(
     const forClients = [directory(DIRECTORY, { mode: '0755', secret: true }), file(CA_FILE, { content: ca.trusted })]
     if (!hasNode(host, vars)) return [...forClients, absent(CERTIFICATE)]
     const names = namesOf([vars.pgService], cluster.datacenter, hosts)
-    return [
-      ...forClients,
-      certificate(CERTIFICATE, { subject: `crate-${host.slot}`, names, ca }),
-      stores(DIRECTORY, volumeOf(host, vars), ca.trusted),
-    ]
+    const own = certificate(CERTIFICATE, { subject: `crate-${host.slot}`, names, ca })
+    return [...forClients, own, stores(own, volumeOf(host, vars), ca.trusted)]
   },
   {
     reads: [StorageVars, NomadVars],
@@ -66,27 +63,29 @@ const volumeOf = (host: Host, { volume: name }: CrateSettings): string => {
 }
 
 /**
- * Converts node.pem and the trusted CAs into Java's stores, in the volume. The volume's owner reads and writes there,
+ * Converts the node's certificate and the trusted CAs into Java's stores, in the volume. The volume's owner reads and writes there,
  * because root never follows a user. The digest is written last, so an interrupted run is repeated.
  * Source: openssl-pkcs12(1); setpriv(1); CrateDB reference, "Secured communications (SSL/TLS)"
  */
-export const stores = (from: string, volume: string, trusted: string): Resource => {
+export const stores = (own: Resource, volume: string, trusted: string): Resource => {
+  const stamp = `${own.id}.stored`
   const prelude = `cd ${quote(volume)} || exit 1
 trusted=${trustStore(trusted).toString('base64')}
 as_owner() { setpriv --reuid "$(stat -c %u .)" --regid "$(stat -c %g .)" --clear-groups "$@"; }
 digest() {
-  { echo "$trusted"; cat ${from}/node.pem; as_owner cat ${STORES}/key.p12 ${STORES}/trust.p12; as_owner stat -c %a ${STORES}/key.p12; } | sha256sum
+  { echo "$trusted"; cat ${own.id}; as_owner cat ${STORES}/key.p12 ${STORES}/trust.p12; as_owner stat -c %a ${STORES}/key.p12; } | sha256sum
 }`
   return command('crate has its key and trusts its CA', {
-    unless: `${prelude}\n[ "$(digest)" = "$(cat ${from}/stored)" ]`,
+    unless: `${prelude}\n[ "$(digest)" = "$(cat ${stamp})" ]`,
     run: `${prelude}
 put() { as_owner sh -c 'umask 077; mkdir -p ${STORES} && rm -f $1.new && cat >$1.new && [ -s $1.new ] && mv $1.new $1' - ${STORES}/$1; }
 was_used=$(as_owner ls ${STORES} 2>/dev/null) || :
 echo "$trusted" | base64 -d | put trust.p12 || exit
-openssl pkcs12 -export -noiter -nomaciter -in ${from}/node.pem -passout pass:${STORE_PASSWORD} | put key.p12 || exit
+openssl pkcs12 -export -noiter -nomaciter -in ${own.id} -passout pass:${STORE_PASSWORD} | put key.p12 || exit
 # a running node must load them before the next step of a rotation
 [ -z "$was_used" ] || sleep ${2 * POLL + 1}
-digest >${from}/stored`,
+digest >${stamp}`,
+    after: [own],
     within: '60s',
   })
 }

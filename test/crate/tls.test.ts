@@ -109,7 +109,7 @@ test('psql and crash verify the certificates, and psql also works without TLS', 
   await t.throwsAsync(wrong.crash)
 })
 
-test('rotates the CA without a restart, and then rolls out a change without a failed request', async (t) => {
+test('rotates the CA without a restart, and then rejects the former certificate', async (t) => {
   await converged(t, ...ON)
   const container = await on('node-1', CONTAINER)
   const before = await clients(t, '/etc/crate-tls/ca.pem')
@@ -122,7 +122,11 @@ test('rotates the CA without a restart, and then rolls out a change without a fa
   const after = await clients(t, '/etc/crate-tls/ca.pem')
   t.regex(await patiently(after.psql, 20), /42/)
   t.regex(await after.crash(), /42/)
+})
 
+test('rolls out a change without a failed request', async (t) => {
+  await converged(t, '--roles', 'crate', ...ON)
+  const container = await on('node-1', CONTAINER)
   await sql('CREATE TABLE used (id INTEGER PRIMARY KEY) WITH (number_of_replicas = 1)')
   t.teardown(() => sql('DROP TABLE used').catch(() => {}))
   await healthy()

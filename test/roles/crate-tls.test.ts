@@ -4,6 +4,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFi
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
+import { certificate } from '../../core/index.ts'
 import { issue } from '../../core/resources/certificate/issue.ts'
 import { makeAuthority } from '../../core/secrets/authority.ts'
 import { mergeStores } from '../../core/secrets/merge.ts'
@@ -55,6 +56,12 @@ test('gives a client certificate only to a host with a node', async (t) => {
   t.deepEqual(served.keyUsage, ['1.3.6.1.5.5.7.3.1'])
 })
 
+test('rewrites the stores in the run that renews the certificate', (t) => {
+  const { type, want } = byId(resourcesOf(crateKeys, NEW), 'crate has its key and trusts its CA')
+  t.is(type.diff(want, true, { triggersRestart: ({ id }) => id === '/etc/crate-tls/node.pem' }).length, 1)
+  t.deepEqual(type.diff(want, true, { triggersRestart: () => false }), [])
+})
+
 test('warns about a node without TLS, unless the inventory turns TLS off', (t) => {
   const [check] = crateKeys.health(inputOf(crateKeys, OLD))
   t.deepEqual([check?.warns, check?.judge('plain', 0), check?.judge('TLS', 0)], [true, false, true])
@@ -84,8 +91,9 @@ asRoot('writes the stores as the owner of the volume, and repairs them', async (
   mkdirSync(volume)
   chownSync(volume, 1000, 1000)
   const renew = async () =>
-    writeFileSync(join(room, 'node.pem'), await issue({ subject: 'crate-0', names: ['localhost'], days: 1, ca }))
-  const { run, unless } = stores(room, volume, ca.trusted).want
+    writeFileSync(own.id, await issue(own.want))
+  const own = certificate(join(room, 'node.pem'), { subject: 'crate-0', names: ['localhost'], ca })
+  const { run, unless } = stores(own, volume, ca.trusted).want
   const holds = async () => (await fragment(unless)).code === 0
   for (const drift of [renew, renew, () => chmodSync(key, 0o644), () => rmSync(key)]) {
     await drift()
@@ -94,5 +102,5 @@ asRoot('writes the stores as the owner of the volume, and repairs them', async (
     t.true(await holds())
     t.like(statSync(key), { uid: 1000, mode: 0o100600 })
   }
-  t.not((await fragment(stores(room, volume, '').want.unless)).code, 0)
+  t.not((await fragment(stores(own, volume, '').want.unless)).code, 0)
 })

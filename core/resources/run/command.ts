@@ -17,6 +17,8 @@ export type CommandOptions = Readonly<{
   within?: `${number}s`
   /** Directories that `run` deletes with their content. They are reported before confirmation. Default: none. */
   loses?: readonly string[]
+  /** Earlier resources that the guard reads. If one changes, the guard is checked again after it. Default: none. */
+  after?: readonly Resource[]
 }>
 
 export type CommandWant = Readonly<{
@@ -24,6 +26,7 @@ export type CommandWant = Readonly<{
   unless: string | Secret
   within: number
   loses?: readonly string[]
+  after?: readonly Resource[]
 }>
 
 export const commandType: ResourceType<CommandWant, boolean> = {
@@ -39,7 +42,10 @@ export const commandType: ResourceType<CommandWant, boolean> = {
     const statuses = new Map(answersOf('command', output, all).map((line) => parseStatus(line)))
     return all.map((_, index) => holds(statuses.get(index) ?? unexpectedOutput('command', `no ${index}`)))
   },
-  diff: (_, holds) => (holds ? [] : [{ property: 'guard', from: 'does not hold', to: 'holds, once it was run' }]),
+  diff: ({ after = [] }, holds, plan) =>
+    holds && !after.some((one) => plan.triggersRestart(one))
+      ? []
+      : [{ property: 'guard', from: 'does not hold', to: 'holds, once it was run' }],
   asksProgram: true,
   apply: ({ want: { run, unless, within } }) => `
 guard() { ${limited('-k 1 10', unless)}
@@ -58,7 +64,7 @@ exit $status`,
 /** Runs a command when its guard fails. Afterwards the guard must succeed. @throws DeclarationError */
 export const command = (
   name: string,
-  { run, unless, within = '600s', loses }: CommandOptions,
+  { run, unless, within = '600s', loses, after }: CommandOptions,
 ): Resource<CommandWant> => {
   const resource = `command ${name}`
   checkText(resource, 'its name', name)
@@ -70,6 +76,7 @@ export const command = (
   return declare(commandType, name, {
     ...{ run, unless, within: checkSeconds(resource, 'within', within) },
     ...(loses !== undefined && { loses }),
+    ...(after !== undefined && { after }),
   })
 }
 
