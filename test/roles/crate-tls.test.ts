@@ -90,8 +90,7 @@ asRoot('writes the stores as the owner of the volume, and repairs them', async (
   const key = join(volume, 'tls/key.p12')
   mkdirSync(volume)
   chownSync(volume, 1000, 1000)
-  const renew = async () =>
-    writeFileSync(own.id, await issue(own.want))
+  const renew = async () => writeFileSync(own.id, await issue(own.want))
   const own = certificate(join(room, 'node.pem'), { subject: 'crate-0', names: ['localhost'], ca })
   const { run, unless } = stores(own, volume, ca.trusted).want
   const holds = async () => (await fragment(unless)).code === 0
