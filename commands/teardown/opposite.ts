@@ -58,7 +58,8 @@ const OPPOSITES: Readonly<
   agent: (resource, _, purge) => (purge ? [resource, absent(markPath(resource.id))] : [resource]),
   artifact: ({ id }) => [withoutArtifact(artifactNameOf(id))],
   block: ({ id }) => [withoutBlock(id)],
-  json: ({ id, want: { stamp } }) => (stamp === undefined ? [] : [json(id, { merge: {}, stamp })]),
+  json: ({ id, want: { stamp, owner, group, mode } }) =>
+    stamp === undefined ? [] : [json(id, { merge: {}, stamp, owner, group, mode })],
   netplan: ({ id }) => [netplan(id, { nameservers: [] })],
   nftTable: ({ id }) => [
     command(`the table ${id} is gone`, { unless: `! ${NFT} list table ${id}`, run: `${NFT} delete table ${id}` }),
