@@ -90,6 +90,8 @@ export const runningIn = (reported: Answer | undefined): SubmittedJob | undefine
 // A plan returns 500 both for an invalid job and for an unavailable cluster.
 const AWAY = /no cluster leader|no path to region|rpc error|connection|timeout|eof\b/i
 
+const STARTS: Change = { property: 'job', from: 'stopped', to: 'submitted' }
+
 type Plan = Readonly<{
   Diff: JobDiff
   JobModifyIndex: number
@@ -99,7 +101,7 @@ type Plan = Readonly<{
 }>
 
 export const jobPlanIn = (answers: readonly Answer[], hcl: string): JobPlan | Unknown => {
-  const [, submission, again, declared] = answers as readonly [Answer, Answer, Answer, Answer]
+  const [job, submission, again, declared] = answers as readonly [Answer, Answer, Answer, Answer]
   const { asked, status, text } = declared
   if (status <= 127 || status === 401 || status === 403 || status === 429) return noAnswer(status, text)
   if (status >= 500 && (asked.endsWith('/parse') || AWAY.test(text))) return noAnswer(status, text)
@@ -111,7 +113,9 @@ export const jobPlanIn = (answers: readonly Answer[], hcl: string): JobPlan | Un
       updates.some(({ InPlaceUpdate }) => InPlaceUpdate) && !updates.some(({ DestructiveUpdate }) => DestructiveUpdate)
     const nomads: JobDiff = again.status === 200 ? JSON.parse(again.text).Diff : { Type: 'None' }
     const changes = jobChanges(declaredDiff(Diff, nomads, submission.status === 200 ? undefined : hcl))
-    return { kind: 'planned', changes, index: JobModifyIndex, inPlace }
+    // both plans start a stopped job, so their difference does not show it
+    const isStopped = job.status === 200 && runningIn(job) === undefined && changes.length === 0
+    return { kind: 'planned', changes: isStopped ? [STARTS] : changes, index: JobModifyIndex, inPlace }
   } catch {
     return { kind: 'unfit', problem: `the answer of Nomad is not a plan: ${text.slice(0, 300)}` }
   }

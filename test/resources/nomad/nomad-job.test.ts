@@ -3,6 +3,7 @@ import { readCatalogue } from '../../../core/artifacts/catalogue.ts'
 import type { Resource } from '../../../core/declare/resource.ts'
 import { ApplyError, ForeignError, ProbeError } from '../../../core/errors.ts'
 import { noAnswer } from '../../../core/resources/http/access.ts'
+import { jobPlanIn } from '../../../core/resources/nomad/job-plan.ts'
 import { nomadDeploymentType } from '../../../core/resources/nomad/nomad-deployment.ts'
 import { jobChanges } from '../../../core/resources/nomad/nomad-diff.ts'
 import {
@@ -406,4 +407,14 @@ needs('curl')('reports events and output of a failed deployment, and does not re
   // a job that is about to change is another one
   const [have] = await observe([deployment])
   t.deepEqual(deployment.type.diff(deployment.want, have, { triggersRestart: () => true }), [])
+})
+
+test('submits a stopped job again, although its text is the same', (t) => {
+  const Diff = { Type: 'Edited', Fields: [{ Type: 'Edited', Name: 'Stop', Old: 'true', New: 'false' }] }
+  const answers = [{ Stop: true }, {}, { Diff }, { Diff }].map((body) => ({
+    asked: '/plan',
+    status: 200,
+    text: JSON.stringify(body),
+  }))
+  t.like(jobPlanIn(answers, 'job'), { changes: [{ property: 'job', from: 'stopped', to: 'submitted' }] })
 })
