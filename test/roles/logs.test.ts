@@ -48,8 +48,8 @@ const forwarder = async (t: ExecutionContext, kind: string, statusOf: (body: str
       t.truthy(await arrives(lines.at(-1) ?? '', status), `a response with status ${status}`)
     },
     isHealthy: async () => {
-      // without its first line, which asks systemd
-      const ask = String(droppedHealth.ask).replace(/.*\n/, '')
+      // only its last line, because the others ask systemd
+      const ask = String(droppedHealth.ask).replace(/.*\n/s, '')
       const { stdout, code } = await sh(ask.replace(' stats', ` stats -c ${at('control')}`))
       return droppedHealth.judge(stdout.trim(), code)
     },
