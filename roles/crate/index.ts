@@ -7,7 +7,7 @@ import { crateHealth } from './health.ts'
 import { crateJob, isOurJob, sparesCopies, versionOf } from './job.ts'
 import { crateUser } from './resource/crate-user.ts'
 import { crateSizing, memoryFindings, sizesFor } from './sizes.ts'
-import { TLS_ARGUMENT, usesTls } from './tls.ts'
+import { HTTPS, TLS_ARGUMENT, usesTls } from './tls.ts'
 import { type CrateSettings, CrateVars } from './vars.ts'
 
 export { crateKeys } from './keys.ts'
@@ -18,15 +18,17 @@ const TASK = 'crate'
 export default defineRole(
   'crate',
   CrateVars,
-  ({ host, hosts, cluster, vars, secrets, releases, image }) => {
+  ({ host, hosts, cluster, vars, secrets, releases, image, portsOf }) => {
     checkSlots(hosts, vars)
     const program = image(vars.image)
     // a version in the nomad role's vars takes precedence
     const own = host.vars.nomad?.version
     const nomad = typeof own === 'string' ? own : releases('nomad').version
+    // A project's older list of plays lacks `crateKeys`, which declares this port. Its nodes have no keys.
+    const tls = vars.tls ?? (usesTls(vars, secrets) && portsOf(host).includes(HTTPS))
     const job = nomadJob('crate', {
       ...apiOf(secrets),
-      hcl: crateJob({ ...vars, tls: usesTls(vars, secrets) }, { datacenter: cluster.datacenter, nomad, program }),
+      hcl: crateJob({ ...vars, tls }, { datacenter: cluster.datacenter, nomad, program }),
       tasks: [TASK],
       // nodes are replaced one at a time, and an apply is limited to an hour
       within: `${Math.min(vars.nodes * vars.healthyDeadline + 300, 3540)}s`,

@@ -16,7 +16,7 @@ import {
 } from '../../core/index.ts'
 import { NomadVars } from '../nomad/vars.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
-import { CA, namesOf, POLL, STORE_PASSWORD, STORES, TLS_ARGUMENT, usesTls } from './tls.ts'
+import { CA, HTTPS, namesOf, POLL, STORE_PASSWORD, STORES, TLS_ARGUMENT, usesTls } from './tls.ts'
 import { trustStore } from './trust-store.ts'
 import { type CrateSettings, CrateVars } from './vars.ts'
 
@@ -35,12 +35,14 @@ export const crateKeys = defineRole(
     if (!hasNode(host, vars)) return [...forClients, absent(CERTIFICATE)]
     const names = namesOf([vars.pgService], cluster.datacenter, hosts)
     const own = certificate(CERTIFICATE, { subject: `crate-${host.slot}`, names, ca })
-    return [...forClients, own, stores(own, volumeOf(host, vars), ca.trusted)]
+    const trusted = file(`${DIRECTORY}/trust.p12`, { content: trustStore(ca.trusted) })
+    return [...forClients, own, trusted, stores(own, volumeOf(host, vars), trusted)]
   },
   {
     reads: [StorageVars, NomadVars],
     secrets: { [CA]: 'ca' },
     builtOn: ['nomad'],
+    ports: () => [HTTPS],
     health: ({ host, vars, secrets }) =>
       !hasNode(host, vars) || vars.tls === false
         ? []
@@ -67,25 +69,24 @@ const volumeOf = (host: Host, { volume: name }: CrateSettings): string => {
  * because root never follows a user. The digest is written last, so an interrupted run is repeated.
  * Source: openssl-pkcs12(1); setpriv(1); CrateDB reference, "Secured communications (SSL/TLS)"
  */
-export const stores = (own: Resource, volume: string, trusted: string): Resource => {
+export const stores = (own: Resource, volume: string, trusted: Resource): Resource => {
   const stamp = `${own.id}.stored`
   const prelude = `cd ${quote(volume)} || exit 1
-trusted=${trustStore(trusted).toString('base64')}
 as_owner() { setpriv --reuid "$(stat -c %u .)" --regid "$(stat -c %g .)" --clear-groups "$@"; }
 digest() {
-  { echo "$trusted"; cat ${own.id}; as_owner cat ${STORES}/key.p12 ${STORES}/trust.p12; as_owner stat -c %a ${STORES}/key.p12; } | sha256sum
+  { cat ${trusted.id} ${own.id}; as_owner cat ${STORES}/key.p12 ${STORES}/trust.p12; as_owner stat -c %a ${STORES}/key.p12; } | sha256sum
 }`
   return command('crate has its key and trusts its CA', {
     unless: `${prelude}\n[ "$(digest)" = "$(cat ${stamp})" ]`,
     run: `${prelude}
 put() { as_owner sh -c 'umask 077; mkdir -p ${STORES} && rm -f $1.new && cat >$1.new && [ -s $1.new ] && mv $1.new $1' - ${STORES}/$1; }
 was_used=$(as_owner ls ${STORES} 2>/dev/null) || :
-echo "$trusted" | base64 -d | put trust.p12 || exit
+put trust.p12 <${trusted.id} || exit
 openssl pkcs12 -export -noiter -nomaciter -in ${own.id} -passout pass:${STORE_PASSWORD} | put key.p12 || exit
 # a running node must load them before the next step of a rotation
 [ -z "$was_used" ] || sleep ${2 * POLL + 1}
 digest >${stamp}`,
-    after: [own],
+    after: [own, trusted],
     within: '60s',
   })
 }

@@ -1,4 +1,4 @@
-import type { Host, Secrets } from '../../core/index.ts'
+import type { Host, Port, Secrets } from '../../core/index.ts'
 import type { CrateSettings } from './vars.ts'
 
 /** CrateDB admits every client certificate of its CA as a node. So it shares no CA with the agents of Consul or Nomad. */
@@ -21,6 +21,9 @@ export const TLS_ARGUMENT = '-Cssl.transport.mode=on'
 
 /** Whether the cluster uses TLS. Without the var, a cluster from before edition 2 stays as it is. */
 export const usesTls = ({ tls }: CrateSettings, { edition = 1 }: Secrets): boolean => tls ?? edition >= 2
+
+/** Only for the cluster. Ports do not depend on its edition, so a port for the network would change older firewalls. */
+export const HTTPS: Port = { port: 4443, what: 'HTTPS of CrateDB, by HAProxy', for: 'cluster' }
 
 /** The names under which clients reach the database. The HAProxy of any host forwards them to any node. */
 export const namesOf = (services: readonly string[], datacenter: string, hosts: readonly Host[]): readonly string[] => [

@@ -7,19 +7,18 @@ import {
   type Resource,
   varsOf,
 } from '../../core/index.ts'
-import { CA, namesOf, usesTls } from '../crate/tls.ts'
+import { CA, HTTPS, namesOf, usesTls } from '../crate/tls.ts'
 import { CrateVars } from '../crate/vars.ts'
 import type { HaproxyVars } from './vars.ts'
 
 // CrateDB serves either HTTP or HTTPS, and HAProxy must read a request to retry it. So HAProxy terminates TLS.
-export const HTTPS_PORT = 4443
 export const HTTPS_CERTIFICATE = '/etc/haproxy/crate.pem'
 
 type Input = Pick<HealthInput<HaproxyVars>, 'host' | 'vars' | 'secrets'>
 
 /** The addresses that serve CrateDB's HTTP over TLS. Empty if CrateDB does not use TLS. */
 export const httpsBinds = ({ host, vars, secrets }: Input): readonly string[] =>
-  usesTls(varsOf(host, CrateVars), secrets) ? (vars.httpsBind ?? [`${host.privateIp}:${HTTPS_PORT}`]) : []
+  usesTls(varsOf(host, CrateVars), secrets) ? (vars.httpsBind ?? [`${host.privateIp}:${HTTPS.port}`]) : []
 
 /** Every host has this key, so the certificate must not be valid for a client. CrateDB would admit it as a node. */
 export const httpsCertificate = (input: HealthInput<HaproxyVars>): readonly Resource[] => {

@@ -1,7 +1,8 @@
 import { type Cluster, type Finding, type Host, type Port, type RoleInput, varsOf } from '../../core/index.ts'
+import { HTTPS } from '../crate/tls.ts'
 import { type CrateSettings, CrateVars } from '../crate/vars.ts'
 import { publicBinds } from './extra-binds.ts'
-import { HTTPS_PORT, httpsBinds, httpsWithoutTls } from './https.ts'
+import { httpsBinds, httpsWithoutTls } from './https.ts'
 import { publishBinds, publishPorts } from './publish/ports.ts'
 import { sitesOf } from './publish/vars.ts'
 import type { HaproxyVars } from './vars.ts'
@@ -57,10 +58,8 @@ export const haproxyPorts = (input: Input): readonly Port[] => {
   ]
   return [
     ...served('HTTP of CrateDB, by HAProxy', http, true),
-    // ports do not depend on the cluster's edition, so a default for the network would change older firewalls
-    ...(vars.httpsBind === undefined
-      ? [{ port: HTTPS_PORT, what: 'HTTPS of CrateDB, by HAProxy', for: 'cluster' } as const]
-      : served('HTTPS of CrateDB, by HAProxy', vars.httpsBind, true)),
+    // `crateKeys` declares the default
+    ...served(HTTPS.what, vars.httpsBind ?? [], true),
     ...served('PostgreSQL of CrateDB, by HAProxy', pg, vars.pgBind !== undefined),
     ...(cluster.expose === 'management' ? pages : []),
     ...publishPorts(vars),

@@ -4,7 +4,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFi
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
-import { certificate } from '../../core/index.ts'
+import { certificate, file } from '../../core/index.ts'
 import { issue } from '../../core/resources/certificate/issue.ts'
 import { makeAuthority } from '../../core/secrets/authority.ts'
 import { mergeStores } from '../../core/secrets/merge.ts'
@@ -13,6 +13,7 @@ import { stores } from '../../roles/crate/keys.ts'
 import { trustStore } from '../../roles/crate/trust-store.ts'
 import haproxy from '../../roles/haproxy/index.ts'
 import { type Given, inputOf, resourcesOf } from '../../testing/index.ts'
+import { needs } from '../programs/needs.ts'
 import { fragment } from '../resources/sh.ts'
 import { byId, host, hosts, names, secretsOf, textOf } from './fixtures.ts'
 
@@ -22,7 +23,10 @@ const NEW = { secrets: { ...secrets, edition: 2 } }
 const ca = secrets.ca('crate-ca')
 
 const job = ({ vars, ...given }: Given): string =>
-  byId(resourcesOf(crate, { ...given, vars: { nodes: 2, ...vars } }), 'crate').want.hcl
+  byId(
+    resourcesOf(crate, { portsOf: () => crateKeys.ports(inputOf(crateKeys)), ...given, vars: { nodes: 2, ...vars } }),
+    'crate',
+  ).want.hcl
 
 for (const [title, given, tls, expected] of [
   ['uses TLS in a new cluster', NEW, undefined, true],
@@ -36,6 +40,10 @@ for (const [title, given, tls, expected] of [
     const proxy = resourcesOf(haproxy, { ...given, host: { ...hosts[0], vars: { crate: { tls } } } })
     t.is(textOf(proxy, '/etc/haproxy/haproxy.cfg').includes('10.33.0.2:4443 ssl crt'), expected)
   })
+
+test('leaves a new cluster without TLS when its list of plays has none for the keys', (t) => {
+  t.notRegex(job({ ...NEW, portsOf: () => [] }), /ssl/)
+})
 
 test('keeps the edition when secrets are merged or edited', (t) => {
   const store = { recipients: [], secrets: {}, edition: 2 }
@@ -75,13 +83,13 @@ test('rejects httpsBind without TLS, and a volume that the host does not have', 
   t.throws(() => resourcesOf(crateKeys, { ...NEW, vars: { volume: 'other' } }), { message: /the volume other/ })
 })
 
-test('puts both CAs of a rotation into the trust store', async (t) => {
+needs('openssl')('puts both CAs of a rotation into the trust store', async (t) => {
   const input = trustStore(ca.certificate + (await makeAuthority('next')).certificate)
   const listed = execFileSync('openssl', ['pkcs12', '-nomacver', '-passin', 'pass:'], { input, encoding: 'utf8' })
   t.is(listed.match(/BEGIN CERTIFICATE/g)?.length, 2)
 })
 
-const asRoot = process.getuid?.() === 0 ? test : test.skip
+const asRoot = process.getuid?.() === 0 ? needs('openssl') : test.skip
 
 asRoot('writes the stores as the owner of the volume, and repairs them', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'caravan-stores-'))
@@ -92,7 +100,9 @@ asRoot('writes the stores as the owner of the volume, and repairs them', async (
   chownSync(volume, 1000, 1000)
   const renew = async () => writeFileSync(own.id, await issue(own.want))
   const own = certificate(join(room, 'node.pem'), { subject: 'crate-0', names: ['localhost'], ca })
-  const { run, unless } = stores(own, volume, ca.trusted).want
+  const trusted = file(join(room, 'trust.p12'), { content: trustStore(ca.trusted) })
+  writeFileSync(trusted.id, trustStore(ca.trusted))
+  const { run, unless } = stores(own, volume, trusted).want
   const holds = async () => (await fragment(unless)).code === 0
   for (const drift of [renew, renew, () => chmodSync(key, 0o644), () => rmSync(key)]) {
     await drift()
@@ -101,5 +111,6 @@ asRoot('writes the stores as the owner of the volume, and repairs them', async (
     t.true(await holds())
     t.like(statSync(key), { uid: 1000, mode: 0o100600 })
   }
-  t.not((await fragment(stores(own, volume, '').want.unless)).code, 0)
+  writeFileSync(trusted.id, trustStore(''))
+  t.false(await holds())
 })

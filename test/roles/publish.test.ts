@@ -87,7 +87,7 @@ test('adds nothing to a host or to haproxy.cfg when publish is not set', (t) => 
   const all = publishing({})
   t.notRegex(textOf(all, '/etc/haproxy/haproxy.cfg'), /publish/)
   t.false(names(all).some((name) => /caravan-certificates|:80|lego/.test(name)))
-  t.deepEqual(haproxy.ports({ host: hosts[0], cluster, vars: haproxy.vars.parse({}) }).length, 3)
+  t.deepEqual(haproxy.ports({ host: hosts[0], cluster, vars: haproxy.vars.parse({}) }).length, 2)
 })
 
 test('publish opens only ports 80 and 443 to everybody', (t) => {
