@@ -10,7 +10,7 @@ const rank = (/** @type {string} */ file) => {
 }
 
 export default {
-  files: ['test/**/*.test.ts', '!test/{lab,faults,fuzz,scale}/**'],
+  files: ['test/**/*.test.ts', '!test/{lab,crate,faults,fuzz,scale}/**'],
   extensions: ['ts'],
   // its imports are resolved faster
   require: ['./core/start.mjs'],

@@ -13,22 +13,25 @@ const about = z.strictObject({
   consul: z.string(),
   nomad: z.string(),
   /** The name of the CrateDB snapshot. Empty if the cluster had no CrateDB. */
-  tables: z.string(),
+  tables: z.string().regex(/^[\w-]*$/),
+  /** Only in a partial backup: the parts that it lacks, with the reasons. */
+  missing: z.array(z.string()).optional(),
 })
 
 export type Archive = Readonly<{ name: string; about: z.infer<typeof about>; content: Uint8Array }>
 
-/** Lists the backup names, oldest first. */
-export const namesAt = async ({ call }: Keeper): Promise<readonly string[]> =>
-  (await call('list')).toString().split('\n').filter(Boolean).map(withoutEnding)
-
-const withoutEnding = (file: string): string => file.replace(/\.age$/, '')
+/** Lists the backups, oldest first. */
+export const backupsAt = async ({ call }: Keeper): Promise<readonly Readonly<{ name: string; isPartial: boolean }>[]> =>
+  [...(await call('list')).toString().matchAll(/^(\S+)\.age( partial)?$/gm)].map(([, name = '', partial]) => ({
+    name,
+    isPartial: partial !== undefined,
+  }))
 
 /** Fetches a backup (default: the newest) and decrypts it here, because no host has the key. @throws CaravanError */
 export const fetchArchive = async (input: Input, keeper: Keeper, wanted: string | undefined): Promise<Archive> => {
   if (wanted !== undefined && !/^[a-z0-9-]+$/.test(wanted))
     throw new UsageError(`${wanted} is not the name of a backup`)
-  const names = await namesAt(keeper)
+  const names = (await backupsAt(keeper)).map(({ name }) => name)
   const name = wanted ?? names.at(-1)
   if (name === undefined)
     throw new CaravanError(`there is no backup of the cluster ${input.inventory.cluster.name}`, {

@@ -1,19 +1,23 @@
 import { CaravanError } from '../../core/errors.ts'
 import type { Options } from '../../core/terminal/cli.ts'
 import { unknownCommand } from '../../core/terminal/unknown-command.ts'
-import { duration } from '../../core/text/layout.ts'
+import { aligned, count, duration } from '../../core/text/layout.ts'
+import { safeLine } from '../../core/text/safe.ts'
 import { type BootLab, type PlaybookInput, runPlaybook } from '../runner.ts'
-import { fetchArchive, namesAt } from './archive.ts'
+import { backupsAt, fetchArchive } from './archive.ts'
+import type { Table } from './catalog.ts'
+import { catalogOf } from './database.ts'
 import { keepFiles } from './files.ts'
-import { common, findKeeper, type Keeper } from './program.ts'
+import { common, findKeeper, type Keeper, UnsupportedVerb } from './program.ts'
 
 const usage = {
   playbook: 'backup',
   summary: 'Takes a backup of the cluster, lists them, or proves that one can be restored.',
-  positionals: 'now | list | verify [NAME]',
+  positionals: 'now | list | tables [NAME] | verify [NAME]',
   examples: [
     'now      takes a backup in addition to the scheduled ones',
-    'verify   restores the newest backup into isolated agents',
+    'tables   lists the CrateDB tables of the newest backup',
+    'verify   restores the newest backup into isolated programs',
   ],
   common,
   flags: {
@@ -29,9 +33,9 @@ type Input = PlaybookInput<Options<typeof usage.flags, (typeof common)[number]>>
 export const backup = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab }, [], async (input) => {
     const [command, name, ...more] = input.options.positionals
-    const work = { now, list, verify }[command ?? '']
-    if (work === undefined || more.length > 0 || (name !== undefined && command !== 'verify'))
-      throw unknownCommand(input.options.positionals, ['now', 'list', 'verify'], usage.positionals)
+    const work = { now, list, tables, verify }[command ?? '']
+    if (work === undefined || more.length > 0 || (name !== undefined && command !== 'tables' && command !== 'verify'))
+      throw unknownCommand(input.options.positionals, ['now', 'list', 'tables', 'verify'], usage.positionals)
     await work(input, await findKeeper(input), name)
     return 0
   })
@@ -45,16 +49,44 @@ const now = async (input: Input, keeper: Keeper): Promise<void> => {
   ui.print(`${name} is written and verified, in ${duration((performance.now() - began) / 1000)}`)
   const files = await keepFiles(input, keeper)
   if (files.length > 0) ui.print(`${files.join(', ')} are kept beside it`)
+  for (const what of await unsaved(keeper)) ui.emit({ event: 'warning', message: `not saved: ${what}` })
 }
 
+const unsaved = ({ call }: Keeper): Promise<readonly string[]> =>
+  call('unsaved').then(
+    (output) => output.toString().split('\n').filter(Boolean),
+    (error) => (error instanceof UnsupportedVerb ? [] : Promise.reject(error)),
+  )
+
 const list = async ({ ui, inventory }: Input, keeper: Keeper): Promise<void> => {
-  const names = await namesAt(keeper)
-  if (names.length === 0) throw new CaravanError(`there is no backup of the cluster ${inventory.cluster.name}`)
-  ui.print(...names)
+  const all = await backupsAt(keeper)
+  if (all.length === 0) throw new CaravanError(`there is no backup of the cluster ${inventory.cluster.name}`)
+  ui.print(...all.map(({ name, isPartial }) => (isPartial ? `${name} (partial)` : name)))
+}
+
+const tables = async (input: Input, keeper: Keeper, wanted?: string): Promise<void> => {
+  const archive = await fetchArchive(input, keeper, wanted)
+  const all = (await catalogOf(keeper, archive)).tables.map((table) => [safeLine(table.name), rowsOf(table)])
+  input.ui.print(`${archive.name} has ${count(all.length, 'table')}`, ...aligned(all))
+}
+
+/** Closed and read-only data cannot be counted, and an older backup has no counts. */
+const rowsOf = ({ parts }: Table): string => {
+  const total = parts.reduce((sum, { docs }) => sum + (docs ?? 0), 0)
+  return parts.length > 0 && parts.every(({ rows }) => rows !== undefined) ? count(total, 'row') : 'not counted'
 }
 
 const verify = async (input: Input, keeper: Keeper, wanted?: string): Promise<void> => {
-  const { name, content } = await fetchArchive(input, keeper, wanted)
-  const reported = (await keeper.call(`verify tables ${name}`, content)).toString().trim()
-  input.ui.print(`${name} can be restored`, ...reported.split('\n').map((line) => `  ${line}`))
+  const {
+    name,
+    about: { missing },
+    content,
+  } = await fetchArchive(input, keeper, wanted)
+  // only a whole backup counts as a passed drill
+  const reported = (await keeper.call(`verify tables${missing ? '' : ` ${name}`}`, content)).toString().trim()
+  input.ui.print(
+    `${name} can be restored${missing ? ' in part' : ''}`,
+    ...reported.split('\n').map((line) => `  ${safeLine(line)}`),
+  )
+  if (missing) throw new CaravanError(`${name} lacks ${missing.join('; ')}`)
 }

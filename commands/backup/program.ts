@@ -27,13 +27,13 @@ const TIMEOUT_SECONDS = 24 * 3600
 const LARGEST = 2 ** 30
 
 /**
- * Returns the first reachable server.
+ * Returns the first reachable server. Low slots come first, because they have a node of CrateDB.
  * @throws CaravanError or AggregateError if there is none, or backups are not set up.
  */
 export const findKeeper = async (input: Input): Promise<Keeper> => {
   const errors: CaravanError[] = []
   const failed = ({ name }: Host, error: unknown) => errors.push(asCaravanError(error).with({ host: name }))
-  for (const host of input.hosts.filter(isServer)) {
+  for (const host of input.hosts.filter(isServer).toSorted(bySlot)) {
     const [found] = await openHosts([host], { ...input.fleet, forks: 1, failed }, () => look(host, input))
     if (found !== undefined) return found
   }
@@ -41,6 +41,8 @@ export const findKeeper = async (input: Input): Promise<Keeper> => {
     throw new CaravanError('none of these hosts is a server', { hint: 'leave --limit out, or name a server' })
   throw errors.length === 1 ? errors[0] : new AggregateError(errors)
 }
+
+const bySlot = (one: Host, other: Host): number => (one.slot ?? Number.MAX_VALUE) - (other.slot ?? Number.MAX_VALUE)
 
 const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
   const transport = fleet.transport(host)

@@ -1,92 +1,163 @@
-import { beforeLoss } from '../../core/converge/losses.ts'
-import { asCaravanError, CaravanError, UsageError } from '../../core/errors.ts'
-import { commandOf, type Options } from '../../core/terminal/cli.ts'
+import { CaravanError, UsageError } from '../../core/errors.ts'
+import { commandOf } from '../../core/terminal/cli.ts'
 import { count, duration } from '../../core/text/layout.ts'
-import { type BootLab, type PlaybookInput, runPlaybook } from '../runner.ts'
-import { type Archive, fetchArchive } from './archive.ts'
-import { common, findKeeper, type Keeper, restartAll } from './program.ts'
+import { safeLine } from '../../core/text/safe.ts'
+import { type BootLab, runPlaybook } from '../runner.ts'
+import { type Archive, backupsAt, fetchArchive } from './archive.ts'
+import { consent, keepPresent } from './consent.ts'
+import { restoreOneTable } from './one-table.ts'
+import { findKeeper, type Keeper, restartAll } from './program.ts'
+import { type Input, usage } from './restore-options.ts'
+import { readMark, type Unfinished, writeMark } from './unfinished.ts'
+import { type DatabaseRestore, planDatabase } from './whole-database.ts'
 
-const usage = {
-  playbook: 'restore',
-  summary: 'Puts a backup into a cluster: keys of Consul, jobs of Nomad, tables of CrateDB, and all tokens.',
-  positionals: '[NAME]',
-  examples: [
-    '                               the newest one, into a cluster that `site` has just made',
-    'prod-20261217-061700           another one; `backup.mjs list` names them',
-    'prod-20261217-061700 --tables  only the CrateDB tables of that backup',
-  ],
-  common,
-  flags: {
-    tables: { type: 'boolean', summary: 'only the tables of CrateDB' },
-    over: {
-      type: 'string',
-      value: 'CLUSTER',
-      summary: 'replace the data of this cluster; without it you are asked to type its name',
-    },
-    withoutBackup: {
-      type: 'boolean',
-      summary: 'replace the current data even if its backup fails, which loses that data',
-    },
-  },
-} as const
-
-export type Input = PlaybookInput<Options<typeof usage.flags, (typeof common)[number]>>
+export type { Input }
 
 export const restore = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab }, [], async (input) => {
-    const [wanted, ...more] = input.options.positionals
+    const { positionals, table, tables, as } = input.options
+    const [wanted, ...more] = positionals
     if (more.length > 0) throw new UsageError('one backup can be restored at a time')
+    if (table !== undefined && tables) throw new UsageError('--table and --tables exclude each other')
+    if (table === undefined && as !== undefined) throw new UsageError('--as requires --table')
     await putBack(input, await findKeeper(input), wanted)
     return 0
   })
 
 /** Restores the named backup, else an interrupted one, else the newest. @throws CaravanError */
-export const putBack = async (input: Input, { host, call }: Keeper, wanted?: string): Promise<void> => {
+export const putBack = async (input: Input, keeper: Keeper, wanted?: string): Promise<void> => {
   const { ui, options } = input
   const began = performance.now()
   const seconds = () => duration((performance.now() - began) / 1000)
-  await call('try')
-  const [unfinished = '', phase] = (await call('restoring')).toString().trim().split(' ')
-  if (unfinished !== '' && wanted === undefined) ui.print(`resumes the restore of ${unfinished}, which has not ended`)
-  const archive = await fetchArchive(input, { host, call }, wanted ?? (unfinished || undefined))
+  await keeper.call('try')
+  const unfinished = await readMark(keeper)
+  if (unfinished !== undefined) refuseNarrower(unfinished, input)
+  const resumed = wanted === undefined && options.table === undefined ? unfinished : undefined
+  if (resumed !== undefined) ui.print(`resumes the restore of ${resumed.name}, which has not ended`)
+  const archive = await fetchArchive(input, keeper, wanted ?? resumed?.name)
   refuseOther(archive, input)
-  const held = dataIn((await call('state')).toString())
-  const prove = async () => {
-    await call('verify', archive.content)
-    ui.print(`${archive.name} can be restored (${seconds()})`)
+  if (wanted === undefined && resumed === undefined) await refusePartial(archive, keeper)
+  for (const part of archive.about.missing ?? []) ui.print(`${archive.name} lacks ${safeLine(part)}`)
+  if (options.table !== undefined) {
+    const name = await restoreOneTable(input, keeper, archive, options.table)
+    return ui.print(`${safeLine(name)} is restored from ${archive.name}, in ${seconds()}`)
   }
-  if (held.length === 0) await prove()
-  else {
-    // an interrupted restore has already backed up the previous data
-    const keep = phase !== 'replacing' ? [() => keepPresent(input, call, archive.name)] : []
-    const agreed = () => agree(held, input).then(() => true)
-    await beforeLoss({ losses: held.map((what) => ({ what })), agree: agreed, safety: [prove, ...keep] }, ui.emit)
+  const mark: Unfinished = {
+    ...(unfinished?.name === archive.name ? unfinished : { before: unfinished?.before }),
+    name: archive.name,
+    isReplacing: unfinished?.isReplacing === true,
+    onlyTables: options.tables || resumed?.onlyTables === true,
   }
-  await call(`begin ${archive.name}`, archive.content)
-  if (!options.tables) {
-    const unit = (await call('restore', archive.content)).toString().trim()
-    ui.print(`keys and jobs are back (${seconds()}); now ${unit} starts again on each host`)
-    await restartAll(unit, input, () => call('settle'))
-  }
-  await call('tables', archive.content)
-  await call('accept')
-  const there = dataIn((await call('state')).toString())
+  await restoreCluster({ input, keeper, archive, seconds }, mark)
+  await keeper.call('accept')
+  const there = dataIn((await keeper.call('state')).toString())
   ui.print(`restored in ${seconds()}: ${there.join(', ') || 'it was empty'}`)
-  ui.print(`${commandOf('site', options)} gives hosts what changed since that backup, such as new tokens`)
+  if (!mark.onlyTables)
+    ui.print(`${commandOf('site', options)} gives hosts what changed since that backup, such as new tokens`)
 }
 
-/** Backs up the cluster's current data. A failure stops the restore, unless `--without-backup` is set. */
-const keepPresent = async ({ options, ui }: Input, call: Keeper['call'], spared: string): Promise<void> => {
-  const name = await call(`now ${spared}`).catch((thrown) => {
-    const error = asCaravanError(thrown)
-    if (!options.withoutBackup)
-      throw new CaravanError(`the current data cannot be backed up: ${error.message}`, {
-        ...error.details,
-        hint: 'solve that first, or add --without-backup if the current data may be lost',
-      })
-    ui.print(`the current data is lost: ${error.message}`)
+type Run = Readonly<{ input: Input; keeper: Keeper; archive: Archive; seconds: () => string }>
+
+/** Checks the backup against the cluster, asks, and takes a backup. Returns CrateDB's restore, if CrateDB is up. */
+const prepare = async (run: Run, mark: Unfinished, needsTables: boolean): Promise<DatabaseRestore | undefined> => {
+  const { input, keeper, archive, seconds } = run
+  const state = (await keeper.call('state')).toString()
+  const isUp = mark.onlyTables || /^crate \d/m.test(state)
+  const database = needsTables && isUp ? await planDatabase(keeper, archive) : undefined
+  const held = state.split('\n').filter((line) => (line.startsWith('crate ') ? needsTables : !mark.onlyTables))
+  const losses = [...dataIn(held.join('\n')), ...(database?.effects.losses ?? [])]
+  const prove = async () => {
+    await keeper.call('verify', archive.content)
+    input.ui.print(`${archive.name} can be restored (${seconds()})`)
+  }
+  // an interrupted restore has already backed up the previous data
+  const keep = mark.isReplacing ? [] : [() => keepPresent(input, keeper, archive.name, needsTables)]
+  if (losses.length === 0) await prove()
+  await consent(input, { losses, notes: database?.effects.notes ?? [] }, [prove, ...keep])
+  return database
+}
+
+/** Restores CrateDB first, so that restored jobs find their data. If it is down, Nomad's backup has to start it first. */
+const restoreCluster = async (run: Run, first: Unfinished): Promise<void> => {
+  const { input, keeper, archive, seconds } = run
+  const { ui } = input
+  const needsTables = first.onlyTables || (archive.about.tables !== '' && first.hasTables !== true)
+  const early = await prepare(run, first, needsTables)
+  let mark = first
+  const note = (change: Partial<Unfinished>) => {
+    mark = { ...mark, ...change }
+    return writeMark(keeper, mark)
+  }
+  const restoreTables = async (planned = early) => {
+    ui.print(`restores the tables of CrateDB (${seconds()})`)
+    await (planned ?? (await planDatabase(keeper, archive))).run(mark.before, (before) =>
+      note({ isReplacing: true, before }),
+    )
+    await note({ hasTables: true, before: undefined })
+    ui.print(`tables are back (${seconds()})`)
+  }
+  ui.print(`if this is interrupted, finish it with: ${finishing(mark, input)}`)
+  await note({})
+  try {
+    if (early !== undefined) await restoreTables()
+    if (first.onlyTables) return
+    await note({ isReplacing: true })
+    const whyDown = await restoreAgents(run)
+    if (!needsTables || early !== undefined) return
+    if (whyDown === '') return await restoreTables()
+    await note({ onlyTables: true })
+    throw new CaravanError(`keys and jobs are back, but CrateDB cannot start: ${whyDown}`, {
+      hint: `${commandOf('site', input.options)}, then ${finishing(mark, input)}`,
+    })
+  } catch (error) {
+    // nothing was replaced, so backups may continue
+    if (!mark.isReplacing) await writeMark(keeper, undefined)
+    throw error
+  }
+}
+
+const CONSUL = 'consul.service'
+
+/** Restores Consul and Nomad. Returns why CrateDB does not run afterwards, or nothing. */
+const restoreAgents = async ({ input, keeper: { call }, archive, seconds }: Run): Promise<string> => {
+  const restore = async () => (await call('restore', archive.content)).toString().trim()
+  let unit = await restore()
+  if (unit === CONSUL) {
+    input.ui.print(`${CONSUL} starts again on each host, to read its current management token (${seconds()})`)
+    await restartAll(CONSUL, input, () => call('settle-consul'))
+    unit = await restore()
+  }
+  if (unit === CONSUL)
+    throw new CaravanError('Consul rejects its management token', {
+      hint: 'journalctl -u consul on the servers shows the reason',
+    })
+  input.ui.print(`keys and jobs are back (${seconds()}); now ${unit} starts again on each host`)
+  await restartAll(unit, input, () => call('settle'))
+  input.ui.print(`waits for CrateDB (${seconds()})`)
+  const whyDown = (await call('await-crate')).toString().trim()
+  if (whyDown !== '') input.ui.print(`CrateDB needs a run of the site: ${whyDown}`)
+  return whyDown
+}
+
+const finishing = ({ name, onlyTables }: Unfinished, { options, inventory }: Input): string =>
+  `${commandOf('restore', options)} ${name}${onlyTables ? ' --tables' : ''} --over ${inventory.cluster.name}`
+
+/** A smaller restore would leave the cluster partly restored. */
+const refuseNarrower = (unfinished: Unfinished, input: Input): void => {
+  const { table, tables } = input.options
+  if (unfinished.isReplacing && (table !== undefined || (tables && !unfinished.onlyTables)))
+    throw new CaravanError(`the restore of ${unfinished.name} has not ended`, {
+      hint: `finish it first: ${finishing(unfinished, input)}`,
+    })
+}
+
+/** A partial backup is restored only by its name. */
+const refusePartial = async ({ name, about: { missing } }: Archive, keeper: Keeper): Promise<void> => {
+  if (missing === undefined) return
+  const whole = (await backupsAt(keeper)).findLast(({ isPartial }) => !isPartial)
+  throw new CaravanError(`the newest backup lacks ${missing.join('; ')}`, {
+    hint: `name it to restore it anyway: ${name}${whole === undefined ? '' : `. The newest whole backup is ${whole.name}`}`,
   })
-  if (name !== undefined) ui.print(`${name.toString().trim()} holds the previous data`)
 }
 
 const refuseOther = ({ name, about }: Archive, { inventory: { cluster } }: Input): void => {
@@ -115,15 +186,3 @@ const dataIn = (state: string): readonly string[] =>
     if (thing === undefined || many === '0') return []
     return [many === '?' ? `${thing}s ${where} that cannot be counted` : `${count(Number(many), thing)} ${where}`]
   })
-
-/** @throws UsageError unless the user typed the cluster name. */
-const agree = async (held: readonly string[], { options, ui, inventory }: Input): Promise<void> => {
-  const { name } = inventory.cluster
-  const what = `the cluster ${name} has data that would be replaced: ${held.join(', ')}`
-  const typed =
-    options.over ?? (ui.canAsk ? await ui.ask(`${what}. Type its name`, { hint: `add --over ${name}` }) : '')
-  if (typed === name) return
-  throw new UsageError(typed === '' ? what : `${what}, and ${typed} is not its name`, {
-    hint: `add --over ${name}, if that is what you want`,
-  })
-}

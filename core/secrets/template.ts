@@ -17,13 +17,15 @@ import { templatePath } from './template-path.ts'
  * - `.conf`, `.ini`: as plain text.
  *
  * `<%- %>` writes text unescaped. If the data contains a secret, the whole result is a secret.
+ * Without data, a file that does not end in `.ejs` is returned as it is.
  * @throws DeclarationError if the template is missing, or a value is undefined or cannot be written safely.
  */
 export const template = <const Data extends Readonly<Record<string, unknown>> = Record<never, never>>(
   name: string,
   data?: Data,
 ): Rendered<Data> => {
-  return render(name, readTemplate(name), data ?? {}) as Rendered<Data>
+  const source = readTemplate(name)
+  return (data === undefined && !name.endsWith('.ejs') ? source : render(name, source, data ?? {})) as Rendered<Data>
 }
 
 /** Text, or a secret if the data contains one. */

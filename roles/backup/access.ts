@@ -9,7 +9,6 @@ import {
   varsOf,
 } from '../../core/index.ts'
 import { CrateVars } from '../crate/vars.ts'
-import { repositoryOf } from './program.ts'
 import { type BackupVars, partsOf } from './vars.ts'
 
 export const OWN = '/etc/caravan-backup'
@@ -39,8 +38,10 @@ export const access = (input: Input): readonly Resource[] => {
       header: 'Content-Type: application/json',
       ...(authentication === 'password' && { user: [`${adminUser}:`, password] }),
     }),
+    curl('container', { header: 'Content-Type: application/json' }),
     vars.s3 === undefined ? absent(`${OWN}/store.curl`) : store(vars.s3, secrets),
-    file(`${OWN}/repository.json`, { content: repository(input), mode: '0600' }),
+    file(`${OWN}/crate.json`, { content: crateArguments(input), mode: '0600' }),
+    absent(`${OWN}/repository.json`),
   ]
 }
 
@@ -66,26 +67,28 @@ const store = ({ region, accessKey }: NonNullable<BackupVars['s3']>, secrets: Se
     retry: '3',
   })
 
-/** The statement that registers the backup location in CrateDB. Source: CrateDB reference, "CREATE REPOSITORY" */
-const repository = (input: Input): string | Secret => {
-  const { cluster, vars, secrets } = input
-  const create = (type: string, options: Readonly<Record<string, string>>): string => {
-    const all = Object.entries(options).map(([name, value]) => `${name} = '${value.replaceAll("'", "''")}'`)
-    return JSON.stringify({ stmt: `CREATE REPOSITORY ${repositoryOf(input)} TYPE ${type} WITH (${all.join(', ')})` })
+/** The secret arguments of statements. They are not in a statement's text, which CrateDB logs. */
+const crateArguments = ({ host, cluster, vars: { s3 }, secrets }: Input): Secret => {
+  const { authentication, adminUser } = varsOf(host, CrateVars)
+  const password = authentication === 'password' ? secrets.value('crate-admin-password') : undefined
+  const key = s3 && secrets.value('backup-secret-key')
+  const path = `crate-${cluster.name}`
+  const inBucket = ({ url, accessKey, region }: NonNullable<typeof s3>) => {
+    const { protocol, host: endpoint, bucket, folder } = partsOf(url)
+    return {
+      statement: 'createInBucket',
+      args: [key?.reveal(), accessKey, endpoint, protocol, bucket, `${folder}${path}`],
+      region,
+    }
   }
-  if (vars.s3 === undefined) return create('fs', { location: `crate-${cluster.name}` })
-  const { protocol, host, bucket, folder } = partsOf(vars.s3.url)
-  const key = secrets.value('backup-secret-key')
-  const statement = create('s3', {
-    access_key: vars.s3.accessKey,
-    secret_key: key.reveal(),
-    endpoint: host,
-    protocol,
-    bucket,
-    base_path: `${folder}crate-${cluster.name}`,
-    use_path_style_access: 'true',
-    // CrateDB before 6.3.0 does not support this option and gets the statement without it
-    region: vars.s3.region,
+  const text = JSON.stringify({
+    admin: password && { user: adminUser, args: [password.reveal()] },
+    repository: s3 === undefined ? { statement: 'createInDirectory', args: [path] } : inBucket(s3),
+    secret: key?.reveal(),
   })
-  return Secret.of('how CrateDB gets to know the place of backups', statement, [key])
+  return Secret.of(
+    'the arguments for CrateDB',
+    text,
+    [password, key].filter((one) => one !== undefined),
+  )
 }

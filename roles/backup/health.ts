@@ -1,5 +1,50 @@
 import type { HealthCheck } from '../../core/index.ts'
-import type { BackupVars } from './vars.ts'
+import { type BackupVars, place } from './vars.ts'
+
+export const backupHealth = (program: string, vars: BackupVars): readonly HealthCheck[] =>
+  place(vars) === undefined
+    ? [NO_BACKUPS]
+    : [
+        lastAttempt(program),
+        newest(program, vars),
+        ...(vars.drill === 'off' ? [] : [proved(program, vars.drill)]),
+        files(program),
+        unsaved(program),
+      ]
+
+const NO_BACKUPS: HealthCheck = {
+  name: 'location',
+  ask: 'echo none',
+  expect: 'backup.s3 or backup.directory in the inventory',
+  problem: 'there are no backups, because the inventory sets no location',
+  remedy: ['docs', 'backups'],
+  warns: true,
+  judge: () => false,
+}
+
+const isEmpty: HealthCheck['judge'] = (answer, status) => status === 0 && answer === ''
+
+const lastAttempt = (program: string): HealthCheck => ({
+  name: 'last backup on this host',
+  ask: `${program} failure`,
+  within: 30,
+  expect: 'no failure since the newest whole backup',
+  problem: (answer) => `the last backup failed: ${answer}`,
+  remedy: ['backup', 'now'],
+  judge: isEmpty,
+})
+
+const unsaved = (program: string): HealthCheck => ({
+  name: 'objects without a backup',
+  // the check of the newest backup reports an unreadable location
+  ask: `${program} unsaved 2>/dev/null || :`,
+  within: 30,
+  expect: 'none',
+  problem: (answer) => `not saved: ${answer.replaceAll('\n', '; ')}`,
+  remedy: ['docs', 'backups'],
+  warns: true,
+  judge: isEmpty,
+})
 
 type Input = Readonly<{ name: string; ask: string; hours: number; none: string; remedy: string }>
 
@@ -26,8 +71,8 @@ const ageCheck = ({ name, ask, hours, none, remedy }: Input): HealthCheck => ({
   },
 })
 
-/** The newest backup is at most two intervals old. */
-export const newest = (program: string, { every }: BackupVars): HealthCheck =>
+/** The newest whole backup is at most two intervals old. */
+const newest = (program: string, { every }: BackupVars): HealthCheck =>
   ageCheck({
     name: 'newest backup',
     ask: `${program} age`,
@@ -40,7 +85,7 @@ export const newest = (program: string, { every }: BackupVars): HealthCheck =>
  * A restore needs the inventory and `secrets.age`, and the controller may be lost together with the hosts.
  * `backup.mjs now` stores both beside the backups.
  */
-export const files = (program: string): HealthCheck =>
+const files = (program: string): HealthCheck =>
   ageCheck({
     name: 'inventory and secrets beside the backups',
     ask: `${program} files-age`,
@@ -49,14 +94,16 @@ export const files = (program: string): HealthCheck =>
     remedy: 'now',
   })
 
-export const DRILL_HOURS: Readonly<Record<BackupVars['drill'], number>> = {
+type Drill = Exclude<BackupVars['drill'], 'off'>
+
+export const DRILL_HOURS: Readonly<Record<Drill, number>> = {
   daily: 24,
   weekly: 7 * 24,
   monthly: 31 * 24,
 }
 
 /** The last backup that passed a test restore is at most two intervals old. */
-export const proved = (program: string, { drill }: BackupVars): HealthCheck =>
+const proved = (program: string, drill: Drill): HealthCheck =>
   ageCheck({
     name: 'last backup proved by a restore',
     ask: `${program} proof`,

@@ -14,8 +14,9 @@ import {
   varsOf,
 } from '../../core/index.ts'
 import { CrateVars } from '../crate/vars.ts'
+import { NomadVars } from '../nomad/vars.ts'
 import { access, OWN } from './access.ts'
-import { files, newest, proved } from './health.ts'
+import { backupHealth } from './health.ts'
 import { program, repositoryOf } from './program.ts'
 import { BackupVars, place } from './vars.ts'
 
@@ -35,11 +36,11 @@ export default defineRole('backup', BackupVars, (input) => (place(input.vars) ==
     'crate-admin-password': 'password',
     'backup-secret-key': 'given',
   },
-  reads: [CrateVars],
+  reads: [CrateVars, NomadVars],
   preflight: ({ host, vars }) => (vars.s3 !== undefined && host.facts.os.codename === 'jammy' ? [TOO_OLD] : []),
   builtOn: ['consul', 'nomad', 'crate'],
-  health: ({ vars }) =>
-    place(vars) === undefined ? [] : [newest(PROGRAM, vars), proved(PROGRAM, vars), files(PROGRAM)],
+  health: ({ vars }) => backupHealth(PROGRAM, vars),
+  isOff: ({ vars }) => place(vars) === undefined,
 })
 
 // unused tokens must not stay on the host
@@ -68,10 +69,15 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
     const timer = file(`/etc/systemd/system/${name}.timer`, {
       content: template(`backup/${name}.timer.ejs`, { hours: hoursOf(vars.every), days: DAYS[vars.drill] }),
     })
-    return [unit, timer, service(`${name}.timer`, { enabled: true, running: true, restartOn: [timer] })]
+    const isOn = name === 'caravan-backup' || vars.drill !== 'off'
+    return [
+      unit,
+      timer,
+      service(`${name}.timer`, { enabled: isOn, running: isOn, ...(isOn && { restartOn: [timer] }) }),
+    ]
   })
   return [
-    ...packages(['age', 'curl', 'bind9-dnsutils'].map((name) => ({ name, minimal: true }))),
+    ...packages(['age', 'curl', 'bind9-dnsutils', 'jq'].map((name) => ({ name, minimal: true }))),
     directory(DIRECTORY),
     ...access(input),
     script,
@@ -96,6 +102,8 @@ const DAYS: Readonly<Record<BackupVars['drill'], string>> = {
   daily: '*-*-*',
   weekly: 'Sun *-*-*',
   monthly: '*-*-01',
+  // the timer is disabled
+  off: 'Sun *-*-*',
 }
 
 // Source: curl/curl pull request 9804, in 7.87.0; Ubuntu 22.04 has 7.81.0

@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
 import { type RoleInput, template, varsOf } from '../../core/index.ts'
 import { httpsPort } from '../consul/vars.ts'
-import { CrateVars } from '../crate/vars.ts'
+import { BACKUP, CATALOG, ROLE } from '../crate/resource/statements.ts'
+import { CrateVars, mib } from '../crate/vars.ts'
+import { NomadVars } from '../nomad/vars.ts'
 import { type BackupVars, partsOf, place } from './vars.ts'
 
 type Input = Pick<RoleInput<BackupVars>, 'host' | 'cluster' | 'vars' | 'secrets'>
@@ -13,14 +15,32 @@ export const repositoryOf = ({ vars, secrets }: Pick<Input, 'vars' | 'secrets'>)
   return `caravan_${known.digest('hex').slice(0, 8)}`
 }
 
-/** The templates that follow the settings, in this order. */
-const PARTS = ['ask', 'crate', 'keep', 'prove', 'take', 'restore', 'verbs'] as const
+/** The files that follow the settings, in this order. */
+const PARTS = [
+  'common',
+  'store',
+  'ask',
+  'crate',
+  'tables',
+  'drill',
+  'keep',
+  'prove',
+  'take',
+  'restore',
+  'verbs',
+] as const
+
+/** MiB. The drill's CrateDB has only one table or partition at a time. */
+const DRILL_HEAP = 512
 
 /** The host's backup and restore script. It contains no secrets. */
 export const program = (input: Input): string => {
   const { host, cluster, vars } = input
   const { protocol, host: store, bucket, folder } = partsOf(vars.s3?.url ?? 'http://none')
-  const settings = template('backup/store.sh.ejs', {
+  const { countNodes, createUser, setPassword, grantAll } = ROLE
+  const crate = varsOf(host, CrateVars)
+  const volume = vars.directory === undefined ? undefined : varsOf(host, NomadVars).hostVolumes[crate.backups ?? '']
+  const settings = template('backup/settings.sh.ejs', {
     cluster: cluster.name,
     datacenter: cluster.datacenter,
     address: host.privateIp,
@@ -33,7 +53,15 @@ export const program = (input: Input): string => {
     bucket: vars.s3 === undefined ? '' : `${protocol}://${store}/${bucket}`,
     folder,
     repository: repositoryOf(input),
-    crateService: varsOf(host, CrateVars).httpService,
+    crateService: crate.httpService,
+    crateVolume: volume?.path ?? '',
+    drillHeap: Math.min(mib(crate.heap), DRILL_HEAP),
+    statements: JSON.stringify({ ...CATALOG, ...BACKUP, countNodes, createUser, setPassword, grantAll }, undefined, 2),
+    queries: JSON.stringify(Object.keys(CATALOG)),
+    library: template('backup/crate.jq'),
   })
-  return [settings, ...PARTS.map((part) => template(`backup/${part}.sh.ejs`))].join('')
+  // the first line of a part lets shellcheck read it alone
+  return [settings, ...PARTS.map((part) => template(`backup/${part}.sh`).replace(/^# shellcheck shell=.*\n/, ''))].join(
+    '',
+  )
 }

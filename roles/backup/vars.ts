@@ -40,8 +40,8 @@ export const BackupVars = z
       .default(14)
       .meta({ description: 'Number of daily backups to keep; days without a backup do not count' }),
     keepWeekly: z.int().min(0).max(400).default(8).meta({ description: 'The same for weeks' }),
-    drill: z.enum(['daily', 'weekly', 'monthly']).default('weekly').meta({
-      description: "Interval between drills, which restore a backup's tables beside the live ones and drop them again",
+    drill: z.enum(['daily', 'weekly', 'monthly', 'off']).default('weekly').meta({
+      description: "Interval between drills, which restore a backup's tables into a temporary CrateDB",
     }),
   })
   .refine(({ s3, directory }) => s3 === undefined || directory === undefined, {

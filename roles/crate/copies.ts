@@ -1,33 +1,14 @@
 import { type Secret, type Secrets, withApi } from '../../core/index.ts'
+import { statement } from './resource/statements.ts'
 
 /** A service without clients. Its check reports on each node whether a node may be stopped. */
 export const COPIES = 'crate-copies'
-
-/**
- * A query for the reasons not to stop a node, as one text, or null. A shard blocks if it should have several copies and
- * fewer than two are complete. Tables without replicas, or with more replicas than nodes, do not block.
- * Source: CrateDB reference, "System information": sys.allocations, sys.nodes
- */
-const reasons = (nodes: number): string =>
-  [
-    "SELECT string_agg(reason, '; ') FROM (",
-    `SELECT concat('of ${nodes} nodes there are only ', names) AS reason`,
-    "FROM (SELECT count(*) AS nodes, string_agg(name, ' ') AS names FROM sys.nodes) AS present",
-    `WHERE nodes < ${nodes}`,
-    'UNION ALL',
-    "SELECT concat(table_schema, '.', table_name, ' has ', count(*), ' shards without another copy') AS reason",
-    'FROM (SELECT table_schema, table_name, count(*) AS wanted,',
-    "count(*) FILTER (WHERE current_state IN ('STARTED', 'RELOCATING')) AS whole",
-    'FROM sys.allocations GROUP BY table_schema, table_name, partition_ident, shard_id) AS counted',
-    'WHERE wanted > 1 AND whole < 2 GROUP BY table_schema, table_name',
-    ') AS reasons',
-  ].join(' ')
 
 /** A script for the container, where CrateDB trusts its superuser. Fails with the reasons not to stop a node. */
 export const copiesCheck = (
   nodes: number,
 ): string => `answer=$(curl -sS -m 8 -H 'Content-Type: application/json' -d @- http://127.0.0.1:4200/_sql 2>&1 <<'END'
-${JSON.stringify({ stmt: reasons(nodes) })}
+${JSON.stringify({ stmt: statement('reasonsToStay', { nodes }) })}
 END
 )
 case $answer in

@@ -1,5 +1,6 @@
 import { type HealthCheck, insideTask, type Secrets, withApi } from '../../core/index.ts'
 import { apiOf } from './api.ts'
+import { ROLE } from './resource/statements.ts'
 
 /** Source: CrateDB reference, "System information": sys.nodes, sys.health, sys.node_checks, sys.cluster. */
 export const crateHealth = (task: string, nodes: number, secrets: Secrets): readonly HealthCheck[] => [
@@ -40,7 +41,7 @@ curl -sS -m 8 -o /dev/null -w '%{http_code}' "http://$address/"`,
 const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   {
     name: 'sees all nodes',
-    ...sql(task, 'SELECT count(*) FROM sys.nodes'),
+    ...sql(task, ROLE.countNodes),
     expect: `${nodes} nodes`,
     problem: (answer) =>
       /^\d+$/.test(answer) ? `CrateDB sees ${answer} of ${nodes} nodes` : 'CrateDB does not answer',
@@ -48,7 +49,7 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   },
   {
     name: 'health of tables',
-    ...sql(task, 'SELECT count(*) FROM sys.health WHERE health <> ?', 'GREEN'),
+    ...sql(task, ROLE.countUnhealthy, 'GREEN'),
     expect: 'none that is not GREEN',
     problem: (answer) =>
       /^\d+$/.test(answer) ? `copies of tables are missing: ${answer} are not GREEN` : 'CrateDB does not answer',
@@ -56,14 +57,14 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   },
   {
     name: 'checks of nodes',
-    ...sql(task, 'SELECT count(*) FROM sys.node_checks WHERE passed = false AND acknowledged = false'),
+    ...sql(task, ROLE.countFailedChecks),
     expect: 'none that failed',
     problem: 'checks of CrateDB itself fail: SELECT * FROM sys.node_checks',
     judge: (answer) => answer === '0',
   },
   {
     name: 'master',
-    ...sql(task, 'SELECT master_node FROM sys.cluster'),
+    ...sql(task, ROLE.master),
     expect: 'the id of a node',
     problem: 'the nodes of CrateDB have no common master',
     judge: (answer) => /^[\w-]+$/.test(answer) && answer !== 'null',

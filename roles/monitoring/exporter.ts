@@ -11,6 +11,7 @@ import {
   template,
 } from '../../core/index.ts'
 import { OWN } from '../backup/access.ts'
+import { ROLE } from '../crate/resource/statements.ts'
 import { CERTIFICATES } from '../haproxy/publish/config.ts'
 import { curl, daemon } from './daemon.ts'
 import { type MonitoringVars, PORTS } from './vars.ts'
@@ -57,6 +58,7 @@ export const exporter = ({ host, vars }: RoleInput<MonitoringVars>): readonly Re
     content: template('monitoring/collect-metrics.sh.ejs', {
       ...{ server: isServer(host), published: CERTIFICATES, backups: OWN, seconds: vars.scrapeSeconds },
       insideCrate: insideTask('crate'),
+      sql: ROLE,
     }),
     mode: '0755',
     validate: 'sh -n "$1"',

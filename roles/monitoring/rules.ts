@@ -105,6 +105,8 @@ const ofBackups = ({ host, hosts }: Input): readonly Alert[] => {
   })
   return [
     { alert: 'BackupTooOld', ...older('taken', Number.parseInt(vars.every, 10)), fix: 'backup now' },
-    { alert: 'BackupNotVerified', ...older('verified', DRILL_HOURS[vars.drill]), fix: 'backup verify' },
+    ...(vars.drill === 'off'
+      ? []
+      : [{ alert: 'BackupNotVerified', ...older('verified', DRILL_HOURS[vars.drill]), fix: 'backup verify' }]),
   ]
 }

@@ -1,5 +1,6 @@
-import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import test, { type ExecutionContext } from 'ava'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import test from 'ava'
 import { openArchive } from '../../commands/backup/archive.ts'
 import { labReset, labUp } from '../../lab/index.ts'
 import { OLD, oldIdentity } from '../commands/backup/backups.ts'
@@ -12,8 +13,9 @@ import {
   PLACE,
   PROGRAM,
   provideKey,
-  sql,
+  refusalOf,
   startStore,
+  takeBackup,
   trigger,
 } from './backups.ts'
 import { askConsul, patiently, playbook, secret } from './cluster.ts'
@@ -43,24 +45,31 @@ test.after.always('without it', async (t) => {
   )
 })
 
-const names = async (): Promise<readonly string[]> => (await playbook('backup', 'list')).split('\n').filter(Boolean)
+const names = async (): Promise<readonly string[]> => (await playbook('backup', 'list')).match(/^lab-\S+/gm) ?? []
 
-/** What a playbook prints that fails. */
-const refusalOf = async (t: ExecutionContext, name: string, ...args: readonly string[]): Promise<string> =>
-  (await t.throwsAsync<Error & { stderr: string }>(playbook(name, ...args)))?.stderr ?? ''
+/** The output of `status`, whatever its exit status is. */
+const status = async (): Promise<string> => {
+  const output = await playbook('status', '--verbose', '--roles', 'backup', '--vars', PLACE).catch(
+    ({ stdout }) => `exit 1 ${stdout}`,
+  )
+  return output.replaceAll(/\s+/g, ' ')
+}
 
-test('one server takes a restorable backup, and one changed byte is detected', async (t) => {
+test('saves Consul and Nomad when CrateDB has no snapshots, reports that, and detects one changed byte', async (t) => {
   const token = await secret('consul-management-token')
   t.regex(await askConsul('node-1', token, '/v1/kv/backup-test', '-X PUT -d 1'), /200$/)
-  t.regex(await playbook('status', '--verbose', '--roles', 'backup', '--vars', PLACE), /\d min without one/)
+  t.regex(await status(), /^(?!exit 1).*\d min without one/)
   await trigger('caravan-backup')
   const [name = '', ...others] = await names()
   t.deepEqual(others, [])
-  t.regex(await playbook('backup', 'verify'), new RegExp(`^${name} can be restored\n  keys in Consul: [1-9]`))
-  const status = await playbook('status', '--verbose', '--roles', 'backup', '--vars', PLACE)
-  t.regex(status, /newest backup +\d+ min old: lab-/)
-  t.regex(status, /proved by a restore +\d+ min old: lab-/)
-  t.regex(await refusalOf(t, 'restore'), /the cluster lab has data that would be replaced: [1-9]\d* keys? in Consul/)
+  t.regex(await status(), new RegExp(`^exit 1 .*the last backup failed: ${name} is written, but it lacks CrateDB`))
+  const { stdout } = await t.throwsAsync<Error & { stdout: string }>(playbook('backup', 'verify'))
+  t.regex(stdout, new RegExp(`^${name} can be restored in part\n  keys in Consul: [1-9]`))
+  t.regex(await refusalOf(t, 'restore'), /the newest backup lacks CrateDB/)
+  t.regex(
+    await refusalOf(t, 'restore', name),
+    /the cluster lab has data that would be replaced: [1-9]\d* keys? in Consul/,
+  )
 
   const [file = ''] = globSync(`${store.room}/backups/lab/${name}.age._S3rver_object`)
   const bytes = readFileSync(file)
@@ -81,7 +90,7 @@ test('current agents read backups from older versions', async (t) => {
 
 slow('keeps hourly, daily and weekly backups of a month, and the oldest one can be restored', async (t) => {
   t.timeout(2 * HOUR)
-  await fill('of old', 'one', 'two', 'three')
+  await fill('of old')
   const before = await names()
   const taken = await month('node-1')
   const kept = (await names()).filter((name) => !before.includes(name))
@@ -92,14 +101,13 @@ slow('keeps hourly, daily and weekly backups of a month, and the oldest one can 
   t.true(kept.length >= 40 && kept.length <= 44, `${kept.length}`)
   const [oldest = ''] = kept
   t.true(taken.indexOf(oldest) <= 7 * 24, oldest)
-  t.regex(await playbook('backup', 'verify', oldest), /tables in CrateDB: \d/)
-  await sql('DROP TABLE kept')
+  t.regex(
+    (await t.throwsAsync<Error & { stdout: string }>(playbook('backup', 'verify', oldest))).stdout,
+    /jobs in Nomad: 2/,
+  )
 })
 
-test('replaces nothing when the store fails or a table in the backup lacks a shard', async (t) => {
-  await fill('good', 'one', 'two', 'three')
-  await playbook('backup', 'now')
-  const good = (await names()).at(-1) ?? ''
+test('reports a store that fails, and writes no backup then', async (t) => {
   const before = await names()
   store.become('down')
   t.regex(await refusalOf(t, 'backup', 'now'), /answers 503 ServiceUnavailable/)
@@ -107,79 +115,71 @@ test('replaces nothing when the store fails or a table in the backup lacks a sha
   t.regex(await refusalOf(t, 'restore', '--over', 'lab'), /answers 503 ServiceUnavailable/)
   store.become('full')
   t.regex(await refusalOf(t, 'backup', 'now'), /answers 403 QuotaExceeded/)
+  t.regex(await status(), /^exit 1 .*the last backup failed: .*answers 403 QuotaExceeded/)
   store.become('well')
   t.deepEqual(await names(), before)
-
-  const [shard = ''] = globSync(`${store.room}/backups/lab/crate-lab/indices/${good}/doc.kept/0.json._S3rver_object`)
-  const rows = readFileSync(shard)
-  rmSync(shard)
-  t.regex(await refusalOf(t, 'backup', 'verify', good), /failed to restore 1 of \d+ shards/)
-  await fill('newer', 'four')
-  t.regex(await refusalOf(t, 'restore', good, '--over', 'lab'), /nothing was replaced/)
-  t.is(await content(), 'newer, newer, kept, 4 rows')
-  writeFileSync(shard, rows)
 })
 
-test('status reports why a drill failed, until one succeeds', async (t) => {
-  await fill('drilled', 'five')
-  const status = () => playbook('status', '--verbose', '--roles', 'backup', '--vars', PLACE)
-  store.become('no shards')
+test('takes whole backups of a cluster without CrateDB, and status reports a failed drill until one succeeds', async (t) => {
+  const token = await secret('consul-management-token')
+  await askConsul('node-1', token, '/v1/kv/backup-test', '-X PUT -d 1')
+  t.teardown(async () => void (await askConsul('node-1', token, '/v1/kv/backup-test', '-X DELETE')))
   await trigger('caravan-backup-drill')
-  store.become('well')
-  const { stdout } = await t.throwsAsync<Error & { stdout: string }>(status())
-  t.regex(stdout.replaceAll(/\s+/g, ' '), /the last drill failed: .*shards.* npx caravan backup --lab.* verify/)
-  await trigger('caravan-backup-drill')
-  t.regex(await status(), new RegExp(`proved by a restore +\\d+ min old: ${(await names()).at(-1)?.slice(0, 12)}`))
+  t.regex(await status(), /^exit 1 .*the last drill failed: .*lacks CrateDB/)
+  // for these calls the program asks for a job that does not exist
+  const copy = '/var/lib/caravan/without-crate'
+  const script = `sed 's|/v1/job/crate|/v1/job/none|' ${PROGRAM} >${copy}; chmod +x ${copy}; ${copy} drill && rm ${copy}`
+  await Promise.all(NODES.map((name) => on(name, script)))
+  const newest = (await names()).at(-1)
+  t.regex(
+    await status(),
+    new RegExp(`^(?!exit 1).*newest backup \\d+ min old: ${newest}.*proved by a restore \\d+ min old: ${newest}`),
+  )
 })
 
 slow('recovers all data when a restore is interrupted at five different points', async (t) => {
   t.timeout(2 * HOUR)
-  await fill('of old', 'one', 'two', 'three')
-  await playbook('backup', 'now')
-  const first = (await names()).at(-1) ?? ''
+  await fill('of old')
+  const first = await takeBackup()
   const there = await content()
   const moments: readonly (readonly [after: RegExp, seconds: number])[] = [
     [/can be restored/, 1],
-    [/holds the previous data/, 2],
-    [/holds the previous data/, 12],
+    [/holds the previous data/, 0],
+    [/finish it with/, 3],
     [/keys and jobs are back/, 1],
     [/keys and jobs are back/, 4],
   ]
   for (const [after, seconds] of moments) {
-    await fill('of today', `${after.source} ${seconds}`)
-    const told = await cutOff([first, '--over', 'lab'], after, seconds)
+    await fill('of today')
+    const told = await cutOff([first, '--over', 'lab'], after, () => sleep(seconds * 1000))
     t.notRegex(told, /restored in/, 'it ended before it was cut off')
     // a timer in the middle of it
     await trigger('caravan-backup')
     const [, kept] = /(lab-\S+) holds the previous data/.exec(told) ?? []
-    // the program on the host may still be at work, for which a restore has to wait
-    const again = await patiently(() => playbook('restore', '--over', 'lab', ...(kept ? [] : [first])), 600)
+    const again = await playbook('restore', first, '--over', 'lab')
     t.log(told, again)
     t.regex(again, new RegExp(`^${first} can be restored`, 'm'))
     await patiently(async () => t.is(await content(), there), 60)
     if (kept) t.true((await names()).includes(kept))
   }
-  await patiently(() => playbook('status'), 120)
+  await patiently(() => playbook('status', '--roles', 'consul,nomad,crate'), 120)
 })
 
-slow('`site` and `restore` recover keys, jobs, variables and rows after all machines are wiped', async (t) => {
-  await fill('of old', 'one', 'two', 'three')
+slow('`site` and `restore` recover keys, jobs and variables after all machines are wiped', async (t) => {
+  await fill('of old')
   const there = await content()
-  await playbook('backup', 'now')
+  const name = await takeBackup()
   await labReset({ nodes: NODES.length, log: t.log })
   await holdTimers()
   await converged(t, '--vars', PLACE)
-  // an empty cluster takes no backup in the place of the good one
-  await t.throwsAsync(on('node-1', `${PROGRAM} now`), { message: /this cluster is empty/ })
-  // nor one that has something, but was made anew
-  await askConsul('node-1', await secret('consul-management-token'), '/v1/kv/early', '-X PUT -d 1')
+  // a new cluster takes no backup in the place of the good one
   await t.throwsAsync(on('node-1', `${PROGRAM} now`), { message: /this cluster was made anew/ })
-  const told = await playbook('restore', '--over', 'lab')
+  const told = await playbook('restore', name, '--over', 'lab')
   t.log(told)
-  t.regex(told, /restored in .*: 1 key in Consul, 1 job in Nomad besides CrateDB, \d tables? in CrateDB/)
+  t.regex(told, /restored in .*: 1 key in Consul, 1 job in Nomad besides CrateDB/)
   t.is(await content(), there)
   const again = await converged(t, '--vars', PLACE)
   for (const [name, { changed }] of Object.entries(again.summary?.hosts ?? {})) t.is(changed, 0, name)
-  await playbook('backup', 'now')
-  await patiently(() => playbook('status'), 120)
+  await takeBackup()
+  await patiently(() => playbook('status', '--roles', 'consul,nomad,crate'), 120)
 })

@@ -11,7 +11,7 @@ import { askConsul, askNomad, bodyOf, playbook, secret } from './cluster.ts'
 import { converged, NODES, on } from './machines.ts'
 
 export const PROGRAM = '/usr/local/lib/caravan/backup'
-const KEY = 'TheOtherHalfOfTheKey'
+export const KEY = 'TheOtherHalfOfTheKey'
 /** For `--vars`. */
 export const PLACE = `backup.s3={url: "http://${PUBLIC.controller}:${STORE_PORT}/backups/lab", accessKey: CARAVAN}`
 
@@ -24,7 +24,7 @@ export const startStore = async () => {
   return {
     room,
     /** What it answers from now on. */
-    become: (fault: 'well' | 'down' | 'full' | 'no shards') =>
+    become: (fault: 'well' | 'down' | 'full') =>
       fault === 'well' ? rmSync(join(room, 'fault')) : writeFileSync(join(room, 'fault'), fault),
     end: () => {
       process_.kill()
@@ -33,19 +33,19 @@ export const startStore = async () => {
   }
 }
 
-/** By whichever node of CrateDB is well. */
-export const sql = async (stmt: string, ...args: readonly string[]): Promise<string> => {
-  const password = await secret('crate-admin-password')
-  return on(
-    'node-1',
-    `dig='dig +short @127.0.0.1 -p 8600'
-set -- $($dig crate-http.service.consul SRV | head -n 1)
-curl -sSf --config - "http://$($dig "$4" A | head -n 1):$3/_sql" <<'END'
-user = "admin:${password}"
-header = "Content-Type: application/json"
-data = ${JSON.stringify(JSON.stringify({ stmt, args }))}
-END`,
+/** The error output of a playbook that must fail. */
+export const refusalOf = async (t: ExecutionContext, name: string, ...args: readonly string[]): Promise<string> =>
+  (await t.throwsAsync<Error & { stderr: string }>(playbook(name, ...args)))?.stderr ?? ''
+
+/** The stand-in for CrateDB has no snapshots, so each backup beside it lacks the tables. test/crate has the real one. */
+export const WITHOUT_TABLES = /(\S+) is written, but it lacks CrateDB: .*stand-in/s
+
+/** Takes a backup, and returns its name. */
+export const takeBackup = async (): Promise<string> => {
+  const output = await playbook('backup', 'now').catch(
+    (error) => WITHOUT_TABLES.exec(error.stderr)?.[1] ?? Promise.reject(error),
   )
+  return output.split(' ')[0] ?? ''
 }
 
 const job = {
@@ -55,8 +55,8 @@ const job = {
   TaskGroups: [{ Name: 'kept', Count: 0, Tasks: [{ Name: 'kept', Driver: 'docker', Config: { image: 'none' } }] }],
 }
 
-/** A key, a job, a variable and rows: what a backup has to bring back. */
-export const fill = async (word: string, ...ids: readonly string[]): Promise<void> => {
+/** A key, a job and a variable: what a backup has to bring back. */
+export const fill = async (word: string): Promise<void> => {
   const [consul, nomad] = await Promise.all([secret('consul-management-token'), secret('nomad-management-token')])
   const variable = JSON.stringify({ Path: 'kept', Items: { word } })
   for (const answer of [
@@ -65,25 +65,23 @@ export const fill = async (word: string, ...ids: readonly string[]): Promise<voi
     await askNomad('node-1', nomad, '/v1/var/kept', `-X PUT -d '${variable}'`),
   ])
     if (!answer.endsWith('200')) throw new Error(answer)
-  await sql('CREATE TABLE kept (id text) WITH (number_of_replicas = 1)').catch((error: Error) => {
-    // it is there already
-    if (!/error: 409/.test(error.message)) throw error
-  })
-  for (const id of ids) await sql('INSERT INTO kept (id) VALUES (?)', id)
 }
 
-/** What of it is there: `of old, of old, kept, 3 rows`. */
+/** What of it is there: `of old, of old, kept`. */
 export const content = async (): Promise<string> => {
   const [consul, nomad] = await Promise.all([secret('consul-management-token'), secret('nomad-management-token')])
   const [key] = (await askConsul('node-2', consul, '/v1/kv/kept?raw')).split('\n')
   const variable = bodyOf(await askNomad('node-3', nomad, '/v1/var/kept')) as { Items: { word: string } }
   const { ID } = bodyOf(await askNomad('node-3', nomad, '/v1/job/kept')) as typeof job
-  const rows = /"rows":\[\[(\d+)\]\]/.exec(await sql('SELECT count(*) FROM kept'))?.[1]
-  return `${key}, ${variable.Items.word}, ${ID}, ${rows} rows`
+  return `${key}, ${variable.Items.word}, ${ID}`
 }
 
-/** Starts a restore and kills it, with its SSH, so many seconds after it printed this. */
-export const cutOff = async (args: readonly string[], after: RegExp, seconds: number): Promise<string> => {
+/** Starts a restore and kills it, with its SSH, once it has printed this and `moment` has resolved. */
+export const cutOff = async (
+  args: readonly string[],
+  after: RegExp,
+  moment: () => Promise<unknown>,
+): Promise<string> => {
   const zx = fileURLToPath(import.meta.resolve('zx/cli'))
   const child: ChildProcess = spawn(process.execPath, [zx, 'playbooks/restore.mjs', '--lab', ...args], {
     cwd: projectRoot,
@@ -96,7 +94,7 @@ export const cutOff = async (args: readonly string[], after: RegExp, seconds: nu
     told += piece
     if (isDue || !after.test(told)) return
     isDue = true
-    setTimeout(() => child.exitCode === null && child.pid && process.kill(-child.pid, 'SIGKILL'), seconds * 1000)
+    void moment().then(() => child.exitCode === null && child.pid && process.kill(-child.pid, 'SIGKILL'))
   }
   child.stdout?.on('data', hear)
   child.stderr?.on('data', hear)
@@ -126,7 +124,7 @@ export const month = async (name: string): Promise<readonly string[]> => {
   const taken: string[] = []
   // few at a time, because a script has five minutes
   for (let hours = 31 * 24; hours > 0; hours -= 8) {
-    const script = `for hour in $(seq ${hours} -1 ${hours - 7}); do SHIFT="$hour hours ago" PATH=/run/month:$PATH ${PROGRAM} now; done`
+    const script = `for hour in $(seq ${hours} -1 ${hours - 7}); do SHIFT="$hour hours ago" PATH=/run/month:$PATH ${PROGRAM} now 2>/dev/null || :; done`
     taken.push(...(await on(name, script)).split('\n'))
   }
   await on(name, 'rm -r /run/month')

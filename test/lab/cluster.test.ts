@@ -127,7 +127,7 @@ slow('all three hosts recover from a simultaneous reboot, and the next run chang
 test('status reports a healthy cluster, including the checks inside containers', async (t) => {
   // a machine of the test before was off: its CrateDB may still be on its way
   const told = await patiently(() => playbook('status', '--deep'), 120)
-  t.regex(told, /all is well$/, told)
+  t.regex(told, /no check fails, 1 warning$/, told)
 })
 
 test('resolves a service of a job through SRV, with dynamic ports on private addresses', async (t) => {

@@ -102,7 +102,7 @@ slow('collects metrics of all programs, and every panel of the dashboards has da
     logs: { enabled: true, loki: `${RECEIVER}/loki`, otlp: `${RECEIVER}/otlp`, syslog: `tcp://${FIRST}:7002` },
   })
   await converged(t)
-  t.regex(await patiently(() => playbook('status'), 120), /all is well/)
+  t.regex(await patiently(() => playbook('status'), 120), /no check fails, 1 warning$/)
   changedNothing(t, await site(['--yes']))
   const panels = globSync('docs/grafana/*.json').flatMap((path) => JSON.parse(readFileSync(path, 'utf8')).panels)
   for (const { title, targets } of panels) t.not((await query(targets[0].expr)).length, 0, title)

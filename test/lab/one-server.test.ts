@@ -31,6 +31,6 @@ slow('restores a server that lost all data, even with tokens that differ from th
   t.is(status, 0, `${stdout}${stderr}`)
   t.regex(
     stdout,
-    /^taken caravan-\d{8}-\d{6}\nthis cluster is empty, and .* has backups of what it was: .*\nrefused\nkeys in Consul: 1\njobs in Nomad: 0\nconsul 1\nnomad 0\nkey 1\n.*word.*secret/,
+    /^taken caravan-\d{8}-\d{6}\nthis cluster is empty, and .* has backups of what it was: .*\nrefused\nkeys in Consul: 1\njobs in Nomad: 0\nvariables in Nomad: 1\nconsul 1\nnomad 0\nvariables 1\nkey 1\n.*word.*secret/,
   )
 })

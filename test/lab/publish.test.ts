@@ -12,7 +12,7 @@ import { stopDaemon } from '../../lab/processes.ts'
 import { startDnsmasq } from '../../lab/router.ts'
 import { PROGRAM } from '../../roles/haproxy/publish/certificates.ts'
 import { CERTIFICATES, SERVED } from '../../roles/haproxy/publish/config.ts'
-import { holdTimers, PLACE, provideKey, startStore } from './backups.ts'
+import { holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
 import { askConsul, eventually, patiently, playbook, secret } from './cluster.ts'
 import { FULL, HOUR, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
@@ -153,10 +153,10 @@ slow('serves the same certificate on new machines after a restore, without a req
   await on('node-1', `${PROGRAM} renew ${DOMAIN}`)
   await sleep(3000)
   const before = await served()
-  await playbook('backup', 'now')
+  const name = await takeBackup()
   await newMachines(t)
   await converged(t, ...PUBLISH, '--vars', PLACE)
-  t.log(await playbook('restore'))
+  t.log(await playbook('restore', name))
   t.is(await served(), before)
   t.deepEqual(await requesters(), [])
 })

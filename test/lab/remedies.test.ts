@@ -88,5 +88,5 @@ for (const [title, harm, ...causes] of CASES)
     // until the other nodes have noticed
     await sleep(15_000)
     for (const cause of causes) await follow(t, cause)
-    t.regex(await patiently(() => playbook('status'), 300), /all is well$/)
+    t.regex(await patiently(() => playbook('status'), 300), /no check fails, 1 warning$/)
   })

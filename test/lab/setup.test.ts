@@ -184,7 +184,7 @@ for (const [title, flags, env, questions] of ways)
     await person.sees('exit status: 0', { seconds: 900 })
     const seconds = (Date.now() - began) / 1000
     t.log(`${questions.length + confirmations.length} questions, ${seconds.toFixed(0)} s`)
-    t.regex(await patiently(() => playbook('status', '--deep'), 120), /all is well$/)
+    t.regex(await patiently(() => playbook('status', '--deep'), 120), /no check fails, 1 warning$/)
   })
 
 /** Lets sshd of the first machine ask for passwords until the test has ended, as some providers' do. A restart waits for it. */

@@ -152,6 +152,6 @@ test('converges empty machines, one with Debian 13: --check, a run, and a rerun 
 
   changedNothing(t, await site(['--yes']))
   t.is((await site(['--check'])).exit, 0, 'whatever was planned is true now')
-  t.regex(await patiently(() => playbook('status', '--deep'), 60), /all is well$/)
+  t.regex(await patiently(() => playbook('status', '--deep'), 60), /no check fails, 1 warning$/)
   t.is((await labDrops()).unicast - drops, 0, 'the machines wanted to reach what is not in the lab')
 })

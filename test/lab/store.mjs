@@ -1,6 +1,5 @@
 // A store like Amazon's S3, with a bucket `backups`: store.mjs ADDRESS PORT DIRECTORY SECRET. The access key is CARAVAN.
-// As long as the file DIRECTORY/fault says `down`, it answers 503; with `full` it takes nothing more. With `no shards`
-// it does not find the data of tables.
+// As long as the file DIRECTORY/fault says `down`, it answers 503; with `full` it takes nothing more.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 // @ts-expect-error it has no types
@@ -34,8 +33,6 @@ store.middleware.unshift(
     if (now === 'down') Object.assign(context, { status: 503, body: '<Error><Code>ServiceUnavailable</Code></Error>' })
     else if (now === 'full' && context.method === 'PUT')
       Object.assign(context, { status: 403, body: '<Error><Code>QuotaExceeded</Code></Error>' })
-    else if (now === 'no shards' && context.method === 'GET' && context.path.includes('/indices/'))
-      Object.assign(context, { status: 404, body: '<Error><Code>NoSuchKey</Code></Error>' })
     else await next()
   },
 )

@@ -10,7 +10,7 @@ import { labReset, labUp } from '../../lab/index.ts'
 import { ensureMirror } from '../../lab/mirror/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { between, randomOf, seed } from '../faults/random.ts'
-import { content, fill, holdTimers, PLACE, provideKey, startStore } from './backups.ts'
+import { content, fill, holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
 import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './cluster.ts'
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
@@ -101,7 +101,7 @@ slow(
     const read = await eventually('node-1', readBy, 120)
     t.is(read, 'node-1 node-2 node-3')
     // for the restore below: the key of this variable is a file
-    await fill('of 1.6', 'one', 'two')
+    await fill('of 1.6')
     const nodes = await allocationsOf(token, 'crate')
     t.is(nodes.length, 3)
     for (const version of others) {
@@ -133,11 +133,11 @@ slow('restores a backup of the upgraded cluster onto new machines', async (t) =>
   await provideKey(t)
   await holdTimers()
   await converged(t, '--vars', PLACE)
-  await playbook('backup', 'now')
+  const name = await takeBackup()
   await labReset({ nodes: NODES.length, log: t.log })
   await converged(t, '--vars', PLACE)
-  t.log(await playbook('restore'))
-  t.is(await content(), 'of 1.6, of 1.6, kept, 2 rows')
+  t.log(await playbook('restore', name))
+  t.is(await content(), 'of 1.6, of 1.6, kept')
   t.is(await eventually('node-1', readBy, 180), 'node-1 node-2 node-3')
   await purge('reader')
 })

@@ -1,6 +1,9 @@
 import { readdirSync, writeFileSync } from 'node:fs'
-import test, { type ExecutionContext } from 'ava'
+import type { ExecutionContext } from 'ava'
+import { fileNeeds } from '../programs/needs.ts'
 import { answering, running } from './backup-program.ts'
+
+const test = fileNeeds('curl', 'jq')
 
 const HOUR = 3_600_000
 const nameAt = (time: number): string =>
@@ -161,7 +164,7 @@ const beside = async (t: ExecutionContext, variables: readonly object[], amounts
   for (const name of ['consul', 'nomad']) writeFileSync(`${root}/own/${name}.curl`, 'silent\n')
   writeFileSync(`${root}/place/${nameAt(START)}.age`, '')
   writeFileSync(`${root}/place/caravan-holds`, `${nameAt(START)} - ${amounts}\n`)
-  return (script: string) => call(`nomad=http://127.0.0.1:${port} consul=http://127.0.0.1:${port}\n${script}`)
+  return (script: string) => call(`accept= nomad=http://127.0.0.1:${port} consul=http://127.0.0.1:${port}\n${script}`)
 }
 
 test('counts variables as data that a restore would replace', async (t) => {
@@ -184,9 +187,9 @@ test('waits when all nodes of CrateDB miss a health check', async (t) => {
   const port = await answering(t, () => [200, '{"rows":[[1]]}'])
   const dig = `[ -e "$0.asked" ] || { : >"$0.asked"; exit; }
 case $* in *SRV) echo '1 1 ${port} node.' ;; *) echo 127.0.0.1 ;; esac`
-  const { root, call } = running(t, { directory: '/mnt/x' }, { dig })
+  const { root, call } = running(t, { directory: '/mnt/x' }, { dig, systemctl: 'exit 3' })
   writeFileSync(`${root}/own/crate.curl`, 'silent\n')
-  t.like(await call('crate=; sql "SELECT 1"; says 1'), { code: 0, err: '' })
+  t.like(await call('sql countNodes; field .rows'), { code: 0, err: '', out: ['[[1]]'] })
 })
 
 test('retries a snapshot that Raft refuses after a server joined', async (t) => {
@@ -196,4 +199,56 @@ test('retries a snapshot that Raft refuses after a server joined', async (t) => 
   writeFileSync(`${root}/own/nomad.curl`, 'silent\n')
   const script = `nomad=http://127.0.0.1:${port}; mkdir "$work/state"; snapshot nomad /; cat "$work/state/nomad.snap"`
   t.deepEqual(await call(script), { code: 0, out: ['state'], err: '' })
+})
+
+test('keeps the whole backups, however many partial ones follow', async (t) => {
+  const { root, call } = running(t, { directory: '/mnt/x', keep: 2, keepDaily: 0, keepWeekly: 0 })
+  const names = Array.from({ length: 7 }, (_, day) => nameAt(START + day * 24 * HOUR))
+  for (const name of names) writeFileSync(`${root}/place/${name}.age`, '')
+  const holds = names.map((name, at) => `${name} id ${at < 3 ? '3 2 5 1' : '3 2 0 1 partial'}\n`)
+  writeFileSync(`${root}/place/caravan-holds`, holds.join(''))
+  const { out } = await call('list; names >"$work/names"; read_holds; drop_surplus; list; names')
+  t.deepEqual(
+    out,
+    [1, 2, 5, 6].map((at) => `${names[at]}.age`),
+  )
+})
+
+test('continues without a part that fails, and records its reason', async (t) => {
+  const { call } = running(t, { directory: '/mnt/x' })
+  const { out } = await call(`printf 'consul 3\\nnomad 2\\nvariables 1\\n' >"$work/held"
+broken() { cat "$work/nothing"; echo 'went on after an error'; }
+save Consul consul true
+save Nomad 'nomad|variables' broken
+missing; amounts "$work/held"`)
+  t.regex(out.join('\n'), /^Nomad: cat: .*nothing: No such file or directory\n3 0 0 0$/)
+})
+
+/** The program beside a CrateDB that always responds so. */
+const withCrate = async (t: ExecutionContext, status: number, body: string) => {
+  const port = await answering(t, () => [status, body])
+  const { root, call } = running(t, { directory: '/mnt/x' })
+  writeFileSync(`${root}/own/crate.curl`, 'silent\n')
+  writeFileSync(`${root}/own/crate.json`, '{"secret":"s3cret"}')
+  return (script: string) => call(`via=crate crate=http://127.0.0.1:${port}\n${script}`)
+}
+
+test('reports a rejected password at once, with the command that fixes it', async (t) => {
+  const call = await withCrate(t, 401, 'password authentication failed for user "admin"')
+  t.regex((await call('sql countNodes')).err, /^CrateDB rejects the password of its admin user: .*--roles crate,backup/)
+})
+
+test("prints CrateDB's whole reason on one line, without the key of the store", async (t) => {
+  const message = 'NotSerializableExceptionWrapper[PermissionDenied at write\n\nContext:\n   key: s3cret]'
+  const call = await withCrate(t, 500, JSON.stringify({ error: { message } }))
+  t.is(
+    (await call('sql countNodes')).err,
+    'CrateDB: NotSerializableExceptionWrapper[PermissionDenied at write Context: key: [secret]]',
+  )
+})
+
+test('puts a name into a statement as it is, even with braces in it', async (t) => {
+  const call = await withCrate(t, 200, '{}')
+  const { out } = await call(`sql swap '{"copy":"{table} $(id)","table":"größe {"}'; json .stmt "$work/request"`)
+  t.deepEqual(out, ['ALTER CLUSTER SWAP TABLE {table} $(id) TO größe { WITH (drop_source = true)'])
 })

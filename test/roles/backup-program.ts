@@ -33,7 +33,7 @@ export const running = (t: ExecutionContext, vars: Record<string, unknown>, comm
   const functions = functionsOf(vars)
   const call = (script: string): Promise<Ran> =>
     new Promise((resolve) => {
-      const text = `${functions}\nwork=${root}/work own=${root}/own directory=${root}/place unfinished= tables=\n${script}`
+      const text = `${functions}\nwork=${root}/work own=${root}/own directory=${root}/place unfinished= tables= via=\n${script}`
       const options = { env: { PATH: `${root}/bin:${process.env.PATH}` }, maxBuffer: 1e8 }
       const child = execFile('sh', ['-s'], options, (error, stdout, stderr) =>
         resolve({ code: error ? Number(error.code) : 0, out: stdout.split('\n').filter(Boolean), err: stderr.trim() }),

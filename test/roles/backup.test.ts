@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import test from 'ava'
 import backup from '../../roles/backup/index.ts'
 import { CrateVars } from '../../roles/crate/vars.ts'
+import { needs } from '../programs/needs.ts'
 import { byId, declared, facts, found, hosts, input, names, secretsOf, textOf } from './fixtures.ts'
 
 const secrets = secretsOf(backup.secrets)
@@ -21,14 +22,17 @@ test('disables the timers and removes the token when no destination is set', (t)
   ])
   for (const name of ['caravan-backup.timer', 'caravan-backup-drill.timer'])
     t.like(byId(resources, name).want, { enabled: false, running: false })
-  t.deepEqual(backup.health(input(backup, hosts[0], facts.debian12, {}, { secrets })), [])
+  const [check, ...others] = backup.health(input(backup, hosts[0], facts.debian12, {}, { secrets }))
+  t.like(check, { warns: true, problem: 'there are no backups, because the inventory sets no location' })
+  t.false(check?.judge('none', 0))
+  t.deepEqual(others, [])
 })
 
-test('writes a valid sh program without secrets when a destination is set', (t) => {
+needs('shellcheck')('writes a program that passes shellcheck and has no secrets', (t) => {
   for (const vars of [S3, { directory: '/mnt/backups' }]) {
     const resources = on(vars)
     const program = textOf(resources, PROGRAM)
-    t.is(spawnSync('sh', ['-n'], { input: program }).stderr.toString(), '')
+    t.like(spawnSync('shellcheck', ['-'], { input: program, encoding: 'utf8' }), { status: 0, stdout: '' })
     t.notRegex(program, /5ec2e7|password-number/)
     const open = resources.filter(({ type, want }) => type.name === 'file' && want.mode !== '0600')
     for (const { id } of open) t.notRegex(textOf(resources, id), /5ec2e7|password-number/, id)
@@ -59,11 +63,10 @@ for (const [vars, name, calendar] of [
   })
 
 test('creates a CrateDB repository for the destination, with a new name when the key changes', (t) => {
-  const statement = () => JSON.parse(textOf(on(S3), '/etc/caravan-backup/repository.json')).stmt
-  t.regex(statement(), /^CREATE REPOSITORY caravan_[0-9a-f]{8} TYPE s3 WITH \(access_key = 'KEY', secret_key = '/)
-  t.regex(
-    statement(),
-    /endpoint = 'fsn1.example.com', protocol = 'https', bucket = 'backups', base_path = 'prod\/crate-/,
+  const { statement, args, region } = JSON.parse(textOf(on(S3), '/etc/caravan-backup/crate.json')).repository
+  t.deepEqual(
+    [statement, region, ...args.slice(1)],
+    ['createInBucket', 'fsn1', 'KEY', 'fsn1.example.com', 'https', 'backups', 'prod/crate-caravan'],
   )
   const other = {
     ...secrets,
@@ -82,7 +85,10 @@ test('accepts a directory as destination only when CrateDB can write to it', (t)
   t.throws(() => declared(backup, hosts[0], facts.debian12, vars, { secrets }), {
     message: 'CrateDB cannot write to /mnt/backups: its nodes have no volume there',
   })
-  t.regex(textOf(on(vars), '/etc/caravan-backup/repository.json'), /TYPE fs WITH \(location = 'crate-caravan'\)/)
+  t.deepEqual(JSON.parse(textOf(on(vars), '/etc/caravan-backup/crate.json')).repository, {
+    statement: 'createInDirectory',
+    args: ['crate-caravan'],
+  })
 })
 
 test('rejects a system whose curl cannot sign requests, when signing is required', (t) => {
@@ -104,7 +110,7 @@ test('rejects vars that name no destination, or two', (t) => {
 })
 
 test('status fails when the backup is old or missing', (t) => {
-  const [check] = backup.health(
+  const [, check] = backup.health(
     input(backup, { ...hosts[0], vars: { crate: CrateVars.parse({}) } }, facts.debian12, S3, { secrets }),
   )
   const judged = (text: string, status = 0) => check?.judge(check.read?.(text) ?? '', status)
@@ -118,9 +124,9 @@ test('status fails when the backup is old or missing', (t) => {
 })
 
 test('status passes before the first backup is due', (t) => {
-  const checks = backup.health(
-    input(backup, { ...hosts[0], vars: { crate: CrateVars.parse({}) } }, facts.debian12, S3, { secrets }),
-  )
+  const checks = backup
+    .health(input(backup, { ...hosts[0], vars: { crate: CrateVars.parse({}) } }, facts.debian12, S3, { secrets }))
+    .filter(({ read }) => read !== undefined)
   t.deepEqual(
     checks.map((check) => check.read?.('none 720')),
     [
@@ -132,4 +138,22 @@ test('status passes before the first backup is due', (t) => {
   for (const check of checks) t.true(check.judge(check.read?.('none 720') ?? '', 0))
   t.false(checks[0]?.judge(checks[0].read?.('none 90000') ?? '', 0))
   t.is(checks[0]?.read?.('the store answers 503'), 'the store answers 503')
+})
+
+const checksOf = (vars: Record<string, unknown>) =>
+  backup.health(input(backup, hosts[0], facts.debian12, vars, { secrets }))
+
+test('status fails at once after a failed backup, and only warns of a blob table', (t) => {
+  const [failure, unsaved] = ['failure', 'unsaved'].map((verb) =>
+    checksOf(S3).find(({ ask }) => String(ask).includes(verb)),
+  )
+  for (const check of [failure, unsaved]) t.deepEqual([check?.judge('', 0), check?.judge('a reason', 0)], [true, false])
+  t.deepEqual([failure?.warns, unsaved?.warns], [undefined, true])
+})
+
+test('disables the timer and the check of the drill when it is off', (t) => {
+  const vars = { ...S3, drill: 'off' }
+  t.like(byId(on(vars), 'caravan-backup-drill.timer').want, { enabled: false, running: false })
+  t.like(byId(on(vars), 'caravan-backup.timer').want, { enabled: true, running: true })
+  t.is(checksOf(vars).length, checksOf(S3).length - 1)
 })

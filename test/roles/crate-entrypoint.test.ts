@@ -5,10 +5,13 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import test, { type ExecutionContext } from 'ava'
+import type { ExecutionContext } from 'ava'
 import { entrypoint } from '../../roles/crate/entrypoint.ts'
+import { fileNeeds } from '../programs/needs.ts'
 import { sandbox } from '../resources/law.ts'
 import { patient } from '../resources/sh.ts'
+
+const test = fileNeeds('curl')
 
 // It says when it runs and when it ends, as CrateDB's log does.
 const CRATE = 'trap "echo ended; exit 143" TERM; echo "started $1"; while :; do sleep 0.05; done'

@@ -8,6 +8,7 @@ import { Unknown } from '../../core/declare/resource.ts'
 import { noAnswer } from '../../core/resources/http/access.ts'
 import { Secret } from '../../core/secrets/secret.ts'
 import { type CrateUserHave, crateUser, crateUserType } from '../../roles/crate/resource/crate-user.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce, law, lawOfUnknown, observe, sandbox } from '../resources/law.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../resources/tables.ts'
 
@@ -111,7 +112,7 @@ esac`,
   return { url, state, electing, world: { options, snapshot: async () => [JSON.stringify(state)] } }
 }
 
-test("law: creates the user and sets password and privileges, only in its job's container", async (t) => {
+needs('curl')("law: creates the user and sets password and privileges, only in its job's container", async (t) => {
   const { url, state, world } = await crate(t)
   const own = declaredAt(url)
   t.deepEqual((await law(t, world, own)).map(show), ['state: absent → present'])
@@ -123,7 +124,7 @@ test("law: creates the user and sets password and privileges, only in its job's 
   await lawOfUnknown(t, world, own)
 })
 
-test('waits for CrateDB to elect a master, then creates the user', async (t) => {
+needs('curl')('waits for CrateDB to elect a master, then creates the user', async (t) => {
   const { url, state, electing, world } = await crate(t)
   const own = declaredAt(url)
   electing.for = 3
@@ -136,14 +137,14 @@ test('waits for CrateDB to elect a master, then creates the user', async (t) => 
   t.deepEqual(state, { user: 'admin', password: 'Right1', privileges: 4 })
 })
 
-test('passes any password unchanged', async (t) => {
+needs('curl')('passes any password unchanged', async (t) => {
   const { url, state, world } = await crate(t)
   const text = `it's "\\ $(id) ü\n\u0007: @x`
   await law(t, world, declaredAt(url, Secret.of('x', text)))
   t.is(state.password, text)
 })
 
-test("reports unknown when the job's container, Nomad or curl is missing", async (t) => {
+needs('curl')("reports unknown when the job's container, Nomad or curl is missing", async (t) => {
   const { url, world } = await crate(t, { runs: false })
   t.deepEqual(await observe([declaredAt(url)], world.options), [
     new Unknown('no CrateDB of the job answers on this host'),

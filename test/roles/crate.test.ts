@@ -14,6 +14,7 @@ import { crateHealth } from '../../roles/crate/health.ts'
 import crate from '../../roles/crate/index.ts'
 import { crateJob, isOurJob, versionOf } from '../../roles/crate/job.ts'
 import { CrateVars } from '../../roles/crate/vars.ts'
+import { needs } from '../programs/needs.ts'
 import { fragment } from '../resources/sh.ts'
 import { againstApi } from './api-server.ts'
 import { facts, names, hosts as two } from './fixtures.ts'
@@ -147,7 +148,7 @@ const ANSWERED: readonly [title: string, status: number, text: string, told: str
   ['nothing', 200, '', ''],
 ]
 for (const [title, status, text, told] of ANSWERED)
-  test(`checks in the container whether a node may stop: ${title}`, async (t) => {
+  needs('curl')(`checks in the container whether a node may stop: ${title}`, async (t) => {
     const server = createServer((_, response) => response.writeHead(status).end(text)).listen(0, '127.0.0.1')
     await once(server, 'listening')
     t.teardown(() => server.close())
@@ -173,7 +174,7 @@ const BEGINS: readonly [title: string, told: readonly string[], all: 'yes' | 'no
   ['a check without any output', [''], 'yes', 'a node does not answer'],
 ]
 for (const [title, told, all, reason] of BEGINS)
-  test(`checks whether a change may begin: ${title}`, async (t) => {
+  needs('curl')(`checks whether a change may begin: ${title}`, async (t) => {
     const api = { url: 'http://127.0.0.1:8500', header: 'x-consul-token', token: secrets.value('consul-dns-token') }
     const script = Secret.of('x', `all=${all}\n${(mayReplace(secrets) as Secret).reveal()}`)
     const path = '/v1/health/checks/crate-copies?filter=Status%20!=%20passing'
@@ -183,7 +184,7 @@ for (const [title, told, all, reason] of BEGINS)
     t.deepEqual(asked, [`GET ${path} true`])
   })
 
-test('does not begin a change when the query to Consul fails', async (t) => {
+needs('curl')('does not begin a change when the query to Consul fails', async (t) => {
   const api = { url: 'http://127.0.0.1:8500', header: 'x-consul-token', token: secrets.value('consul-dns-token') }
   const { code, stderr } = await againstApi(t, api, mayReplace(secrets), {})
   t.not(code, 0)

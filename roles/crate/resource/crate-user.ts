@@ -7,6 +7,7 @@ import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../../../core
 import { insideTask } from '../../../core/resources/nomad/container.ts'
 import { checkNomadName, type NomadAccess, nomadAccess } from '../../../core/resources/nomad/nomad.ts'
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
+import { ROLE, statement } from './statements.ts'
 
 /** Access to Nomad is needed to check which job a container belongs to. */
 export type CrateUserOptions = NomadAccess &
@@ -87,16 +88,13 @@ ${accessOf(CRATE)}`
 const sql = (stmt: string, ...args: readonly string[]): string =>
   `ask /_sql POST ${quote(JSON.stringify({ stmt, args }))}\n`
 
-const USERS = 'SELECT count(*) FROM sys.users WHERE name = ?'
-const PRIVILEGES = "SELECT count(*) FROM sys.privileges WHERE grantee = ? AND class = 'CLUSTER' AND state = 'GRANT'"
-
 const QUESTIONS = 4
 const look = (id: string, want: CrateUserWant): string =>
   [
     enter(want),
-    sql(USERS, id),
-    sql(PRIVILEGES, id),
-    `${accessOf({ ...CRATE, user: id, token: want.password })}${sql('SELECT 1')}`,
+    sql(ROLE.countUsers, id),
+    sql(ROLE.countPrivileges, id),
+    `${accessOf({ ...CRATE, user: id, token: want.password })}${sql(ROLE.logIn)}`,
     '',
   ].join('report\n')
 
@@ -121,15 +119,15 @@ const change = (id: string, want: CrateUserWant): string => `${ASK}
 must() { [ $code = 200 ] || { refused >&2; exit 1; }; }
 tries=90
 while :; do
-  ${enter(want)}${sql(USERS, id)}  # a node that has just started answers later, and then has no master yet
+  ${enter(want)}${sql(ROLE.countUsers, id)}  # a node that has just started answers later, and then has no master yet
   case $code in 000 | 503) [ $tries -gt 0 ] || break ;; *) break ;; esac
   down= tries=$((tries - 1))
   sleep "\${CARAVAN_PAUSE:-2}"
 done
 must
 case $answer in
-*'"rows":[[0]]'*) ${sql(`CREATE USER ${id} WITH (password = ?)`, want.password.reveal())};;
-*) ${sql(`ALTER USER ${id} SET (password = ?)`, want.password.reveal())};;
+*'"rows":[[0]]'*) ${sql(statement('createUser', { user: id }), want.password.reveal())};;
+*) ${sql(statement('setPassword', { user: id }), want.password.reveal())};;
 esac
 must
-${sql(`GRANT ALL PRIVILEGES TO ${id}`)}must`
+${sql(statement('grantAll', { user: id }))}must`

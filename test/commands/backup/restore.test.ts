@@ -5,6 +5,7 @@ import { type Input, putBack } from '../../../commands/backup/restore.ts'
 import { CaravanError } from '../../../core/errors.ts'
 import { hosts } from '../../roles/fixtures.ts'
 import { aBackup, about } from './backups.ts'
+import { SHOP } from './catalogs.ts'
 
 type Given = Readonly<{
   first?: object
@@ -15,6 +16,12 @@ type Given = Readonly<{
   /** The backup whose restore has not ended. */
   restoring?: string
   withoutBackup?: boolean
+  flags?: object
+  wanted?: string
+  /** The unit that the server asks to restart. */
+  unit?: string
+  /** The error of the verb that fails. */
+  error?: string
 }>
 
 /** Restores the backup lab-1 by a server that answers so. Gives the verbs that it heard, and what people were told. */
@@ -29,30 +36,34 @@ const trial = async (t: ExecutionContext, given: Given) => {
     get: encrypted,
     state,
     now: 'lab-2\n',
-    restore: 'x.service',
+    restore: given.unit ?? 'x.service',
+    catalog: JSON.stringify(SHOP),
+    contents: JSON.stringify(SHOP),
+    batch: '[{"running":0}]',
   }
   const keeper: Keeper = {
     host: hosts[0],
     call: async (words) => {
       const [verb = ''] = words.split(' ')
       heard.push(verb)
-      if (verb === fails) throw new CaravanError(`${verb} failed`)
-      if (verb === 'tables') answers.state = 'consul 2\nnomad 0\n'
+      if (verb === fails) throw new CaravanError(given.error ?? `${verb} failed`)
+      if (verb === 'await-crate') answers.state = 'consul 2\nnomad 0\n'
       return Buffer.from(answers[verb] ?? '')
     },
   }
   const input = {
-    options: { lab: true, over, withoutBackup },
+    options: { lab: true, over, withoutBackup, ...given.flags },
     inventory: { file: 'inventory.yaml', cluster: { name: 'lab', datacenter: 'dc1' }, hosts: [] },
     dir: dirname(identity),
     ui: {
       canAsk: typed !== undefined,
       ask: async () => typed,
       print: (...lines: string[]) => said.push(...lines),
+      printWrapped: (...lines: string[]) => said.push(...lines),
       emit: ({ message }: { message: string }) => said.push(message),
     },
   } as unknown as Input
-  const error = await putBack(input, keeper).then(
+  const error = await putBack(input, keeper, given.wanted).then(
     () => undefined,
     (thrown: Error) => thrown.message,
   )
@@ -62,16 +73,15 @@ const trial = async (t: ExecutionContext, given: Given) => {
 test('verifies the backup, then restores it to a cluster without data', async (t) => {
   const { heard, said, error } = await trial(t, { state: 'consul 0\nnomad 0\ncrate 0\n' })
   t.is(error, undefined)
-  t.is(heard, 'try restoring list get state verify begin restore tables accept state')
+  t.is(heard, 'try restoring list get state verify mark mark restore await-crate accept state')
   t.regex(
     said,
-    /^lab-1 can be restored .*\nkeys and jobs are back .*; now x.service starts again on each host\nrestored in .*: 2 keys in Consul\nnpx zx playbooks\/site.mjs --lab /,
+    /^lab-1 can be restored .*\nif this is interrupted, finish it with: npx zx playbooks\/restore.mjs --lab lab-1 --over lab\nkeys and jobs are back .*; now x.service starts again on each host\nwaits for CrateDB .*\nrestored in .*: 2 keys in Consul\nnpx zx playbooks\/site.mjs --lab /,
   )
 })
 
 const FULL = { state: 'consul 3\nnomad 1\ncrate 5\n' }
-const HAS =
-  'the cluster lab has data that would be replaced: 3 keys in Consul, 1 job in Nomad besides CrateDB, 5 tables in CrateDB'
+const HAS = 'the cluster lab has data that would be replaced: 3 keys in Consul, 1 job in Nomad besides CrateDB'
 
 const refused: readonly (readonly [what: string, given: Given, message: string, heard: string])[] = [
   ['a place that cannot be written', { fails: 'try' }, 'try failed', 'try'],
@@ -114,7 +124,7 @@ for (const agreed of [{ typed: 'lab' }, { over: 'lab' }])
   test(`replaces data after a backup when the cluster's name is given: ${JSON.stringify(agreed)}`, async (t) => {
     const { heard, said, error } = await trial(t, { ...FULL, ...agreed })
     t.is(error, undefined)
-    t.is(heard, 'try restoring list get state verify now begin restore tables accept state')
+    t.is(heard, 'try restoring list get state verify now mark mark restore await-crate accept state')
     t.regex(said, /lab-2 holds the previous data/)
   })
 
@@ -125,7 +135,7 @@ test('does not replace data that cannot be backed up, unless a flag allows it', 
   t.is(heard, 'try restoring list get state verify now')
   const forced = await trial(t, { ...given, withoutBackup: true })
   t.is(forced.error, undefined)
-  t.is(forced.heard, 'try restoring list get state verify now begin restore tables accept state')
+  t.is(forced.heard, 'try restoring list get state verify now mark mark restore await-crate accept state')
   t.regex(forced.said, /the current data is lost: now failed/)
 })
 
@@ -136,17 +146,53 @@ test('resumes an interrupted restore without a backup of the half-restored data'
     restoring: 'lab-1 replacing\n',
   })
   t.is(error, undefined)
-  t.is(heard, 'try restoring list get state verify begin restore tables accept state')
+  t.is(heard, 'try restoring list get state verify mark mark restore await-crate accept state')
   t.regex(said, /lab-1 can be restored/)
 })
 
 test('takes a backup first when the interrupted restore had replaced nothing', async (t) => {
   const { heard } = await trial(t, { ...FULL, over: 'lab', restoring: 'lab-1 \n' })
-  t.is(heard, 'try restoring list get state verify now begin restore tables accept state')
+  t.is(heard, 'try restoring list get state verify now mark mark restore await-crate accept state')
 })
 
-test('keeps the tables in use when the backup is incomplete', async (t) => {
-  const { heard, error } = await trial(t, { ...FULL, over: 'lab', fails: 'begin' })
-  t.is(error, 'begin failed')
-  t.is(heard, 'try restoring list get state verify now begin')
+const WITH_TABLES = { ...FULL, over: 'lab', first: { ...about, tables: 'lab-1' } }
+
+test('replaces nothing and allows backups again when the copies are incomplete', async (t) => {
+  const { heard, error } = await trial(t, WITH_TABLES)
+  t.regex(error ?? '', /^no table was replaced: the snapshot of CrateDB is not whole: doc.articles is missing/)
+  t.regex(heard, / now mark catalog batch .* mark$/)
+  t.notRegex(heard, / restore /)
+})
+
+test('resumes a restore of tables without Consul and Nomad, and prints its flag', async (t) => {
+  const { heard, said } = await trial(t, { ...WITH_TABLES, restoring: 'lab-1 replacing --tables\n{}\n' })
+  t.regex(said, /finish it with: .*restore.mjs --lab lab-1 --tables --over lab$/m)
+  t.notRegex(said, /in Consul/)
+  t.notRegex(heard, / restore /)
+})
+
+for (const flags of [{ tables: true }, { table: 'shop.orders' }])
+  test(`rejects ${JSON.stringify(flags)} while the whole cluster is partly restored`, async (t) => {
+    const { error } = await trial(t, { ...WITH_TABLES, flags, restoring: 'lab-1 replacing\n' })
+    t.is(error, 'the restore of lab-1 has not ended')
+  })
+
+test('restores a partial backup only by its name', async (t) => {
+  const first = { ...about, missing: ['CrateDB: no node of CrateDB is healthy'] }
+  t.is((await trial(t, { first })).error, 'the newest backup lacks CrateDB: no node of CrateDB is healthy')
+  const named = await trial(t, { first, wanted: 'lab-1' })
+  t.is(named.error, undefined)
+  t.regex(named.said, /^lab-1 lacks CrateDB: /)
+})
+
+test('accepts a backup of the present without CrateDB only when no table is replaced', async (t) => {
+  const failing = { fails: 'now', error: 'lab-2 is written, but it lacks CrateDB: it is stopped' }
+  t.regex((await trial(t, { ...FULL, over: 'lab', ...failing })).said, /lab-2 holds the previous data/)
+  t.regex((await trial(t, { ...WITH_TABLES, ...failing })).error ?? '', /the current data cannot be backed up/)
+})
+
+test('restores again after Consul has restarted, and fails if it still rejects its token', async (t) => {
+  const { heard, error } = await trial(t, { unit: 'consul.service' })
+  t.regex(heard, / restore restore$/)
+  t.is(error, 'Consul rejects its management token')
 })

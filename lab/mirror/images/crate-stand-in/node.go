@@ -21,11 +21,10 @@ type user struct {
 
 // state is the cluster's: of two nodes the one with the higher version is right.
 type state struct {
-	Version      int                   `json:"version"`
-	Users        map[string]user       `json:"users"`
-	Tables       map[string]table      `json:"tables"`
-	Repositories map[string]repository `json:"repositories"`
-	Allocation   string                `json:"allocation"` // "": of all copies
+	Version    int              `json:"version"`
+	Users      map[string]user  `json:"users"`
+	Tables     map[string]table `json:"tables"`
+	Allocation string           `json:"allocation"` // "": of all copies
 }
 
 // disk is what a node keeps, besides the rows of its tables.

@@ -11,9 +11,6 @@ import (
 	"time"
 )
 
-// version is the one that the stand-in behaves like.
-const version = "6.4.3"
-
 // statements are those that are known, by their text; found are the groups in it.
 var statements = []struct {
 	text *regexp.Regexp
@@ -25,20 +22,6 @@ var statements = []struct {
 	{regexp.MustCompile(`^CREATE TABLE (\w+) .*number_of_replicas = (\d)`), (*node).createTable},
 	{regexp.MustCompile(`^INSERT INTO (\w+) \(id\) VALUES \(\?\)$`), (*node).insertRow},
 	{regexp.MustCompile(`^SELECT count\(\*\) FROM (\w+)$`), (*node).countRows},
-	{regexp.MustCompile(`^CREATE REPOSITORY (\w+) TYPE (\w+) WITH \((.*)\)$`), (*node).createRepository},
-	{regexp.MustCompile(`^SELECT count\(\*\) FROM sys\.repositories WHERE name = '(\w+)'$`), (*node).countRepositories},
-	{regexp.MustCompile(`^CREATE SNAPSHOT (\w+)\."([^"]+)" ALL WITH \(wait_for_completion = true\)$`), (*node).createSnapshot},
-	{regexp.MustCompile(`^DROP SNAPSHOT (\w+)\."([^"]+)"$`), (*node).dropSnapshot},
-	{regexp.MustCompile(`^RESTORE SNAPSHOT (\w+)\."([^"]+)" (ALL|TABLES|VIEWS, USERMANAGEMENT, UDFS) WITH \((?:table_rename_replacement = '(\w+)\$1', )?wait_for_completion = true\)$`), (*node).restoreSnapshot},
-	{regexp.MustCompile(`^ALTER CLUSTER SWAP TABLE "?([\w.]+)"? TO "?([\w.]+)"? WITH \(drop_source = true\)$`), (*node).swap},
-	{regexp.MustCompile(`^ALTER TABLE "?([\w.]+)"? RENAME TO "?([\w.]+)"?$`), (*node).rename},
-	{regexp.MustCompile(`^REFRESH TABLE "?([\w.]+)"?$`), (*node).refresh},
-	{regexp.MustCompile(`^SELECT (state|count\(\*\)) FROM sys\.snapshots WHERE repository = '(\w+)' AND name = '([^']+)'$`), (*node).tellOfSnapshot},
-	{regexp.MustCompile(`^SELECT name FROM sys\.snapshots WHERE repository = '(\w+)'$`), (*node).nameSnapshots},
-	{regexp.MustCompile(`^SELECT count\(\*\) FROM information_schema\.tables WHERE (.*)$`), (*node).countTables},
-	{regexp.MustCompile(`^SELECT concat\('(DROP|REFRESH|ALTER CLUSTER SWAP|ALTER) TABLE ', .* FROM information_schema\.tables WHERE (.*)$`), (*node).writeStatements},
-	{regexp.MustCompile(`^SELECT concat\(sum\(num_docs\), .* FROM sys\.shards\) AS shards WHERE "primary" AND (.*) GROUP BY table_schema, table_name$`), (*node).countEach},
-	{regexp.MustCompile(`^SELECT concat\(table_schema, .* FROM sys\.health WHERE missing_shards > 0 AND (.*)$`), (*node).nameBroken},
 	{regexp.MustCompile(`^SELECT count\(\*\) FROM sys\.health WHERE health (=|<>) \?$`), (*node).countHealth},
 	{regexp.MustCompile(`WHERE nodes < (\d+) .* FROM sys\.allocations `), (*node).reasons},
 	{regexp.MustCompile(`^(?:SET|RESET) GLOBAL (?:TRANSIENT )?cluster\.routing\.allocation\.enable(?: = '(\w+)')?$`), (*node).allocate},
@@ -166,7 +149,7 @@ func (n *node) countHealth(found, args []string) answer {
 	return rows("count", total)
 }
 
-// reasons answers what the job's check asks, in its words: see roles/crate/copies.ts.
+// reasons answers what the job's check asks, in its words: see roles/crate/resource/statements.ts.
 func (n *node) reasons(found, _ []string) answer {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -194,7 +177,7 @@ func (n *node) allocate(found, _ []string) answer {
 	})
 }
 
-// cancelling answers what the first process of the container asks: see roles/crate/entrypoint.ts.
+// cancelling answers what the first process of the container asks: see roles/crate/resource/statements.ts.
 func (n *node) cancelling(_, args []string) answer {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -230,8 +213,6 @@ func (n *node) tellOfItself(found, args []string) answer {
 	switch stmt := found[0]; {
 	case strings.HasPrefix(stmt, "SELECT settings['cluster']['routing']['allocation']['enable'] "):
 		return rows("enable", cmp.Or(n.disk.Allocation, "all"))
-	case stmt == "SELECT version['number'] FROM sys.nodes":
-		return rows("version", slices.Repeat([]any{version}, len(alive))...)
 	case stmt == "SELECT 1":
 		return rows("1", 1)
 	case strings.Contains(stmt, "count(*) FROM sys.users"):
@@ -245,8 +226,6 @@ func (n *node) tellOfItself(found, args []string) answer {
 		return rows("count", len(alive))
 	case strings.HasPrefix(stmt, "SELECT count(*) FROM sys.node_checks"):
 		return rows("count", max(0, n.number("gateway.expected_data_nodes", 1)-len(alive)))
-	case strings.HasPrefix(stmt, "SELECT coalesce(sum(size), 0) * "):
-		return rows("size", true)
 	case strings.HasPrefix(stmt, "SELECT master_node FROM sys.cluster"):
 		return rows("master_node", n.master())
 	}
@@ -261,9 +240,8 @@ func refused(status, code int, message string, args ...any) *answer {
 // change makes another state of the cluster, and all nodes know it, unless the work refuses.
 func (n *node) change(work func(next *state) *answer) answer {
 	n.mutex.Lock()
-	next := state{Version: n.disk.Version + 1, Users: map[string]user{}, Tables: map[string]table{}, Repositories: map[string]repository{}, Allocation: n.disk.Allocation}
+	next := state{Version: n.disk.Version + 1, Users: map[string]user{}, Tables: map[string]table{}, Allocation: n.disk.Allocation}
 	maps.Copy(next.Users, n.disk.Users)
-	maps.Copy(next.Repositories, n.disk.Repositories)
 	maps.Copy(next.Tables, n.disk.Tables)
 	no := work(&next)
 	if no == nil {

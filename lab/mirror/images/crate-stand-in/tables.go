@@ -7,7 +7,6 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 )
@@ -20,7 +19,6 @@ const recovery = 25 * time.Second
 type table struct {
 	ID       string `json:"id"`
 	Replicas int    `json:"replicas"`
-	Lost     []int  `json:"lost"` // shards that a restore could not read
 }
 
 // transfer is what one copy of a shard asks of another one, and its answer.
@@ -42,9 +40,6 @@ func shardOf(id string, shards int) int {
 
 // copies are the addresses of the nodes that are there and have a copy, "" for this one; away counts the others.
 func (n *node) copies(t table, number int) (whole, behind []string, away int) {
-	if slices.Contains(t.Lost, number) {
-		return nil, nil, 1
-	}
 	masters, alive, shard := n.masters(), n.alive(), t.shard(number)
 	for copy := 0; copy < min(1+t.Replicas, len(masters)); copy++ {
 		id, there := alive[masters[(number+copy)%len(masters)]]

@@ -1,30 +1,30 @@
+# shellcheck shell=sh disable=SC2034,SC2154
 
-# An archive from stdin, which the sender has decrypted.
+# Unpacks a decrypted archive from stdin. `tables` becomes the name of its CrateDB snapshot, or nothing.
 unpack() {
   IFS= read -r first
-  tables=$(printf %s "$first" | sed 's/.*"tables":"\([^"]*\)".*/\1/')
+  tables=$(printf %s "$first" | json .tables)
   mkdir "$work/state"
   tar -C "$work/state" --no-same-owner -x
 }
 
+# Succeeds if the unpacked archive has the snapshot of this program.
+has_part() { [ -e "$work/state/$1.snap" ]; }
+
 has_leader() {
   must "$1" /v1/status/leader
-  [ "$(cat "$work/told")" != '""' ]
+  [ -n "$(field .)" ]
 }
 
-# Real agents read the snapshots, in a network that has nothing but its own loopback: nobody reaches them, and they nobody.
+# Real agents read the snapshots. Their network has only a loopback, so they cannot reach the cluster.
 prove() {
   (exec unshare --net "$0" scratch "$work") 9>&-
 }
 
-# prove_tables [NAME]: all of them are restored beside those in use, and dropped again. The place keeps which backup that was.
+# prove_tables [NAME]: runs the drill, and records in the location that this backup has passed it.
 prove_tables() {
-  if [ -n "$tables" ]; then
-    copy_tables "$tables"
-    sql "SELECT count(*) FROM $BASE_TABLES AND $COPIES"
-    echo "tables in CrateDB: $(sed -n 's/.*"rows":\[\[\([0-9]*\)\]\].*/\1/p' "$work/told")"
-    drop_copies
-  fi
+  [ -z "$tables" ] || drill_tables
+  [ ! -e "$work/state/unsaved" ] || sed 's/^/not saved: /' "$work/state/unsaved"
   [ -n "${1:-}" ] || return 0
   echo "$1" >"$work/proved"
   put "$work/proved" "$cluster-proved"
@@ -34,13 +34,13 @@ prove_tables() {
 start() {
   "$@" >"$work/log" 2>&1 &
   agent=$!
-  trap 'kill -9 $agent 2>/dev/null || :' EXIT
+  trap 'kill -9 "$agent" 2>/dev/null || :' EXIT
   within 60 has_leader "$1" || fail "a scratch agent of $1 does not start: $(tail -n 1 "$work/log")"
 }
 
 start_consul() {
   start consul agent -server -bootstrap-expect=1 -node=scratch -data-dir="$work/consul" -bind=127.0.0.1 \
-    -hcl="performance { raft_multiplier = 1 } ${1:-}"
+    -hcl="performance { raft_multiplier = 1 } $1"
 }
 
 scratch() {
@@ -50,17 +50,25 @@ scratch() {
   echo silent >"$work/consul.curl"
   own=$work
   ip link set lo up
-  start_consul
+  ! has_part consul || scratch_consul
+  ! has_part nomad || scratch_nomad
+}
+
+scratch_consul() {
+  start_consul ''
   ask consul /v1/snapshot -T "$work/state/consul.snap"
   if [ "$code" = 413 ]; then
-    kill -9 $agent
-    wait $agent || :
+    kill -9 "$agent"
+    wait "$agent" || :
     start_consul 'limits { http_max_request_body_size = 1073741824 }'
   fi
   send_to_consul
-  keys=$(keys_in_consul)
+  keys=$(count_keys)
   echo "keys in Consul: $keys"
-  kill -9 $agent
+  kill -9 "$agent"
+}
+
+scratch_nomad() {
   mkdir -p "$work/nomad/server"
   [ ! -d "$work/state/keystore" ] || cp -r "$work/state/keystore" "$work/nomad/server/"
   echo 'acl { enabled = true }
@@ -70,25 +78,25 @@ advertise { http = "127.0.0.1" rpc = "127.0.0.1" serf = "127.0.0.1" }' >"$work/n
   must nomad /v1/operator/snapshot -T "$work/state/nomad.snap"
   admit
   must nomad '/v1/jobs?namespace=*'
-  echo "jobs in Nomad: $(count JobSummary)"
-  # keys of a snapshot are ready some moments later
+  echo "jobs in Nomad: $(field length)"
+  # the keys of a snapshot are ready some moments later
   within 30 can_decrypt || can_decrypt
   echo "variables in Nomad: $(wc -l <"$work/variables")"
 }
 
-# Nomad's management token may be newer than the backup. Then it is put into it, as if it had been lost.
+# Adds Nomad's current management token to the snapshot, because the token may be newer than the backup.
 # Source: Nomad's documentation, "Bootstrap", "Re-bootstrap ACL system"
 admit() {
   ask nomad /v1/acl/token/self
   [ "$code" != 200 ] || return 0
   ask nomad /v1/acl/bootstrap -d "@$work/token"
-  sed -n 's/.*reset index: \([0-9]*\).*/\1/p' "$work/told" >"$work/nomad/server/acl-bootstrap-reset"
+  sed -n 's/.*reset index: \([0-9]*\).*/\1/p' "$work/response" >"$work/nomad/server/acl-bootstrap-reset"
   must nomad /v1/acl/bootstrap -d "@$work/token"
   must nomad /v1/operator/snapshot
-  mv "$work/told" "$work/state/nomad.snap"
+  mv "$work/response" "$work/state/nomad.snap"
 }
 
-# Each variable is decrypted: whatever version made its key, and wherever that is kept, this is what it is for.
+# Decrypts each variable. That proves its key, wherever this version of Nomad keeps it.
 can_decrypt() {
   unreadable >"$work/unreadable"
   [ -e "$work/state/unreadable" ] || : >"$work/state/unreadable"
@@ -98,16 +106,16 @@ can_decrypt() {
 
 rotate='If a server still has it, "nomad operator root keyring rotate -full" there puts all variables under a new one'
 
-# The variables that Nomad cannot decrypt, each with the key that it misses.
+# Prints the variables that Nomad cannot decrypt, each with its missing key.
 unreadable() {
   must nomad '/v1/vars?namespace=*'
-  grep -oE '"Namespace":"[^"]*","Path":"[^"]*"' "$work/told" | cut -d '"' -f 4,8 | tr '"' ' ' >"$work/variables" || :
+  field '.[] | "\(.Namespace) \(.Path)"' >"$work/variables"
   while read -r namespace variable; do
     ask nomad "/v1/var/$variable?namespace=$namespace"
-    # 404: it is gone since
+    # 404: it was deleted meanwhile
     case $code in 200 | 404) continue ;; esac
-    key=$(grep -oE 'no such key "[^"]*"' "$work/told" | cut -d '"' -f 2)
-    [ -n "$key" ] || fail "nomad answers $code to $path: $(head -c 300 "$work/told" | tr -d '\n')"
+    key=$(grep -oE 'no such key "[^"]*"' "$work/response" | cut -d '"' -f 2)
+    [ -n "$key" ] || refused
     echo "$variable $key"
   done <"$work/variables"
 }

@@ -1,37 +1,6 @@
-#!/bin/sh
-# Written by Caravan. Backups of the cluster, and the way back: docs/day-2/backups.md.
-# An archive is a line of JSON, and a tar. It leaves the host only encrypted; who hands it back has opened it.
-set -eu
-umask 077
-# names are compared byte by byte
-export LC_ALL=C
-cluster=<%= it.cluster %>
-datacenter=<%= it.datacenter %>
-address=<%= it.address %>
-consul_port=<%= it.consulPort %>
-keep=<%= it.keep %>
-keep_days=<%= it.keepDaily %>
-keep_weeks=<%= it.keepWeekly %>
-place=<%= it.place %>
-directory=<%= it.directory %>
-bucket=<%= it.bucket %>
-folder=<%= it.folder %>
-repository=<%= it.repository %>
-crate_service=<%= it.crateService %>
-own=/etc/caravan-backup
+# shellcheck shell=sh disable=SC2034,SC2154
 
-fail() {
-  printf '%s\n' "$*" | tee "$work/failure" >&2
-  exit 1
-}
-
-# Only one process on this host may change something.
-alone() {
-  exec 9>/run/caravan-backup.lock
-  flock -n 9 || fail 'another backup or restore is running on this host'
-}
-
-# s3 METHOD URL [FILE]: its answer is the file `answer`. curl before 8 does not say by itself what it signs.
+# s3 METHOD URL [FILE]: writes the response to the file `answer`. curl before 8 does not add the checksum header.
 s3() {
   : >"$work/answer"
   sum=$(sha256sum <"${3:-/dev/null}")
@@ -49,7 +18,7 @@ reach_directory() {
   [ "$(findmnt -n -o TARGET -T "$directory")" != / ] || fail "$directory is on the disk of the system, and is lost with it"
 }
 
-# put FILE NAME: the place has the whole file, or nothing of it.
+# put FILE NAME: stores the whole file, or nothing of it.
 put() {
   if [ -n "$bucket" ]; then
     s3 PUT "$bucket/$folder$2" "$1"
@@ -74,7 +43,7 @@ drop() {
   if [ -n "$bucket" ]; then s3 DELETE "$bucket/$folder$1"; else rm -f "$directory/$1"; fi
 }
 
-# All that this cluster has in the place is the file `all`. A place that cannot be read is an error, never an empty list.
+# Lists this cluster's files in the file `all`. An unreadable location is an error, never an empty list.
 list() {
   : >"$work/all"
   if [ -z "$bucket" ]; then
@@ -96,20 +65,20 @@ list() {
 
 in_query() { printf %s "$1" | sed 's|/|%2F|g'; }
 
-# Whether the place has this name, as `list` saw it.
+# Succeeds if the last `list` found this name.
 has() { grep -qxF "$cluster-$1" "$work/all"; }
 
-# The backups that `list` saw, the newest last. A clock was ahead where one is of the future: it does not pass for the newest.
+# Prints the backups of the last `list`, the newest last. A backup with a future date comes first, because its clock was wrong.
 names() {
   grep -xE "$cluster-[0-9]{8}-[0-9]{6}\.age" "$work/all" | sort -u >"$work/sorted" || :
   awk -v now="$(latest)" '$0 "" > now' "$work/sorted"
   awk -v now="$(latest)" '$0 "" <= now' "$work/sorted"
 }
 
-# Servers may differ by some minutes.
+# The servers' clocks may differ by some minutes.
 latest() { echo "$cluster-$(date -u -d '10 minutes' +%Y%m%d-%H%M%S).age"; }
 
-# Whether backups can be written, read and dropped there.
+# Fails unless files can be written, read and deleted in the location.
 try_place() {
   date +%s.%N >"$work/tried"
   put "$work/tried" "$cluster-tried-by-$address"

@@ -1,9 +1,10 @@
+# shellcheck shell=sh disable=SC2034,SC2154
 
-# Which backups go. `holds` has a line for each: its name, the cluster's identity, and its keys, jobs, tables and
-# variables. A missing line or number is from an older Caravan, and counts as full.
+# The file `holds` has a line for each backup: its name, the cluster's identity, its numbers of keys, jobs, tables and
+# variables, and `partial` if it lacks a part. A missing line or number is from an older Caravan, and counts as full.
 
-# surplus NAMES HOLDS: the names that may go, of a list with the newest last. These stay: the newest ones, the last one of each
-# day and of each week, and the newest one that has something of each kind. Days without a backup do not count.
+# surplus NAMES HOLDS: prints the backups to delete, of a list with the newest last. These stay: the newest ones, the last
+# one of each day and week, and the newest one with each kind of data. Days without a backup do not count.
 surplus() {
   awk -v keep="$keep" -v keep_days="$keep_days" -v keep_weeks="$keep_weeks" '
     # days since a fixed one
@@ -29,31 +30,33 @@ surplus() {
     }' "$2" "$1"
 }
 
-# The file `holds`, from the place.
 read_holds() {
   : >"$work/holds"
   ! has holds || { get "$cluster-holds" && mv "$work/answer" "$work/holds"; }
 }
 
-# What `state` says, on one line.
+# Prints the output of `state` on one line.
 amounts() { awk 'BEGIN { has["crate"] = 0 } { has[$1] = $2 } END { print has["consul"], has["nomad"], has["crate"], has["variables"] }' "$1"; }
 
-# Whether no backup in the file `names` has any data.
+# Succeeds if no backup in the file `names` has any data.
 all_empty() {
-  awk 'FILENAME == ARGV[1] { if (/ 0 0 0 0$/) empty[$1 ".age"] = 1; next } !($0 in empty) { exit 1 }' "$work/holds" "$work/names"
+  awk 'FILENAME == ARGV[1] { if (/ 0 0 0 0( partial)?$/) empty[$1 ".age"] = 1; next } !($0 in empty) { exit 1 }' "$work/holds" "$work/names"
 }
 
-# note_holds NAME: what it has is written down, and that of others which are no more is forgotten.
+# Prints the file `names` without the partial backups.
+whole_names() { awk 'FILENAME == ARGV[1] { if ($7 == "partial") partial[$1 ".age"] = 1; next } !($0 in partial)' "$work/holds" "$work/names"; }
+
+# note_holds NAME: adds the entry of this backup, and drops the entries of deleted backups.
 note_holds() {
   list
   names >"$work/names"
   { awk 'FILENAME == ARGV[1] { there[$0] = 1; next } ($1 ".age") in there' "$work/names" "$work/holds"
-    echo "$1 ${identity:--} $(amounts "$work/held")"; } >"$work/noted"
+    echo "$1 ${identity:-${last:--}} $(amounts "$work/held")$([ ! -s "$work/missing" ] || echo ' partial')"; } >"$work/noted"
   put "$work/noted" "$cluster-holds"
   mv "$work/noted" "$work/holds"
 }
 
-# From now on this cluster is the one whose backups are here, though it was made anew.
+# Makes this cluster the owner of the backups, even if it was rebuilt.
 accept_identity() {
   read_identity
   read_holds
@@ -62,22 +65,24 @@ accept_identity() {
   put "$work/noted" "$cluster-holds"
 }
 
-# drop_surplus SPARED: one that is about to be restored stays.
+# drop_surplus SPARED: SPARED is about to be restored, so it stays. Partial backups never displace whole ones.
 drop_surplus() {
-  surplus "$work/names" "$work/holds" | grep -vxF "${1:-none}.age" >"$work/old" || :
+  whole_names >"$work/whole"
+  { surplus "$work/whole" "$work/holds"; surplus "$work/names" "$work/holds" | grep -vxFf "$work/whole" || :; } |
+    grep -vxF "${1:-none}.age" >"$work/old" || :
   while read -r old; do drop "$old"; done <"$work/old"
   [ -z "$tables" ] || drop_orphans
 }
 
-# Snapshots of CrateDB whose archive is gone. One that another server has just begun has none yet.
+# Drops the snapshots of CrateDB whose archive is gone. A young snapshot stays, because its archive may still be written.
 drop_orphans() {
-  sql "SELECT name FROM sys.snapshots WHERE repository = '$repository'"
-  strings | tr -d '"' | grep -xE "$cluster-[0-9]{8}-[0-9]{6}" >"$work/snapshots" || :
+  sql listSnapshots
+  field '.rows[][0]' | grep -xE "$cluster-[0-9]{8}-[0-9]{6}" >"$work/snapshots" || :
   yesterday=$cluster-$(date -u -d '1 day ago' +%Y%m%d-%H%M%S)
   awk -v before="$yesterday" '
     FILENAME == ARGV[1] { gone[$0] = 1; next }
     FILENAME == ARGV[2] { there[$0] = 1; next }
     { archive = $0 ".age" }
     archive in gone || !(archive in there) && $0 "" < before' "$work/old" "$work/all" "$work/snapshots" >"$work/orphans"
-  while read -r old; do sql "DROP SNAPSHOT $repository.\"$old\""; done <"$work/orphans"
+  while read -r old; do sql dropSnapshot "{\"snapshot\":\"$old\"}"; done <"$work/orphans"
 }

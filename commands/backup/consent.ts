@@ -1,0 +1,54 @@
+import { beforeLoss } from '../../core/converge/losses.ts'
+import { asCaravanError, CaravanError, UsageError } from '../../core/errors.ts'
+import { safeLine } from '../../core/text/safe.ts'
+import type { Effects } from './effects.ts'
+import type { Keeper } from './program.ts'
+import type { Input } from './restore-options.ts'
+
+/** Prints the effects. If data would be lost, asks for the cluster's name, then runs the safety steps. @throws CaravanError */
+export const consent = async (
+  input: Input,
+  { losses, notes }: Effects,
+  safety: readonly (() => Promise<unknown>)[],
+): Promise<void> => {
+  if (notes.length > 0) input.ui.printWrapped(...notes.map(safeLine))
+  if (losses.length === 0) return
+  const agreed = () => agree(losses, input).then(() => true)
+  await beforeLoss({ losses: losses.map((what) => ({ what })), agree: agreed, safety }, input.ui.emit)
+}
+
+/** @throws UsageError unless the user typed the cluster name. */
+const agree = async (losses: readonly string[], { options, ui, inventory }: Input): Promise<void> => {
+  const { name } = inventory.cluster
+  const what = `the cluster ${name} has data that would be replaced: ${losses.map((one) => one.split(': ')[0]).join(', ')}`
+  const typed =
+    options.over ?? (ui.canAsk ? await ui.ask(`${what}. Type its name`, { hint: `add --over ${name}` }) : '')
+  if (typed === name) return
+  throw new UsageError(typed === '' ? what : `${what}, and ${typed} is not its name`, {
+    hint: `add --over ${name}, if that is what you want`,
+  })
+}
+
+/** The backup program's error for a backup that lacks only CrateDB. */
+const WITHOUT_CRATE = /^(\S+) is written, but it lacks CrateDB/
+
+/** Backs up the current data. Unless `--without-backup` is set, a backup that lacks data to be replaced stops the restore. */
+export const keepPresent = async (
+  { options, ui }: Input,
+  { call }: Keeper,
+  spared: string,
+  needsTables: boolean,
+): Promise<void> => {
+  const name = await call(`now ${spared}`).catch((thrown) => {
+    const error = asCaravanError(thrown)
+    const partial = WITHOUT_CRATE.exec(error.message)?.[1]
+    if (partial !== undefined && !needsTables) return partial
+    if (!options.withoutBackup)
+      throw new CaravanError(`the current data cannot be backed up: ${error.message}`, {
+        ...error.details,
+        hint: 'solve that first, or add --without-backup if the current data may be lost',
+      })
+    ui.print(`the current data is lost: ${error.message}`)
+  })
+  if (name !== undefined) ui.print(`${name.toString().trim()} holds the previous data`)
+}

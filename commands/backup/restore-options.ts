@@ -1,0 +1,32 @@
+import type { Options } from '../../core/terminal/cli.ts'
+import type { PlaybookInput } from '../runner.ts'
+import { common } from './program.ts'
+
+export const usage = {
+  playbook: 'restore',
+  summary: 'Puts a backup into a cluster: keys of Consul, jobs of Nomad, tables of CrateDB, and all tokens.',
+  positionals: '[NAME]',
+  examples: [
+    '                               the newest one, into a cluster that `site` has just made',
+    'prod-20261217-061700           another one; `backup.mjs list` names them',
+    'prod-20261217-061700 --tables  only the CrateDB database of that backup',
+    '--table shop.orders            one table of the newest backup',
+  ],
+  common,
+  flags: {
+    tables: { type: 'boolean', summary: 'only CrateDB: its tables, views, functions and users' },
+    table: { type: 'string', value: 'SCHEMA.TABLE', summary: 'only this table, with its privileges' },
+    as: { type: 'string', value: 'SCHEMA.TABLE', summary: 'with --table: restore it under this name' },
+    over: {
+      type: 'string',
+      value: 'CLUSTER',
+      summary: 'replace the data of this cluster; without it you are asked to type its name',
+    },
+    withoutBackup: {
+      type: 'boolean',
+      summary: 'replace the current data even if its backup fails, which loses that data',
+    },
+  },
+} as const
+
+export type Input = PlaybookInput<Options<typeof usage.flags, (typeof common)[number]>>

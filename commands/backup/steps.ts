@@ -1,0 +1,220 @@
+/**
+ * The statements of a restore, as pure functions of catalogs.
+ *
+ * Tables are restored as copies into schemas that every user is denied. Each copy gets its privileges, and then takes
+ * the place of its table in one step. CrateDB swaps the privileges with the tables, so no user ever gains or loses one.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  type Catalog,
+  granteesOf,
+  isOnRelation,
+  type Privilege,
+  relationsOf,
+  savedRelationsOf,
+  type Table,
+  tableIn,
+  without,
+} from './catalog.ts'
+import type { Batch, Step } from './database.ts'
+
+/** A table of the backup, and the name that it gets. */
+export type Move = Readonly<{ table: Table; to: string }>
+
+/** The schemas of copies begin with this. `templates/backup/crate.jq` has it too. */
+export const COPIES = 'caravan_restore_'
+
+const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
+const sqlOf = (name: string): string => name.split('.').map(quoted).join('.')
+const schemaOf = (name: string): string => name.slice(0, name.indexOf('.'))
+
+const setBlocks = (name: string, { blocks }: Table, to: boolean): readonly Step[] =>
+  blocks.length === 0
+    ? []
+    : [
+        {
+          statement: 'setBlocks',
+          table: sqlOf(name),
+          blocks: blocks.map((one) => `"blocks.${one}" = ${to}`).join(', '),
+        },
+      ]
+
+/** Lifts a table's own blocks and opens it, because CrateDB rejects most statements otherwise. */
+const release = (name: string, state: Table): readonly Step[] => [
+  ...setBlocks(name, state, false),
+  ...(state.closed ? [{ statement: 'open', table: sqlOf(name) }] : []),
+]
+
+/** Gives a released table its state. A restore opens all partitions. */
+const settle = (name: string, state: Table): readonly Step[] => [
+  ...(state.closed ? [''] : state.parts.filter(({ closed }) => closed).map(({ sql }) => sql)).map((part) => ({
+    statement: 'close',
+    table: `${sqlOf(name)}${part}`,
+  })),
+  ...setBlocks(name, state, true),
+]
+
+const isHeld = ({ closed, blocks }: Table): boolean => closed || blocks.length > 0
+
+/** Undoes `release`, however far that got. */
+const holdAgain = (table: Table): readonly Step[] => [
+  ...setBlocks(table.name, table, false),
+  ...settle(table.name, table),
+]
+
+/** DENY comes first. */
+const privilegeSteps = (privileges: readonly Privilege[]): readonly Step[] =>
+  privileges
+    .toSorted((one, other) => one.state.localeCompare(other.state))
+    .map(({ state, type, grantee, class: kind, ident }) => ({
+      statement: state.toLowerCase(),
+      type,
+      on: `${kind} ${sqlOf(ident ?? '')}`,
+      user: quoted(grantee),
+    }))
+
+/** Drops the copies of this or an earlier restore, and then the rules that hide them. */
+export const dropCopies = ({ tables, privileges }: Catalog): readonly Step[] => {
+  const rules = privileges.filter((one) => one.class === 'SCHEMA' && one.ident?.startsWith(COPIES))
+  return [
+    ...tables
+      .filter(({ isCopy }) => isCopy)
+      .flatMap(({ name }) => ['unblock', 'dropTable'].map((statement) => ({ statement, table: sqlOf(name) }))),
+    ...onSchemas(
+      'revoke',
+      rules.map(({ ident }) => ident ?? ''),
+      rules.map(({ grantee }) => grantee),
+    ),
+  ]
+}
+
+const onSchemas = (statement: string, schemas: readonly string[], users: readonly string[]): readonly Step[] => {
+  const list = (names: readonly string[]) => [...new Set(names)].map(quoted).join(', ')
+  return users.length === 0
+    ? []
+    : [{ statement, type: 'DQL, DML, DDL', on: `SCHEMA ${list(schemas)}`, user: list(users) }]
+}
+
+/** Starts to restore the copies. CrateDB requires that their originals are released for this statement. */
+export const startCopies = (moves: readonly Move[], prefix: string, backup: Catalog, live: Catalog): Batch => {
+  const names = moves.map(({ table }) => table.name)
+  const held = names.flatMap((name) => tableIn(live, name) ?? []).filter(isHeld)
+  return {
+    steps: [
+      ...onSchemas(
+        'deny',
+        names.map((name) => `${prefix}${schemaOf(name)}`),
+        live.users,
+      ),
+      ...held.flatMap((one) => release(one.name, one)),
+      { statement: 'restoreTables', tables: names.map(sqlOf).join(', '), args: [prefix, false] },
+    ],
+    cleanup: [...held.flatMap(holdAgain), ...keepForeignTables(backup, live)],
+  }
+}
+
+/** Every RESTORE also restores all foreign tables. Source: RestoreService.java of crate/crate */
+const keepForeignTables = (backup: Catalog, live: Catalog): readonly Step[] =>
+  backup.foreign.flatMap(({ name, definition }) => {
+    const own = live.foreign.find((one) => one.name === name)
+    if (own?.definition === definition) return []
+    const again = own === undefined ? [] : [{ statement: 'createForeignTable', definition: own.definition }]
+    return [{ statement: 'dropForeignTable', table: sqlOf(name) }, ...again]
+  })
+
+/** The privileges of a restored table: those of the backup, unless the database has its own rule for that user. */
+export const privilegesOf = ({ table, to }: Move, backup: Catalog, live: Catalog): readonly Privilege[] => {
+  const on = (of: Catalog, name: string) => of.privileges.filter((one) => one.class === 'TABLE' && one.ident === name)
+  const rules = [...on(backup, table.name), ...on(live, table.name), ...on(live, to)]
+  const grantees = new Set(granteesOf(live))
+  const latest = new Map(rules.map((one) => [`${one.type} ${one.grantee}`, { ...one, ident: to }]))
+  return [...latest.values()].filter(({ grantee }) => grantees.has(grantee))
+}
+
+/** Puts a copy in place. CrateDB cannot rename across schemas, so a missing table gets a placeholder to swap with. */
+export const swapIn = (move: Move, prefix: string, backup: Catalog, live: Catalog): readonly Step[] => {
+  const { table, to } = move
+  const name = `${prefix}${table.name}`
+  const { blocks } = tableIn(live, name) ?? table
+  const target = tableIn(live, to)
+  return [
+    ...setBlocks(name, { ...table, blocks }, false),
+    ...privilegeSteps(privilegesOf(move, backup, live).map((one) => ({ ...one, ident: name }))),
+    ...(target === undefined ? [{ statement: 'createPlaceholder', table: sqlOf(to) }] : setBlocks(to, target, false)),
+    { statement: 'swap', copy: sqlOf(name), table: sqlOf(to) },
+    ...settle(to, { ...table, blocks }),
+  ]
+}
+
+/** Closes the partitions that were closed in the backup, after tables were restored under their own names. */
+export const closeAgain = (backup: Catalog): readonly Step[] =>
+  backup.tables
+    .filter(({ parts }) => parts.some(({ closed }) => closed))
+    .flatMap((table) => [...release(table.name, table), ...settle(table.name, table)])
+
+/** The functions that the generated columns of these tables call, and that the database lacks. */
+export const missingFunctions = (moves: readonly Move[], backup: Catalog, live: Catalog): Catalog['functions'] => {
+  const calls = moves.flatMap(({ table }) => table.expressions).map((one) => one.replaceAll('"', ''))
+  return backup.functions.filter(
+    ({ schema, name, signature }) =>
+      calls.some((one) => one.includes(`${schema}.${name}(`)) &&
+      !live.functions.some((own) => own.schema === schema && own.signature === signature),
+  )
+}
+
+export const createFunction = ({
+  schema,
+  name,
+  signature,
+  returns,
+  language,
+  body,
+}: Catalog['functions'][number]): Step => ({
+  statement: 'createFunction',
+  signature: `${quoted(schema)}.${quoted(name)}${signature.slice(name.length)}`,
+  returns,
+  language: quoted(language),
+  body: `'${body.replaceAll("'", "''")}'`,
+})
+
+/** The privileges on relations that the backup lacks, for the users that it has. Those relations stay. */
+export const newerPrivileges = (backup: Catalog, live: Catalog): readonly Privilege[] => {
+  const newer = new Set(without(relationsOf(live), savedRelationsOf(backup)))
+  const grantees = new Set(granteesOf(backup))
+  return live.privileges.filter((one) => isOnRelation(one) && newer.has(one.ident ?? '') && grantees.has(one.grantee))
+}
+
+/** Restores users, views and the other definitions. That replaces all privileges, so newer relations get theirs again. */
+export const restoreMetadata = (backup: Catalog, live: Catalog): Batch => {
+  const kept = newerPrivileges(backup, live)
+  const held = live.tables.filter((table) => isHeld(table) && kept.some(({ ident }) => ident === table.name))
+  return {
+    steps: [
+      ...held.flatMap((one) => release(one.name, one)),
+      { statement: 'restoreMetadata', args: [COPIES, true] },
+      ...privilegeSteps(kept),
+    ],
+    cleanup: held.flatMap(holdAgain),
+    resetsAdmin: true,
+  }
+}
+
+/** No snapshot restores a schema without objects. */
+export const createSchemas = (backup: Catalog, live: Catalog): readonly Step[] =>
+  backup.schemas
+    .filter((name) => !live.schemas.includes(name) && !name.startsWith(COPIES) && name !== 'blob')
+    .map((name) => ({ statement: 'createSchema', schema: quoted(name) }))
+
+/** Sets the cluster settings again, because a restore of analyzers removes all other persistent settings. */
+export const keepSettings = (before: Catalog, live: Catalog): readonly Step[] => {
+  const now = new Map(flat(live.settings))
+  return flat(before.settings)
+    .filter(([name, value]) => !isDeepStrictEqual(value, now.get(name)))
+    .map(([name, value]) => ({ statement: 'setSetting', setting: quoted(name), args: [value] }))
+}
+
+const flat = (settings: object, prefix = ''): readonly (readonly [string, unknown])[] =>
+  Object.entries(settings).flatMap(([key, value]) => {
+    if (`${prefix}${key}` === 'logger') return value.map(({ name, level }: Record<string, string>) => [name, level])
+    return value?.constructor === Object ? flat(value, `${prefix}${key}.`) : [[`${prefix}${key}`, value]]
+  })

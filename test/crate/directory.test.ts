@@ -1,0 +1,59 @@
+import test from 'ava'
+import { insideTask } from '../../core/index.ts'
+import { labReset } from '../../lab/index.ts'
+import { BACKUP, ROLE } from '../../roles/crate/resource/statements.ts'
+import { converged } from '../../testing/lab.ts'
+import { PROGRAM } from '../lab/backups.ts'
+import { playbook } from '../lab/cluster.ts'
+import { NODES, on } from '../lab/machines.ts'
+import { record } from './accepted.ts'
+import { query, realLab, runFile } from './database.ts'
+import { differences, dumpOf } from './dump.ts'
+
+const VARS = [
+  'crate.nodes=1',
+  'crate.backups=backups',
+  'backup.directory=/mnt/backups',
+  'nomad.hostVolumes={backups: {path: /mnt/backups/crate, owner: 1000, group: 1000, mode: "0750"}}',
+].flatMap((one) => ['--vars', one])
+
+test.before('sets up one machine with backups in a directory', async (t) => {
+  await labReset({ nodes: 1, log: t.log })
+  await realLab(t, 1)
+  await on('node-1', 'mkdir -p /mnt/backups && mount -t tmpfs -o mode=755 backups /mnt/backups')
+  await converged(t, ...VARS)
+  await runFile('database.sql')
+})
+
+test.afterEach.always(() => record(query))
+
+test.after.always(async (t) => void (await labReset({ nodes: NODES.length, log: t.log })))
+
+test('verifies and restores a backup without a catalog, as an older Caravan wrote it', async (t) => {
+  // such a backup does not record which partitions were closed, nor an empty schema
+  await query(['ALTER TABLE metrics OPEN', `ALTER TABLE "it's{table}" OPEN`])
+  const saved = await dumpOf(query)
+  await on(
+    'node-1',
+    `cd /var/lib/caravan; sed '/>"$work.state.unsaved"/,+1d; /"$cluster-crate"$/d' ${PROGRAM} >older; chmod +x older; $PWD/older now`,
+  )
+  t.regex(await playbook('backup', 'verify'), /tables in CrateDB: 10$/)
+  await query(['DROP TABLE articles'])
+  t.log(await playbook('restore', '--table', 'articles'))
+  t.deepEqual(differences(saved, await dumpOf(query)), [])
+  await runFile('damage.sql')
+  await playbook('restore', '--tables', '--over', 'lab')
+  t.deepEqual(
+    differences(saved, await dumpOf(query)).filter((line) => !/newer"|^. setting |^- schema \["unused"\]/.test(line)),
+    [],
+  )
+})
+
+test('accepts the statements of the drill, of retention and of a node that stops', async (t) => {
+  await on('node-1', `${insideTask('crate')}\ndocker exec "$task" sh /local/entrypoint.sh hand-over`)
+  t.deepEqual(await query([ROLE.allocation, ROLE.allocateAll, ROLE.allocation]), [[['primaries']], [[]], [['all']]])
+  const [name] = (await playbook('backup', 'list')).split('\n')
+  const steps = [{ statement: 'restoreDefinitions', args: ['drill_', true] }, { statement: 'dropSnapshot' }]
+  await on('node-1', `${PROGRAM} batch <<'END'\n${JSON.stringify({ snapshot: name, steps })}\nEND`)
+  t.deepEqual(await query([BACKUP.explainMissing, `SELECT name FROM sys.snapshots WHERE name = '${name}'`]), [[], []])
+})
