@@ -31,6 +31,8 @@ test.before('sets up a cluster with a backup store', async (t) => {
   store = await startStore()
   await provideKey(t)
   await holdTimers()
+  // the store is new, so a failure of an earlier test does not belong to it
+  await Promise.all(NODES.map((name) => on(name, 'rm -f /var/lib/caravan/backup-failed')))
   await converged(t, '--vars', PLACE)
 })
 
