@@ -78,6 +78,8 @@ export type Privilege = z.infer<typeof privilege>
 /** The tables of users, without the copies of a restore. */
 export const ownTables = ({ tables }: Catalog): readonly Table[] => tables.filter(({ isCopy }) => !isCopy)
 
+export const schemaOf = (name: string): string => name.slice(0, name.indexOf('.'))
+
 export const tableIn = ({ tables }: Catalog, wanted: string): Table | undefined =>
   tables.find(({ name }) => name === wanted)
 

@@ -11,7 +11,8 @@ import {
   tableIn,
   without,
 } from './catalog.ts'
-import { COPIES, type Move, missingFunctions, newerPrivileges, privilegesOf } from './steps.ts'
+import { newerPrivileges } from './metadata.ts'
+import { COPIES, type Move, missingFunctions, privilegesOf } from './steps.ts'
 
 /** `losses` need the user's consent. `notes` are the other effects. */
 export type Effects = Readonly<{ losses: readonly string[]; notes: readonly string[] }>

@@ -2,7 +2,7 @@ import { CaravanError, UsageError } from '../../core/errors.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import type { Archive } from './archive.ts'
-import { type Catalog, tableIn } from './catalog.ts'
+import { type Catalog, schemaOf, tableIn } from './catalog.ts'
 import { consent, keepPresent } from './consent.ts'
 import { catalogOf, databaseAt } from './database.ts'
 import { effectsOfTables, refuseConflicts, requireRoom } from './effects.ts'
@@ -49,7 +49,7 @@ export const moveOf = (backup: Catalog, archive: string, wanted: string, as: str
     throw new CaravanError(`${table.name} belongs to a subscription, so CrateDB cannot put a copy in its place`, {
       hint: 'create the subscription again, which fetches the table from its publisher',
     })
-  const to = as === undefined ? table.name : qualified(as, table.name.slice(0, table.name.indexOf('.')))
+  const to = as === undefined ? table.name : qualified(as, schemaOf(table.name))
   if (to.startsWith(COPIES)) throw new UsageError(`schemas that begin with ${COPIES} are reserved`)
   return { table, to }
 }

@@ -1,21 +1,10 @@
 /**
- * The statements of a restore, as pure functions of catalogs.
+ * The statements that restore tables, as pure functions of catalogs.
  *
  * Tables are restored as copies into schemas that every user is denied. Each copy gets its privileges, and then takes
  * the place of its table in one step. CrateDB swaps the privileges with the tables, so no user ever gains or loses one.
  */
-import { isDeepStrictEqual } from 'node:util'
-import {
-  type Catalog,
-  granteesOf,
-  isOnRelation,
-  type Privilege,
-  relationsOf,
-  savedRelationsOf,
-  type Table,
-  tableIn,
-  without,
-} from './catalog.ts'
+import { type Catalog, granteesOf, type Privilege, schemaOf, type Table, tableIn } from './catalog.ts'
 import type { Batch, Step } from './database.ts'
 
 /** A table of the backup, and the name that it gets. */
@@ -24,9 +13,8 @@ export type Move = Readonly<{ table: Table; to: string }>
 /** The schemas of copies begin with this. `templates/backup/crate.jq` has it too. */
 export const COPIES = 'caravan_restore_'
 
-const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
+export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 const sqlOf = (name: string): string => name.split('.').map(quoted).join('.')
-const schemaOf = (name: string): string => name.slice(0, name.indexOf('.'))
 
 const setBlocks = (name: string, { blocks }: Table, to: boolean): readonly Step[] =>
   blocks.length === 0
@@ -40,7 +28,7 @@ const setBlocks = (name: string, { blocks }: Table, to: boolean): readonly Step[
       ]
 
 /** Lifts a table's own blocks and opens it, because CrateDB rejects most statements otherwise. */
-const release = (name: string, state: Table): readonly Step[] => [
+export const release = (name: string, state: Table): readonly Step[] => [
   ...setBlocks(name, state, false),
   ...(state.closed ? [{ statement: 'open', table: sqlOf(name) }] : []),
 ]
@@ -54,16 +42,16 @@ const settle = (name: string, state: Table): readonly Step[] => [
   ...setBlocks(name, state, true),
 ]
 
-const isHeld = ({ closed, blocks }: Table): boolean => closed || blocks.length > 0
+export const isHeld = ({ closed, blocks }: Table): boolean => closed || blocks.length > 0
 
 /** Undoes `release`, however far that got. */
-const holdAgain = (table: Table): readonly Step[] => [
+export const holdAgain = (table: Table): readonly Step[] => [
   ...setBlocks(table.name, table, false),
   ...settle(table.name, table),
 ]
 
 /** DENY comes first. */
-const privilegeSteps = (privileges: readonly Privilege[]): readonly Step[] =>
+export const privilegeSteps = (privileges: readonly Privilege[]): readonly Step[] =>
   privileges
     .toSorted((one, other) => one.state.localeCompare(other.state))
     .map(({ state, type, grantee, class: kind, ident }) => ({
@@ -176,45 +164,3 @@ export const createFunction = ({
   language: quoted(language),
   body: `'${body.replaceAll("'", "''")}'`,
 })
-
-/** The privileges on relations that the backup lacks, for the users that it has. Those relations stay. */
-export const newerPrivileges = (backup: Catalog, live: Catalog): readonly Privilege[] => {
-  const newer = new Set(without(relationsOf(live), savedRelationsOf(backup)))
-  const grantees = new Set(granteesOf(backup))
-  return live.privileges.filter((one) => isOnRelation(one) && newer.has(one.ident ?? '') && grantees.has(one.grantee))
-}
-
-/** Restores users, views and the other definitions. That replaces all privileges, so newer relations get theirs again. */
-export const restoreMetadata = (backup: Catalog, live: Catalog): Batch => {
-  const kept = newerPrivileges(backup, live)
-  const held = live.tables.filter((table) => isHeld(table) && kept.some(({ ident }) => ident === table.name))
-  return {
-    steps: [
-      ...held.flatMap((one) => release(one.name, one)),
-      { statement: 'restoreMetadata', args: [COPIES, true] },
-      ...privilegeSteps(kept),
-    ],
-    cleanup: held.flatMap(holdAgain),
-    resetsAdmin: true,
-  }
-}
-
-/** No snapshot restores a schema without objects. */
-export const createSchemas = (backup: Catalog, live: Catalog): readonly Step[] =>
-  backup.schemas
-    .filter((name) => !live.schemas.includes(name) && !name.startsWith(COPIES) && name !== 'blob')
-    .map((name) => ({ statement: 'createSchema', schema: quoted(name) }))
-
-/** Sets the cluster settings again, because a restore of analyzers removes all other persistent settings. */
-export const keepSettings = (before: Catalog, live: Catalog): readonly Step[] => {
-  const now = new Map(flat(live.settings))
-  return flat(before.settings)
-    .filter(([name, value]) => !isDeepStrictEqual(value, now.get(name)))
-    .map(([name, value]) => ({ statement: 'setSetting', setting: quoted(name), args: [value] }))
-}
-
-const flat = (settings: object, prefix = ''): readonly (readonly [string, unknown])[] =>
-  Object.entries(settings).flatMap(([key, value]) => {
-    if (`${prefix}${key}` === 'logger') return value.map(({ name, level }: Record<string, string>) => [name, level])
-    return value?.constructor === Object ? flat(value, `${prefix}${key}.`) : [[`${prefix}${key}`, value]]
-  })

@@ -3,6 +3,7 @@ import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { poll } from '../../core/local/poll.ts'
 import { type Catalog, savedRelationsOf, type Table, tableIn } from './catalog.ts'
 import type { Database } from './database.ts'
+import { createSchemas, keepSettings, restoreMetadata } from './metadata.ts'
 import * as steps from './steps.ts'
 
 /** A restore of tables into a database. */
@@ -16,7 +17,7 @@ export const restoreAll = async ({ database, backup }: Restoring, before: Catalo
   await database.run({ steps: [...steps.dropCopies(before), { statement: 'restoreAll' }], resetsAdmin: true })
   const live = await restored(database, backup.tables, '')
   await database.run({
-    steps: [...steps.closeAgain(backup), ...steps.createSchemas(backup, live), ...steps.dropCopies(live)],
+    steps: [...steps.closeAgain(backup), ...createSchemas(backup, live), ...steps.dropCopies(live)],
   })
 }
 
@@ -65,13 +66,13 @@ export const replaceMetadata = async ({ database, backup }: Restoring, before: C
   const now = await database.catalog()
   // an interrupted attempt may have removed the privileges of newer tables
   await database.run(
-    steps.restoreMetadata(backup, {
+    restoreMetadata(backup, {
       ...now,
       privileges: [...before.privileges, ...now.privileges],
     }),
   )
   const live = await database.catalog()
-  await database.run({ steps: [...steps.keepSettings(before, live), ...steps.createSchemas(backup, live)] })
+  await database.run({ steps: [...keepSettings(before, live), ...createSchemas(backup, live)] })
 }
 
 /** Waits for CrateDB's restores, and returns the catalog once these tables are whole under the prefix. */
