@@ -16,7 +16,7 @@ import type { SecretsFile } from '../core/secrets/file.ts'
 import type { SecretsOf } from '../core/secrets/handles.ts'
 import { identityPath } from '../core/secrets/identity.ts'
 import { openSecrets, type SecretsInput } from '../core/secrets/open.ts'
-import { ownTemplates } from '../core/secrets/template-path.ts'
+import { ownTemplates, unusedTemplates } from '../core/secrets/template-path.ts'
 import { type CommonOptions, commandOf } from '../core/terminal/cli.ts'
 import type { Ui } from '../core/terminal/ui.ts'
 import { didYouMean } from '../core/text/nearest.ts'
@@ -151,7 +151,14 @@ const showNextSteps = async (planned: NewPlan, plays: readonly Play[], input: Pl
 
 /** The project's templates that override Caravan's in these plays. Warns about outdated ones. */
 const ownTemplatesOf = (plays: readonly Play[], emit: Ui['emit']): readonly string[] => {
-  const own = ownTemplates().filter(({ name }) => plays.some(({ role }) => name.startsWith(`${role.name}/`)))
+  const isOfPlays = (name: string) => plays.some(({ role }) => name.startsWith(`${role.name}/`))
+  for (const name of unusedTemplates().filter(isOfPlays))
+    emit({
+      event: 'warning',
+      message: `templates/${name} has no effect, because Caravan no longer has that template`,
+      hint: 'move your changes to a template that npx caravan template lists, and delete the file',
+    })
+  const own = ownTemplates().filter(({ name }) => isOfPlays(name))
   for (const { name, isBehind } of own)
     if (isBehind)
       emit({

@@ -18,16 +18,25 @@ export type OwnTemplate = Readonly<{
 
 /** The project's templates that override Caravan's, and whether each is out of date. */
 export const ownTemplates = (project = projectRoot, caravan = caravanRoot): readonly OwnTemplate[] =>
-  project === caravan
-    ? []
-    : globSync('**/*.ejs', { cwd: join(project, 'templates') })
-        .sort()
-        .filter((name) => existsSync(join(caravan, 'templates', name)))
-        .map((name) => {
-          const madeFrom = MADE_FROM.exec(readFileSync(join(project, 'templates', name), 'utf8'))?.[1]
-          const theirs = readFileSync(join(caravan, 'templates', name), 'utf8')
-          return { name, isBehind: madeFrom === undefined ? undefined : madeFrom !== digestOf(theirs) }
-        })
+  copiesIn(project, caravan)
+    .filter(({ original }) => existsSync(original))
+    .map(({ name, original, digest }) => ({
+      name,
+      isBehind: digest === undefined ? undefined : digest !== digestOf(readFileSync(original, 'utf8')),
+    }))
+
+/** The project's copies of templates that Caravan no longer has. They have no effect. */
+export const unusedTemplates = (project = projectRoot, caravan = caravanRoot): readonly string[] =>
+  copiesIn(project, caravan)
+    .filter(({ original, digest }) => digest !== undefined && !existsSync(original))
+    .map(({ name }) => name)
+
+const copiesIn = (project: string, caravan: string) =>
+  (project === caravan ? [] : globSync('**/*.ejs', { cwd: join(project, 'templates') })).sort().map((name) => ({
+    name,
+    original: join(caravan, 'templates', name),
+    digest: MADE_FROM.exec(readFileSync(join(project, 'templates', name), 'utf8'))?.[1],
+  }))
 
 const MADE_FROM = /^<%# made from that of Caravan, sha256 ([0-9a-f]{16}) -%>\n/
 

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
 import { render } from '../../core/secrets/template.ts'
-import { madeFrom, ownTemplates } from '../../core/secrets/template-path.ts'
+import { madeFrom, ownTemplates, unusedTemplates } from '../../core/secrets/template-path.ts'
 
-test('detects from its origin line whether a template override is out of date', (t) => {
+test('detects from its origin line whether a template override is out of date or unused', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'caravan-templates-'))
   t.teardown(() => rmSync(root, { recursive: true }))
   const write = (path: string, text: string) => {
@@ -27,6 +27,10 @@ test('detects from its origin line whether a template override is out of date', 
   t.deepEqual(found()[0], { name: 'web/a.conf.ejs', isBehind: true })
   write('project/templates/web/a.conf.ejs', madeFrom(madeFrom('port = 2\n'), 'port = 3\n'))
   t.deepEqual(found()[0], { name: 'web/a.conf.ejs', isBehind: false })
+  const unused = () => unusedTemplates(join(root, 'project'), join(root, 'caravan'))
+  t.deepEqual(unused(), [])
+  rmSync(join(root, 'caravan/templates/web/a.conf.ejs'))
+  t.deepEqual(unused(), ['web/a.conf.ejs'])
 })
 
 test('omits the origin line from the rendered file', (t) => {
