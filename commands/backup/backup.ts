@@ -8,7 +8,7 @@ import { backupsAt, fetchArchive } from './archive.ts'
 import type { Table } from './catalog.ts'
 import { catalogOf } from './database.ts'
 import { keepFiles } from './files.ts'
-import { common, findKeeper, type Keeper, UnsupportedVerb } from './program.ts'
+import { common, findKeeper, type Keeper, partialIn, UnsupportedVerb } from './program.ts'
 
 const usage = {
   playbook: 'backup',
@@ -45,11 +45,18 @@ const now = async (input: Input, keeper: Keeper): Promise<void> => {
   const { call } = keeper
   const began = performance.now()
   if (options.accept) await call('accept')
-  const name = (await call('now')).toString().trim()
-  ui.print(`${name} is written and verified, in ${duration((performance.now() - began) / 1000)}`)
-  const files = await keepFiles(input, keeper)
-  if (files.length > 0) ui.print(`${files.join(', ')} are kept beside it`)
+  const name = await call('now').catch(async (error) => {
+    if (partialIn(error) !== undefined) await keepBeside(input, keeper)
+    throw error
+  })
+  ui.print(`${name.toString().trim()} is written and verified, in ${duration((performance.now() - began) / 1000)}`)
+  await keepBeside(input, keeper)
   for (const what of await unsaved(keeper)) ui.emit({ event: 'warning', message: `not saved: ${what}` })
+}
+
+const keepBeside = async (input: Input, keeper: Keeper): Promise<void> => {
+  const files = await keepFiles(input, keeper)
+  if (files.length > 0) input.ui.print(`${files.join(', ')} are kept beside it`)
 }
 
 const unsaved = ({ call }: Keeper): Promise<readonly string[]> =>

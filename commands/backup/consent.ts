@@ -2,7 +2,7 @@ import { beforeLoss } from '../../core/converge/losses.ts'
 import { asCaravanError, CaravanError, UsageError } from '../../core/errors.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import type { Effects } from './effects.ts'
-import type { Keeper } from './program.ts'
+import { type Keeper, partialIn } from './program.ts'
 import type { Input } from './restore-options.ts'
 
 /** Prints the effects. If data would be lost, asks for the cluster's name, then runs the safety steps. @throws CaravanError */
@@ -29,9 +29,6 @@ const agree = async (losses: readonly string[], { options, ui, inventory }: Inpu
   })
 }
 
-/** The backup program's error for a backup that lacks only CrateDB. */
-const WITHOUT_CRATE = /^(\S+) is written, but it lacks CrateDB/
-
 /** Backs up the current data. Unless `--without-backup` is set, a backup that lacks data to be replaced stops the restore. */
 export const keepPresent = async (
   { options, ui }: Input,
@@ -41,8 +38,9 @@ export const keepPresent = async (
 ): Promise<void> => {
   const name = await call(`now ${spared}`).catch((thrown) => {
     const error = asCaravanError(thrown)
-    const partial = WITHOUT_CRATE.exec(error.message)?.[1]
-    if (partial !== undefined && !needsTables) return partial
+    const partial = partialIn(error)
+    // CrateDB is saved last, so nothing else is missing
+    if (partial?.lacks === 'CrateDB' && !needsTables) return partial.name
     if (!options.withoutBackup)
       throw new CaravanError(`the current data cannot be backed up: ${error.message}`, {
         ...error.details,

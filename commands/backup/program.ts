@@ -20,6 +20,12 @@ export type Keeper = Readonly<{
 /** The host has the program of an older Caravan. */
 export class UnsupportedVerb extends CaravanError {}
 
+/** The name and the first missing part of a backup, from the program's error for a partial one. */
+export const partialIn = (error: unknown): Readonly<{ name: string; lacks: string }> | undefined => {
+  const [, name, lacks = ''] = /^(\S+) is written, but it lacks (\w+)/.exec(asCaravanError(error).message) ?? []
+  return name === undefined ? undefined : { name, lacks }
+}
+
 const PROGRAM = '/usr/local/lib/caravan/backup'
 /** Large tables take a long time. */
 const TIMEOUT_SECONDS = 24 * 3600

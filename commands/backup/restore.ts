@@ -3,10 +3,11 @@ import { commandOf } from '../../core/terminal/cli.ts'
 import { count, duration } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import { type BootLab, runPlaybook } from '../runner.ts'
-import { type Archive, backupsAt, fetchArchive } from './archive.ts'
+import { type Archive, fetchArchive } from './archive.ts'
 import { consent, keepPresent } from './consent.ts'
 import { restoreOneTable } from './one-table.ts'
 import { findKeeper, type Keeper, restartAll } from './program.ts'
+import { finishing, newestWhole, refuseNarrower, refuseOther, refusePartial } from './refusals.ts'
 import { type Input, usage } from './restore-options.ts'
 import { readMark, type Unfinished, writeMark } from './unfinished.ts'
 import { type DatabaseRestore, planDatabase } from './whole-database.ts'
@@ -52,11 +53,18 @@ export const putBack = async (input: Input, keeper: Keeper, wanted?: string): Pr
   await keeper.call('accept')
   const there = dataIn((await keeper.call('state')).toString())
   ui.print(`restored in ${seconds()}: ${there.join(', ') || 'it was empty'}`)
-  if (!mark.onlyTables)
-    ui.print(`${commandOf('site', options)} gives hosts what changed since that backup, such as new tokens`)
+  if (mark.onlyTables) return
+  ui.print(`${commandOf('site', options)} gives hosts what changed since that backup, such as new tokens`)
+  const whole = archive.about.missing && archive.about.tables === '' ? await newestWhole(keeper) : undefined
+  if (whole !== undefined)
+    ui.print(
+      `CrateDB is not restored. ${commandOf('restore', options)} ${whole} --tables restores it from the newest whole backup`,
+    )
 }
 
 type Run = Readonly<{ input: Input; keeper: Keeper; archive: Archive; seconds: () => string }>
+
+const UNLISTED = 'newer users, roles and privileges of CrateDB: they cannot be listed while it is down'
 
 /** Checks the backup against the cluster, asks, and takes a backup. Returns CrateDB's restore, if CrateDB is up. */
 const prepare = async (run: Run, mark: Unfinished, needsTables: boolean): Promise<DatabaseRestore | undefined> => {
@@ -65,7 +73,8 @@ const prepare = async (run: Run, mark: Unfinished, needsTables: boolean): Promis
   const isUp = mark.onlyTables || /^crate \d/m.test(state)
   const database = needsTables && isUp ? await planDatabase(keeper, archive) : undefined
   const held = state.split('\n').filter((line) => (line.startsWith('crate ') ? needsTables : !mark.onlyTables))
-  const losses = [...dataIn(held.join('\n')), ...(database?.effects.losses ?? [])]
+  const unlisted = needsTables && /^crate \?/m.test(state) ? [UNLISTED] : []
+  const losses = [...dataIn(held.join('\n')), ...(database?.effects.losses ?? unlisted)]
   const prove = async () => {
     await keeper.call('verify', archive.content)
     input.ui.print(`${archive.name} can be restored (${seconds()})`)
@@ -88,23 +97,21 @@ const restoreCluster = async (run: Run, first: Unfinished): Promise<void> => {
     mark = { ...mark, ...change }
     return writeMark(keeper, mark)
   }
-  const restoreTables = async (planned = early) => {
+  const restoreTables = async (planned: DatabaseRestore) => {
     ui.print(`restores the tables of CrateDB (${seconds()})`)
-    await (planned ?? (await planDatabase(keeper, archive))).run(mark.before, (before) =>
-      note({ isReplacing: true, before }),
-    )
+    await planned.run(mark.before, (before) => note({ isReplacing: true, before }))
     await note({ hasTables: true, before: undefined })
     ui.print(`tables are back (${seconds()})`)
   }
   ui.print(`if this is interrupted, finish it with: ${finishing(mark, input)}`)
   await note({})
   try {
-    if (early !== undefined) await restoreTables()
+    if (early !== undefined) await restoreTables(early)
     if (first.onlyTables) return
     await note({ isReplacing: true })
     const whyDown = await restoreAgents(run)
     if (!needsTables || early !== undefined) return
-    if (whyDown === '') return await restoreTables()
+    if (whyDown === '') return await restoreTables(await planLate(run))
     await note({ onlyTables: true })
     throw new CaravanError(`keys and jobs are back, but CrateDB cannot start: ${whyDown}`, {
       hint: `${commandOf('site', input.options)}, then ${finishing(mark, input)}`,
@@ -114,6 +121,14 @@ const restoreCluster = async (run: Run, first: Unfinished): Promise<void> => {
     if (!mark.isReplacing) await writeMark(keeper, undefined)
     throw error
   }
+}
+
+/** Plans CrateDB's restore once it is up again, and prints the effects that the user has already accepted unseen. */
+const planLate = async ({ input, keeper, archive }: Run): Promise<DatabaseRestore> => {
+  const planned = await planDatabase(keeper, archive)
+  const { losses, notes } = planned.effects
+  input.ui.printWrapped(...[...losses.map((loss) => `deletes ${loss}`), ...notes].map(safeLine))
+  return planned
 }
 
 const CONSUL = 'consul.service'
@@ -137,38 +152,6 @@ const restoreAgents = async ({ input, keeper: { call }, archive, seconds }: Run)
   const whyDown = (await call('await-crate')).toString().trim()
   if (whyDown !== '') input.ui.print(`CrateDB needs a run of the site: ${whyDown}`)
   return whyDown
-}
-
-const finishing = ({ name, onlyTables }: Unfinished, { options, inventory }: Input): string =>
-  `${commandOf('restore', options)} ${name}${onlyTables ? ' --tables' : ''} --over ${inventory.cluster.name}`
-
-/** A smaller restore would leave the cluster partly restored. */
-const refuseNarrower = (unfinished: Unfinished, input: Input): void => {
-  const { table, tables } = input.options
-  if (unfinished.isReplacing && (table !== undefined || (tables && !unfinished.onlyTables)))
-    throw new CaravanError(`the restore of ${unfinished.name} has not ended`, {
-      hint: `finish it first: ${finishing(unfinished, input)}`,
-    })
-}
-
-/** A partial backup is restored only by its name. */
-const refusePartial = async ({ name, about: { missing } }: Archive, keeper: Keeper): Promise<void> => {
-  if (missing === undefined) return
-  const whole = (await backupsAt(keeper)).findLast(({ isPartial }) => !isPartial)
-  throw new CaravanError(`the newest backup lacks ${missing.join('; ')}`, {
-    hint: `name it to restore it anyway: ${name}${whole === undefined ? '' : `. The newest whole backup is ${whole.name}`}`,
-  })
-}
-
-const refuseOther = ({ name, about }: Archive, { inventory: { cluster } }: Input): void => {
-  if (about.cluster !== cluster.name)
-    throw new CaravanError(`${name} is a backup of the cluster ${about.cluster}, and this is ${cluster.name}`, {
-      hint: 'its tokens and names would not fit: restore it into a cluster of that name',
-    })
-  if (about.datacenter !== cluster.datacenter)
-    throw new CaravanError(`${name} is of the datacenter ${about.datacenter}, and this is ${cluster.datacenter}`, {
-      hint: 'set the same datacenter in the inventory',
-    })
 }
 
 const WORDS: Readonly<Record<string, readonly [thing: string, where: string]>> = {

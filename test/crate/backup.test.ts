@@ -15,6 +15,8 @@ let inventory: string
 /** The backup of database.sql, and the dump that it should give. */
 let first: string
 let saved: readonly string[]
+/** The backup before CrateDB is stopped. */
+let lastWhole: string
 
 test.before('sets up new machines with a bucket and a database', async (t) => {
   await realLab(t, NODES.length)
@@ -237,15 +239,27 @@ test('restores with the current admin password after all secrets were rotated', 
   await patiently(() => playbook('status', '--roles', 'crate'), 180)
 })
 
-test('saves Consul and Nomad while CrateDB is stopped, and restores everything onto new machines', async (t) => {
+test('saves Consul and Nomad while CrateDB is stopped', async (t) => {
+  lastWhole = await now()
   await askNomad('node-1', await secret('nomad-management-token'), '/v1/job/crate', '-X DELETE')
   await patiently(() => on('node-1', '! docker ps | grep crate-'), 180)
   const lacks = /is written, but it lacks CrateDB: /
-  t.regex(await refusalOf(t, 'backup', 'now'), lacks)
+  const failed = await t.throwsAsync<Error & { stdout: string; stderr: string }>(playbook('backup', 'now'))
+  t.regex(failed.stderr, lacks)
+  t.regex(failed.stdout, /are kept beside it/)
   t.regex(await status(), lacks)
   const { stdout } = await t.throwsAsync<Error & { stdout: string }>(playbook('backup', 'verify'))
   t.regex(stdout, /can be restored in part\n {2}keys in Consul: 1\n {2}jobs in Nomad: 2/)
+})
 
+test('restores over a cluster whose CrateDB is stopped', async (t) => {
+  t.regex(await refusalOf(t, 'restore', lastWhole, '--over', 'lab'), /the current data cannot be backed up/)
+  t.regex(await restore(t, lastWhole, '--over', 'lab', '--without-backup'), /cannot be listed while it is down/)
+  await converged(t)
+  t.deepEqual(unlisted(await dump()), [])
+})
+
+test('restores everything onto new machines', async (t) => {
   await labReset({ nodes: NODES.length, log: t.log })
   await holdTimers()
   await converged(t)

@@ -18,6 +18,7 @@ type Given = Readonly<{
   withoutBackup?: boolean
   flags?: object
   wanted?: string
+  list?: string
   /** The unit that the server asks to restart. */
   unit?: string
   /** The error of the verb that fails. */
@@ -31,7 +32,7 @@ const trial = async (t: ExecutionContext, given: Given) => {
   const heard: string[] = []
   const said: string[] = []
   const answers: Record<string, string | Uint8Array> = {
-    list: 'lab-1.age\n',
+    list: given.list ?? 'lab-1.age\n',
     restoring,
     get: encrypted,
     state,
@@ -183,6 +184,17 @@ test('restores a partial backup only by its name', async (t) => {
   const named = await trial(t, { first, wanted: 'lab-1' })
   t.is(named.error, undefined)
   t.regex(named.said, /^lab-1 lacks CrateDB: /)
+})
+
+test('names the backup that has the tables after it restored one without them', async (t) => {
+  const first = { ...about, missing: ['CrateDB: no node of CrateDB is healthy'] }
+  const { said } = await trial(t, { first, wanted: 'lab-1', list: 'lab-0.age\nlab-1.age partial\n' })
+  t.regex(said, /^CrateDB is not restored\. .*restore\.mjs --lab lab-0 --tables /m)
+})
+
+test("asks before it deletes CrateDB's newer users, also when it cannot list them", async (t) => {
+  const { error } = await trial(t, { first: WITH_TABLES.first, state: 'consul 0\ncrate ?\n' })
+  t.regex(error ?? '', /would be replaced: .*newer users, roles and privileges of CrateDB$/)
 })
 
 test('accepts a backup of the present without CrateDB only when no table is replaced', async (t) => {
