@@ -16,6 +16,7 @@ import { aliveAs, endpointOf, listeningOf, STATS_PORT } from './listen.ts'
 import { publishSections } from './publish/config.ts'
 import { publishBinds } from './publish/ports.ts'
 import { haproxyConfig } from './resource/haproxy-config.ts'
+import { TRUST_HEADERS } from './trust-headers.ts'
 import type { HaproxyVars } from './vars.ts'
 
 export const CONFIG = '/etc/haproxy/haproxy.cfg'
@@ -39,6 +40,8 @@ export const configText = (input: Input): ConfigText => {
     pgService: vars.pgService ?? crate.pgService,
     metrics: metricsAddress(host, 'haproxy'),
     alive: aliveAs(crate).join(),
+    // CrateDB may take the client's address from X-Real-IP, and trusts its own host
+    trustHeaders: TRUST_HEADERS,
     // Consul, the query interval of one second and one retry use three of those seconds
     obsolete: `${USED_AFTER_LEAVING - 3}s`,
     hash: asked ? passwordHash(secrets.value(PASSWORD), secrets.value(SALT)) : undefined,

@@ -84,11 +84,11 @@ const servers = ({ host }: Input, backend: string): HealthCheck => {
   return {
     name: `servers of ${backend}`,
     ask: `curl -qfsS --noproxy '*' --max-time 8 'http://127.0.0.1:${STATS_PORT}/stats;csv' | awk -F, '$1 == "${backend}" && $2 ~ /^(crate[0-9]+|BACKEND)$/ && $18 !~ /^MAINT/ { printf "%s%s=%s", sep, $2, $18; sep = ", " }'`,
-    expect: `BACKEND and at least ${nodes} servers, all UP; unused slots and foreign servers do not count`,
+    expect: `BACKEND and at least ${nodes} servers UP; unused slots and foreign servers do not count`,
     problem: 'HAProxy does not reach all nodes of CrateDB',
     judge: (answer) => {
       const rows = answer.split(', ')
-      return rows.length > nodes && rows.every((row) => /=UP/.test(row)) && rows.includes('BACKEND=UP')
+      return rows.filter((row) => /=UP/.test(row)).length > nodes && rows.includes('BACKEND=UP')
     },
   }
 }

@@ -2,11 +2,13 @@ import {
   aptRepository,
   defineRole,
   directory,
+  file,
   packages,
   precondition,
   type Resource,
   ready,
   service,
+  template,
 } from '../../core/index.ts'
 import { BackupVars } from '../backup/vars.ts'
 import { downloadFindings } from '../base/downloads.ts'
@@ -20,10 +22,12 @@ import { haproxyHealth } from './health.ts'
 import { httpsCertificate } from './https.ts'
 import { findings, haproxyPorts } from './listen.ts'
 import { beforeConfig, certificates } from './publish/certificates.ts'
-import { CERTIFICATES_KEY, DNS_TOKEN, LOGIN, LOGIN_SALT, OWN_CERTIFICATES } from './publish/config.ts'
+import { CERTIFICATES_KEY, DNS_TOKEN, LOGIN, LOGIN_SALT, nomadCa, OWN_CERTIFICATES } from './publish/config.ts'
 import { ownCertificates } from './publish/own.ts'
 import { portsAreFree } from './publish/ports.ts'
 import { HaproxyVars } from './vars.ts'
+
+const DROP_INS = '/etc/systemd/system/haproxy.service.d'
 
 /**
  * HAProxy in front of CrateDB, and the Data Plane API. HAProxy finds CrateDB's instances through Consul. Users of the
@@ -38,7 +42,8 @@ export default defineRole(
     const installed = packages([{ name: 'haproxy', hold: true, ...(vars.version && { version: vars.version }) }])
     const text = configText(input)
     const configured = config(input, text)
-    const brought = [...ownCertificates(input), ...httpsCertificate(input)]
+    const brought = [...ownCertificates(input), ...httpsCertificate(input), ...nomadCa(input)]
+    const dropIn = file(`${DROP_INS}/caravan.conf`, { content: template('haproxy/caravan.conf') })
     return [
       ...guarded('haproxy', { ...input, ports: haproxyPorts(input) }),
       readsOurFile,
@@ -50,13 +55,20 @@ export default defineRole(
       ...beforeConfig(input),
       ...brought,
       configured,
+      directory('/usr/local/lib/caravan'),
+      file('/usr/local/lib/caravan/haproxy-save-servers', {
+        content: template('haproxy/save-servers.sh'),
+        mode: '0755',
+      }),
+      directory(DROP_INS),
+      dropIn,
       service('haproxy', {
         enabled: true,
         running: true,
         keep: vars.keep,
         // a reload also switches to a new binary, without losing requests.
         // Source: haproxy's management.txt, 3; postinst of Debian
-        reloadOn: [...installed, configured, ...brought],
+        reloadOn: [...installed, configured, dropIn, ...brought],
       }),
       ready('haproxy runs its configuration', {
         check: runsConfig(input, text),
@@ -81,6 +93,7 @@ export default defineRole(
       [PASSWORD]: 'password',
       [SALT]: 'salt',
       [CA]: 'ca',
+      'nomad-ca': 'ca',
       [CERTIFICATES_KEY]: 'key',
       [OWN_CERTIFICATES]: 'pem',
       [DNS_TOKEN]: 'given',

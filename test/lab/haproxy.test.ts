@@ -1,5 +1,9 @@
 import test, { type ExecutionContext } from 'ava'
+import { saySkipped, slow } from './full.ts'
 import { converged, foreignOf, invocationOf, NODES, on, site } from './machines.ts'
+import { tallied, underTraffic } from './traffic.ts'
+
+saySkipped('reloads under traffic')
 
 const CONFIG = '/etc/haproxy/haproxy.cfg'
 const ROLE = ['--roles', 'haproxy'] as const
@@ -113,6 +117,20 @@ test.serial('the next run performs a reload that a killed run left pending', asy
   t.is((await site([...ROLE, '--yes'])).exit, 0)
   t.is(await invocationOf('node-1', 'haproxy'), before)
   t.is((await site([...ROLE, '--check'])).exit, 0)
+})
+
+slow('loses no request in 30 reloads, 15 of them while the local Consul is down', async (t) => {
+  await begun(t)
+  await converged(t)
+  const reloads = (pause: number) =>
+    on('node-1', `for _ in $(seq 15); do systemctl reload haproxy || exit; sleep ${pause}; done`)
+  const { tallies } = await underTraffic('node-1', async () => {
+    await reloads(1)
+    await on('node-1', 'systemctl stop consul')
+    await reloads(4).finally(() => on('node-1', 'systemctl start consul'))
+  })
+  t.log(tallied(tallies))
+  t.deepEqual(tallies.haproxy.failed, [])
 })
 
 test.after.always(async (t) => void (await begun(t)))

@@ -55,6 +55,10 @@ const PROXY = [
   'package haproxy',
   'directory /etc/haproxy',
   'haproxyConfig /etc/haproxy/haproxy.cfg',
+  'directory /usr/local/lib/caravan',
+  'file /usr/local/lib/caravan/haproxy-save-servers',
+  'directory /etc/systemd/system/haproxy.service.d',
+  'file /etc/systemd/system/haproxy.service.d/caravan.conf',
   'service haproxy.service',
   'ready haproxy runs its configuration',
   'command no certificates of former domains',
@@ -90,7 +94,11 @@ for (const [machine, known] of Object.entries(facts))
 test('haproxy is held, and reloads without a restart when package or configuration change', (t) => {
   const { restartOn, reloadOn } = byId(on(), 'haproxy.service').want
   t.is(restartOn, undefined)
-  t.deepEqual(names(reloadOn), ['package haproxy', 'haproxyConfig /etc/haproxy/haproxy.cfg'])
+  t.deepEqual(names(reloadOn), [
+    'package haproxy',
+    'haproxyConfig /etc/haproxy/haproxy.cfg',
+    'file /etc/systemd/system/haproxy.service.d/caravan.conf',
+  ])
   t.deepEqual(byId(on(), 'haproxy').want, { state: 'installed', hold: true })
   t.is(byId(on({ version: '2.6.12-1' }), 'haproxy').want.version, '2.6.12-1')
 })
@@ -100,10 +108,17 @@ test('haproxy: nobody else reads hashes, whatever mode others write the file wit
   t.like(byId(on(), '/etc/haproxy/haproxy.cfg').want, { owner: 'root', group: 'haproxy', mode: '0640' })
 })
 
+test("the page of Nomad needs none of Nomad's files, which a new worker gets later", (t) => {
+  const all = on({ publish: { 'nomad.example.com': { page: 'nomad' } } })
+  const [, path = ''] = /ca-file (\S+)/.exec(configOf(all)) ?? []
+  t.is(textOf(all, path), secrets.ca('nomad-ca').trusted)
+  t.true(names(byId(all, 'haproxy.service').want.reloadOn).includes(`file ${path}`))
+})
+
 test('haproxy finds CrateDB through the local Consul agent', (t) => {
   const text = configOf(on({ slots: 20, httpService: 'web', pgService: 'db', httpTimeout: '7m', retries: 5 }))
   t.deepEqual(sectionOf(text, 'resolvers consul').slice(0, 1), ['nameserver local 127.0.0.1:8600'])
-  const options = 'init-addr none resolvers consul resolve-opts allow-dup-ip resolve-prefer ipv4'
+  const options = 'init-addr last,none resolvers consul resolve-opts allow-dup-ip resolve-prefer ipv4'
   t.deepEqual(sectionOf(text, 'backend crate_http'), [
     'mode http',
     'balance leastconn',
@@ -170,7 +185,7 @@ test('haproxy requires a login from remote clients, and keeps the hash secret', 
   // nothing that could be asked for is there, and the text is not a secret
   const bare = on({ dataplaneapi: false })
   t.false(isSecret(byId(bare, '/etc/haproxy/haproxy.cfg').want.content))
-  t.false(/password|auth/.test(configOf(bare)))
+  t.false(/password|http-request auth/.test(configOf(bare)))
 })
 
 test('haproxy reports an ID of its loaded configuration, which differs after each change', (t) => {
@@ -312,7 +327,9 @@ const run = promisify(execFile)
 /** The output of `haproxy -c`. */
 const judged = async (text: string): Promise<string> => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-haproxy-'))
-  writeFileSync(join(directory, 'haproxy.cfg'), text)
+  // the unit writes this file before HAProxy starts
+  writeFileSync(join(directory, 'state'), '1\n')
+  writeFileSync(join(directory, 'haproxy.cfg'), text.replace('/run/haproxy-servers', join(directory, 'state')))
   try {
     const { stdout, stderr } = await run(HAPROXY, ['-V', '-c', '-f', join(directory, 'haproxy.cfg')])
     return stdout + stderr

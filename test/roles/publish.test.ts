@@ -1,26 +1,20 @@
-import { execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer, type IncomingHttpHeaders } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import test, { type ExecutionContext } from 'ava'
+import test from 'ava'
 import type { Cluster } from '../../core/declare/host.ts'
 import { checkSchema } from '../../core/inventory/schema-problems.ts'
 import { handles } from '../../core/secrets/handles.ts'
 import { isSecret } from '../../core/secrets/secret.ts'
 import haproxy from '../../roles/haproxy/index.ts'
 import { publishHealth } from '../../roles/haproxy/publish/health.ts'
-import { parseConfig, renderConfig } from '../../roles/haproxy/resource/text.ts'
 import { HaproxyVars } from '../../roles/haproxy/vars.ts'
 import { needs } from '../programs/needs.ts'
 import { byId, declared, facts, found, hosts, names, releasesOf, secretsOf, textOf } from './fixtures.ts'
 
 const run = promisify(execFile)
-const HAPROXY = '/usr/sbin/haproxy'
 const cluster: Cluster = {
   name: 'caravan',
   datacenter: 'dc1',
@@ -52,6 +46,12 @@ for (const [name, publish, message] of [
     { 'example.org': { service: 'site', redirectTo: 'www.example.org' }, 'www.example.org': { service: 'shop' } },
     /www\.example\.org is published twice/,
   ],
+  [
+    'a timeout without a unit',
+    { 'a.example.com': { service: 'shop', timeout: '90' } },
+    /must be a duration such as 90s/,
+  ],
+  ['a tag for a web UI', { 'a.example.com': { page: 'nomad', tag: 'live' } }, /tag applies only to a service/],
   ['a redirect to itself', { 'a.example.com': { redirectTo: 'a.example.com' } }, /leads to itself/],
   [
     'a wildcard without DNS-01',
@@ -165,107 +165,6 @@ test('only root can read the keys and tokens of certificates', (t) => {
     t.true(isSecret(want.content))
   }
   t.like(byId(all, '/etc/haproxy/caravan-certificates').want, { owner: 'root', mode: '0700' })
-})
-
-// Source: RFC 6455, 1.3, whose example this is
-const UPGRADE = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'].concat(
-  'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==',
-)
-const UPGRADED = ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', 'Upgrade: websocket'].concat(
-  'Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=',
-)
-
-/** A HAProxy with the frontends of `publish` on sockets, and a web server that tells what it is asked. */
-const serving = async (t: ExecutionContext, publish: Record<string, unknown>) => {
-  const directory = mkdtempSync(join(tmpdir(), 'caravan-publish-'))
-  const server = createServer(({ url, headers }, response) => response.end(JSON.stringify({ url, headers })))
-  server.on('upgrade', (_, socket) => socket.end(`${UPGRADED.join('\r\n')}\r\n\r\nhello`))
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  const { port } = server.address() as AddressInfo
-  const subject = ['-subj', '/CN=none', '-keyout', join(directory, 'key'), '-out', join(directory, 'own.pem')]
-  await run('openssl', [
-    'req',
-    '-x509',
-    '-newkey',
-    'ec',
-    '-pkeyopt',
-    'ec_paramgen_curve:prime256v1',
-    '-nodes',
-    ...subject,
-  ])
-  await run('sh', ['-c', 'cat key >>own.pem; rm key'], { cwd: directory })
-  mkdirSync(join(directory, 'served'))
-  const config = parseConfig(textOf(publishing(publish), '/etc/haproxy/haproxy.cfg'))
-  const text = renderConfig(
-    new Map([...config].filter(([name]) => /publish|^(defaults|resolvers) |cluster_/.test(name))),
-  )
-    .replaceAll('/etc/haproxy/caravan-certificates', directory)
-    .replaceAll(/^ *bind \[::\].*$/gm, '')
-    .replaceAll(/bind \*:(\d+)/g, `bind unix@${directory}/$1`)
-    .replaceAll(/server-template \S+ \S+ _shop\..*/g, `server instance1 127.0.0.1:${port}`)
-  writeFileSync(join(directory, 'cfg'), text)
-  const child = spawn(HAPROXY, ['-db', '-f', join(directory, 'cfg')], { stdio: 'inherit' })
-  t.teardown(() => {
-    child.kill()
-    server.closeAllConnections()
-    server.close()
-    rmSync(directory, { recursive: true })
-  })
-  while (!existsSync(join(directory, '443')) && child.exitCode === null) await sleep(20)
-  return async (url: string, ...options: readonly string[]) => {
-    const socket = join(directory, url.startsWith('https') ? '443' : '80')
-    const { stdout } = await run('curl', ['-qsik', '-m', '9', '--path-as-is', '--unix-socket', socket, ...options, url])
-    const [head = '', ...body] = stdout.split('\r\n\r\n')
-    return { status: Number(/^HTTP\/\S+ (\d+)/.exec(head)?.[1]), head, body: body.join('\r\n\r\n') }
-  }
-}
-
-needs(
-  'haproxy',
-  'openssl',
-  'curl',
-)('for real: published sites are served as the inventory says', async (t) => {
-  const get = await serving(t, {
-    'shop.example.com': { service: 'shop' },
-    'shop.example.com/admin': { service: 'shop', login: true },
-    'gone.example.com': { service: 'gone' },
-    'nomad.example.com': { page: 'consul' },
-    'example.org': { service: 'shop', redirectTo: 'www.example.org' },
-  })
-  const asked = async (url: string, ...options: readonly string[]) =>
-    JSON.parse((await get(url, ...options)).body) as { url: string; headers: IncomingHttpHeaders }
-
-  const challenge = await get('http://other.example.com/.well-known/acme-challenge/a-Token_1')
-  t.regex(challenge.body, /^a-Token_1\.[A-Za-z0-9_-]{43}$/)
-  t.is((await get('https://other.example.com/.well-known/acme-challenge/a-Token_1')).body, challenge.body)
-  const plain = await get('http://shop.example.com/a?b=c')
-  t.is(plain.status, 308)
-  t.regex(plain.head, /location: https:\/\/shop\.example\.com\/a\?b=c/i)
-
-  const page = await get('https://shop.example.com/a?b=c')
-  t.regex(page.head, /^HTTP\/2 200/)
-  const { url, headers } = await asked('https://shop.example.com/a?b=c', '-H', 'X-Forwarded-For: 1.2.3.4')
-  t.is(url, '/a?b=c')
-  t.like(headers, { host: 'shop.example.com', 'x-forwarded-proto': 'https', 'x-forwarded-host': 'shop.example.com' })
-  t.not(headers['x-forwarded-for'], '1.2.3.4')
-
-  for (const path of ['/admin', '/admin/x', '//admin', '/%61dmin'])
-    t.is((await get(`https://shop.example.com${path}`)).status, 401, path)
-  t.is((await get('https://shop.example.com/x/../admin')).status, 403)
-  t.is((await get('https://shop.example.com/administration')).status, 200)
-  const password = more.secrets.value('publish-password').reveal()
-  t.is((await asked('https://shop.example.com/admin', '-u', `guest:${password}`)).headers.authorization, undefined)
-
-  t.regex((await get('https://example.org/a')).head, /location: https:\/\/www\.example\.org\/a/i)
-  t.is((await get('https://www.example.org/')).status, 200)
-  const gone = await get('https://gone.example.com/')
-  t.is(gone.status, 503)
-  t.regex(gone.body, /This page is not available right now/)
-  t.is((await get('https://stranger.example.com/')).status, 404)
-  t.is((await get('https://nomad.example.com/')).status, 403)
-  const upgrade = UPGRADE.flatMap((header) => ['-H', header])
-  const socket = await get('https://shop.example.com/', '--http1.1', ...upgrade)
-  t.deepEqual([socket.status, socket.body], [101, 'hello'])
 })
 
 /** A certificate for these names, and its key. */

@@ -19,6 +19,7 @@ export type RealConsul = Readonly<{
   configure: (name: string, text: string) => void
   /** An agent tells the catalog of itself once a minute, and when it starts. */
   restart: () => Promise<void>
+  stop: () => Promise<void>
 }>
 
 /** The test must declare `consul`. */
@@ -78,7 +79,7 @@ export const realConsul = async (t: ExecutionContext, management: string): Promi
     await answers()
   }
   await answers()
-  return { url, dns, ask, configure, restart }
+  return { url, dns, ask, configure, restart, stop: () => ended(agent) }
 }
 
 const ended = async (agent: ChildProcess): Promise<void> => {

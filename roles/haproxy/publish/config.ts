@@ -1,7 +1,18 @@
-import { type Cluster, passwordHash, type Secret, type Secrets, template } from '../../../core/index.ts'
+import {
+  type Cluster,
+  file,
+  passwordHash,
+  type Resource,
+  type Secret,
+  type Secrets,
+  template,
+} from '../../../core/index.ts'
+import { TRUST_HEADERS } from '../trust-headers.ts'
 import type { HaproxyVars } from '../vars.ts'
+import { backendOf, backendsOf, clientTimeoutOf } from './backends.ts'
 import { accountKeyFrom } from './keys.ts'
-import { sitesOf } from './vars.ts'
+import { deciding, spellingsOf } from './login.ts'
+import { idOf, sitesOf } from './vars.ts'
 
 /** Only hosts that serve certificates get this secret. */
 export const CERTIFICATES_KEY = 'certificates-key'
@@ -22,21 +33,20 @@ export const OWN = `${CERTIFICATES}/own.pem`
 // the first certificate is the fallback for unmatched names. Source: HAProxy configuration manual, 5.1, crt
 const TLS = ['ssl', 'crt', OWN, 'crt', SERVED, 'alpn', 'h2,http/1.1', 'ssl-min-ver', 'TLSv1.2']
 
+const NOMAD_CA = '/etc/haproxy/nomad-ca.pem'
+
+/** HAProxy has its own copy, because a new worker gets Nomad's files only after HAProxy's. */
+export const nomadCa = ({ vars, secrets }: Readonly<{ vars: HaproxyVars; secrets: Secrets }>): readonly Resource[] =>
+  sitesOf(vars.publish).some(({ page }) => page === 'nomad')
+    ? [file(NOMAD_CA, { content: secrets.ca('nomad-ca').trusted })]
+    : []
+
 /** The local addresses of the cluster's web UIs. Source: HAProxy configuration manual, 5.2, verifyhost */
 const PAGES = {
   consul: { backend: 'cluster_consul', server: ['127.0.0.1:8500'] },
   nomad: {
     backend: 'cluster_nomad',
-    server: [
-      '127.0.0.1:4646',
-      'ssl',
-      'verify',
-      'required',
-      'ca-file',
-      '/etc/nomad.d/tls/ca.pem',
-      'verifyhost',
-      'localhost',
-    ],
+    server: ['127.0.0.1:4646', 'ssl', 'verify', 'required', 'ca-file', NOMAD_CA, 'verifyhost', 'localhost'],
   },
   // reuses the role's backend
   crate: { backend: 'crate_http', server: [] },
@@ -50,24 +60,29 @@ export const publishSections = ({
 }: Readonly<{ cluster: Cluster; vars: HaproxyVars; secrets: Secrets }>): string | Secret => {
   const sites = sitesOf(vars.publish)
   if (sites.length === 0) return ''
+  const rules = sites.map((site) => ({
+    ...site,
+    id: idOf(site),
+    match: site.domain.startsWith('*') ? ['end', site.domain.slice(1)] : ['str', site.domain],
+    below: `${site.path}/`,
+    spellings: site.path === '' ? undefined : spellingsOf(site.path),
+    backend: site.page ? PAGES[site.page].backend : site.service && backendOf(site),
+  }))
   return template('haproxy/publish.cfg.ejs', {
     log: vars.log,
     slots: vars.slots,
     tls: TLS,
     thumbprint: accountKeyFrom(secrets.value(CERTIFICATES_KEY)).thumbprint,
     hash: sites.some(({ login }) => login) ? passwordHash(secrets.value(LOGIN), secrets.value(LOGIN_SALT)) : undefined,
-    sites: sites.map(({ domain, path, ...site }) => ({
-      ...site,
-      id: `${domain}${path}`,
-      match: domain.startsWith('*') ? ['end', domain.slice(1)] : ['str', domain],
-      below: `${path}/`,
-    })),
+    sites: rules,
+    deciding: deciding(rules),
+    trustHeaders: TRUST_HEADERS,
+    clientTimeout: clientTimeoutOf(sites),
     management: cluster.management ?? [],
-    pages: PAGES,
     ownPages: Object.entries(PAGES).flatMap(([name, one]) =>
       one.server.length > 0 && sites.some(({ page }) => page === name) ? [one] : [],
     ),
-    services: [...new Set(sites.flatMap(({ service }) => service ?? []))].sort(),
+    backends: backendsOf(sites),
     nothing: page('There is nothing at this address'),
     unavailable: page('This page is not available right now', 'Please try again in a minute.'),
   })

@@ -1,12 +1,13 @@
 import type { HealthCheck } from '../../../core/index.ts'
 import { STATS_PORT } from '../listen.ts'
 import type { HaproxyVars } from '../vars.ts'
+import { type Backend, backendsOf } from './backends.ts'
 import { PROGRAM } from './certificates.ts'
 import { domainsOf, sitesOf } from './vars.ts'
 
-export const publishHealth = ({ publish }: Pick<HaproxyVars, 'publish'>): readonly HealthCheck[] => [
+export const publishHealth = ({ publish, slots }: Pick<HaproxyVars, 'publish' | 'slots'>): readonly HealthCheck[] => [
   ...[...domainsOf(publish).keys()].map(certificateOf),
-  ...[...new Set(sitesOf(publish).flatMap(({ service }) => service ?? []))].map(instancesOf),
+  ...backendsOf(sitesOf(publish)).map((backend) => instancesOf(backend, slots)),
 ]
 
 const certificateOf = (domain: string): HealthCheck => ({
@@ -17,9 +18,11 @@ const certificateOf = (domain: string): HealthCheck => ({
 })
 
 /** Source: HAProxy management guide, "CSV format": 1 pxname, 2 svname, 18 status */
-const instancesOf = (service: string): HealthCheck => ({
-  name: `instances of ${service}`,
-  ask: `curl -qfsS --noproxy '*' --max-time 8 'http://127.0.0.1:${STATS_PORT}/stats;csv' | awk -F, '$1 == "publish_${service}" && $2 ~ /^instance/ && $18 ~ /^UP/ { up++ } END { print up + 0 }'`,
-  expect: `at least one that Consul calls healthy: nomad job status, and dig @127.0.0.1 -p 8600 ${service}.service.consul SRV`,
+const instancesOf = ({ name, record }: Backend, slots: number): HealthCheck => ({
+  name: `instances of ${name.replace('publish_', '')}`,
+  ask: `listed=$(dig +short +tcp +time=3 +tries=1 @127.0.0.1 -p 8600 ${record} SRV | grep -c '^[0-9]')
+[ "$listed" -le ${slots} ] || { echo "Consul lists $listed, but HAProxy uses only ${slots}: raise haproxy.slots"; exit 1; }
+curl -qfsS --noproxy '*' --max-time 8 'http://127.0.0.1:${STATS_PORT}/stats;csv' | awk -F, '$1 == "${name}" && $2 ~ /^instance/ && $18 ~ /^UP/ { up++ } END { print up + 0 }'`,
+  expect: `1 to ${slots} that Consul calls healthy: nomad job status, and dig @127.0.0.1 -p 8600 ${record} SRV`,
   judge: (answer) => Number(answer) > 0,
 })

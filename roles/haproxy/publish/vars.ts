@@ -16,6 +16,15 @@ const site = z.strictObject({
     .optional(),
   /** Requires a user name and password. */
   login: z.boolean().optional(),
+  /** Uses only the service's instances with this tag in Consul. */
+  tag: dnsLabel.optional(),
+  /** Speaks HTTP/2 without TLS to the service, as gRPC requires. */
+  http2: z.boolean().optional(),
+  /** How long the service may be silent, before or within a response. Default 60s. */
+  timeout: z
+    .string()
+    .regex(/^([1-9]\d{0,3}[sm]|[1-9]\d?h)$/, 'must be a duration such as 90s, 10m or 2h')
+    .optional(),
   /** The certificate's source: the authority, with an HTTP or DNS challenge, or `secrets.age`. */
   certificate: z.enum(['http', 'dns', 'own']).optional(),
 })
@@ -31,17 +40,33 @@ export type Site = Readonly<{
   page: Entry['page']
   redirectTo: string | undefined
   login: boolean
+  tag: string | undefined
+  http2: boolean
+  timeout: string | undefined
   certificate: 'http' | 'dns' | 'own'
   /** The site's key in the inventory. */
   key: string
 }>
 
+/** The site's name in haproxy.cfg. */
+export const idOf = ({ domain, path }: Site): string => `${domain}${path}`
+
 const siteOf = (
   key: string,
-  { service, page, redirectTo, login = false, certificate = 'http' }: Entry,
+  { service, page, redirectTo, login = false, tag, http2 = false, timeout, certificate = 'http' }: Entry,
 ): readonly Site[] => {
   const [domain = '', ...parts] = key.replace(/\/$/, '').split('/')
-  const own = { domain, path: parts.map((part) => `/${part}`).join(''), login, certificate, key, page }
+  const own = {
+    domain,
+    path: parts.map((part) => `/${part}`).join(''),
+    login,
+    tag,
+    http2,
+    timeout,
+    certificate,
+    key,
+    page,
+  }
   if (redirectTo === undefined) return [{ ...own, service, redirectTo }]
   const target = { ...own, domain: redirectTo, path: '', service, redirectTo: undefined }
   return [{ ...own, service: undefined, redirectTo }, ...(service === undefined ? [] : [target])]
@@ -76,6 +101,11 @@ const problemsOf = (publish: Publish): readonly Problem[] => {
         : page !== undefined && (service ?? redirectTo) !== undefined
           ? [{ key, message: 'page stands alone, without service or redirectTo' }]
           : [],
+    ),
+    ...Object.entries(publish).flatMap(([key, entry]) =>
+      (['tag', 'http2', 'timeout'] as const)
+        .filter((option) => entry.service === undefined && entry[option] !== undefined)
+        .map((option) => ({ key, message: `${option} applies only to a service: remove it` })),
     ),
     ...sites.flatMap(({ domain, path, redirectTo, certificate, key }, index): readonly Problem[] => {
       const before = sites.slice(0, index).filter((one) => one.domain === domain)
