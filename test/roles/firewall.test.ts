@@ -43,7 +43,7 @@ test('opens SSH and role ports to the private network, and all ports to cluster 
     /iifname "enp7s0" goto private\n[\s\S]*chain private \{\n +ip saddr \{ 10\.33\.0\.2, 10\.33\.0\.3 \} accept\n/,
   )
   t.regex(text, /tcp dport \{ 22 \} accept\n.*tcp dport \{ 4200, 5432 \} accept\n.*counter drop\n/)
-  t.notRegex(text, /eth0|4646|8501|th dport/)
+  t.notRegex(text, /iifname "eth0"|4646|8501|th dport/)
 })
 
 test('supports extra ports, trusted machines and a custom SSH port', (t) => {
@@ -62,7 +62,7 @@ test('only management addresses reach web UIs and APIs on public addresses', (t)
   t.true(text.includes(`ip saddr { 203.0.113.4 } tcp dport ${pages} accept`), text)
   t.true(text.includes(`ip6 saddr { 2001:db8::/32 } tcp dport ${pages} accept`))
   t.true(text.includes(`iifname "eth0" tcp dport ${pages} counter drop`))
-  t.notRegex(rules({}, { ...managed, management: undefined, firewall: 'external' }), /eth0/)
+  t.notRegex(rules({}, { ...managed, management: undefined, firewall: 'external' }), /iifname "eth0"/)
 })
 
 test('at Hetzner: opens SSH and exposed web UIs to management addresses, and public binds to all', (t) => {
@@ -109,7 +109,8 @@ test('status checks that unknown sources are refused, unless the inventory admit
     t.deepEqual(checks(vars), [])
 })
 
-// A private interface with others behind it, and a container whose port 80 is published as 8080, as Docker does it.
+// A private interface with others behind it, a container whose port 80 is published as 8080, as Docker does it, and a
+// VPN whose addresses are inside the private network.
 const NETWORK = `
 set -e
 ip link set lo up
@@ -121,8 +122,12 @@ ip address add 10.33.0.2/16 dev enp7s0
 ip address add 172.17.0.1/16 dev docker0
 for address in 10.33.0.3 10.33.0.9; do ip -n others address add $address/16 dev eth0; done
 ip -n container address add 172.17.0.2/16 dev eth0
-ip link set enp7s0 up; ip link set docker0 up
-for name in others container; do ip -n $name link set eth0 up; done
+ip netns add laptop
+ip link add vpn0 type veth peer name eth0 netns laptop
+ip address add 10.33.200.1/24 dev vpn0
+ip -n laptop address add 10.33.200.2/16 dev eth0
+ip link set enp7s0 up; ip link set docker0 up; ip link set vpn0 up
+for name in others container laptop; do ip -n $name link set eth0 up; done
 ip -n container route add default via 172.17.0.1
 echo 1 >/proc/sys/net/ipv4/ip_forward
 /usr/sbin/nft 'table ip nat { chain prerouting { type nat hook prerouting priority dstnat; tcp dport 8080 dnat to 172.17.0.2:80; }; }'`
@@ -156,6 +161,7 @@ test('for real: who reaches what, containers too', async (t) => {
   ] as const)
     await run(`${node(where, SERVER, ports)} >/dev/null 2>&1 &`)
   const reached = (from: string) => run(node('others', CLIENT, `10.33.0.2 ${from} 22 4200 8080 9999`))
+  const overVpn = (to: string) => run(node('laptop', CLIENT, `${to} 10.33.200.2 8080 9999`))
 
   t.is(await reached('10.33.0.9'), '22,4200,8080,9999')
   const [check] = firewall.health(input(firewall, own, facts.debian12, {}))
@@ -169,12 +175,16 @@ test('for real: who reaches what, containers too', async (t) => {
   t.is(await filters(), 'yes')
   t.is(await reached('10.33.0.3'), '22,4200,8080,9999')
   t.is(await run(node('', CLIENT, '10.33.0.9 10.33.0.2 7000')), '7000')
+  t.is(await overVpn('10.33.0.2'), '8080,9999')
+  t.is(await overVpn('10.33.200.1'), '8080,9999')
   t.is(await run(node('container', CLIENT, '10.33.0.2 172.17.0.2 9999')), '9999')
   await run(`/usr/sbin/nft -f - <<'END'\n${rules({ trusted: ['10.33.0.9'] })}END`)
   t.is(await reached('10.33.0.9'), '22,4200,8080,9999')
   // a rescaled machine calls its private interface otherwise
   await run(`/usr/sbin/nft -f - <<'END'\n${rules()}END
 ip link set enp7s0 down; ip link set enp7s0 name ens10; ip link set ens10 up`)
+  t.is(await overVpn('10.33.0.2'), '8080,9999')
+  t.is(await run(node('others', CLIENT, '10.33.200.1 10.33.0.9 22 9999')), '22', 'to another address of the host')
   t.is(await reached('10.33.0.9'), '22,4200')
   t.is(await reached('10.33.0.3'), '22,4200,8080,9999')
   t.is(await run(node('container', CLIENT, '10.33.0.2 172.17.0.2 9999')), '9999')
