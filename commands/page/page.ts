@@ -45,8 +45,9 @@ export const pageOfRun = (playbook: string, events: readonly TimedEvent[], at: n
   for (const event of events) follow(progress, event, 0)
   const start = events.find((event) => event.event === 'start')
   const hosts = start?.hosts ?? []
-  const roles = [...new Set(start?.roles)]
   const outcomes = outcomesOf(events)
+  const rolesOf = (host: string) => Object.keys(outcomes[host] ?? {})
+  const roles = [...new Set(start?.roles)].filter((role) => hosts.some((host) => rolesOf(host).includes(role)))
   const style = createStyle(false)
   const closing = closingLines(progress, { columns: 1000, verbose: false, style }).join(' ').trim()
   const warned = events.filter((event) => event.event === 'warning')
@@ -54,8 +55,8 @@ export const pageOfRun = (playbook: string, events: readonly TimedEvent[], at: n
   return page(
     { what: playbook, headline: headlineOf(progress), more: closing, at },
     progress.errors.length === 0 ? undefined : section('What failed', ...progress.errors.map(failure)),
-    machinesSection(events, hosts, roles),
-    start && section('Hosts and roles', matrix(gridOfRun({ hosts, roles }, outcomes))),
+    machinesSection(events, hosts, roles, rolesOf),
+    roles.length === 0 ? undefined : section('Hosts and roles', matrix(gridOfRun({ hosts, roles }, outcomes))),
     planSection(events, failedHosts(progress)),
     warned.length === 0 ? undefined : section('Warnings', ...warnings(warned)),
     spans.size === 0 ? undefined : section('Time', timeline(spans, progress.summary?.seconds ?? lengthOf(spans))),
@@ -81,6 +82,7 @@ const machinesSection = (
   events: readonly RunEvent[],
   hosts: readonly string[],
   roles: readonly string[],
+  rolesOf: (host: string) => readonly string[],
 ): Markup | undefined => {
   const clusters = events.filter((event) => event.event === 'cluster')
   if (clusters.length === 0) return undefined
@@ -88,7 +90,7 @@ const machinesSection = (
     name,
     leads: clusters.flatMap(({ cluster, leader }) => (leader === name ? [cluster] : [])),
     isServer: clusters.some(({ inside, outside }) => [...inside, ...outside].includes(name)),
-    has: roles.map((role) => ({ name: role })),
+    has: rolesOf(name).map((role) => ({ name: role })),
   }))
   return section('Machines', machines(all, roles))
 }

@@ -35,29 +35,42 @@ export const spansOf = (events: readonly TimedEvent[]): ReadonlyMap<string, read
   return new Map([...Map.groupBy(spans, ({ host }) => host)])
 }
 
-/** The number of changes planned and made for one role on one host. With `check`, none are made. */
-export type Outcome = Readonly<{ planned: number; made: number; failed: boolean; check: boolean }>
+/** The result of one role on one host. */
+export type Outcome = Readonly<{
+  made: number
+  /** Planned changes that remain, because the run was a check, was declined or stopped early. */
+  open: number
+  /** Whether a condition was unmet in the plan, and the run never saw it hold. */
+  waits: boolean
+  failed: boolean
+}>
 
-/** Indexed by host, then role. Omits roles with nothing to do. */
+/** Indexed by host, then role. Omits a role that is off or not on the host, unless it has work there. */
 export const outcomesOf = (
   events: readonly TimedEvent[],
 ): Readonly<Record<string, Readonly<Record<string, Outcome>>>> => {
+  const start = events.find((event) => event.event === 'start')
   const plan = events.findLast((event) => event.event === 'plan')
-  const applied = events.filter((event) => event.event === 'applied')
-  const check = events.some((event) => event.event === 'start' && event.check)
+  const applied = events.filter((event) => event.event === 'applied').filter(({ ok }) => ok)
   const errors = events.flatMap((event) => (event.event === 'error' ? [event.error] : []))
-  const outcome = (host: string, role: string, planned: readonly PlannedEvent[]): Outcome => ({
-    planned: planned.filter(({ kind }) => kind !== 'wait').length,
-    made: applied.filter((one) => one.host === host && one.role === role && one.kind === 'change' && one.ok).length,
-    failed: errors.some((error) => error.host === host && error.role === role),
-    check,
-  })
+  const isComplete = events.some((event) => event.event === 'summary' && event.exit === 0)
+  const outcome = (host: string, role: string, all: readonly PlannedEvent[]): Outcome => {
+    const done = applied.filter((one) => one.host === host && one.role === role)
+    const isLeft = (one: PlannedEvent) => one.role === role && !done.some(({ resource }) => resource === one.resource)
+    const left = isComplete ? [] : all.filter(isLeft)
+    return {
+      made: done.filter(({ kind }) => kind === 'change').length,
+      open: left.filter(({ kind }) => kind !== 'wait').length,
+      waits: left.some(({ kind }) => kind === 'wait'),
+      failed: errors.some((error) => error.host === host && error.role === role),
+    }
+  }
   return Object.fromEntries(
-    Object.entries(plan?.hosts ?? {}).map(([host, planned]) => [
-      host,
-      Object.fromEntries(
-        [...Map.groupBy(planned, ({ role }) => role)].map(([role, own]) => [role, outcome(host, role, own)]),
-      ),
-    ]),
+    Object.entries(plan?.hosts ?? {}).map(([host, planned]) => {
+      const busy = [...planned, ...errors.filter((error) => error.host === host)].flatMap(({ role }) => role ?? [])
+      // records of earlier releases lack the roles of each host
+      const roles = [...(plan?.roles?.[host] ?? start?.roles ?? []), ...busy]
+      return [host, Object.fromEntries(roles.map((role) => [role, outcome(host, role, planned)]))]
+    }),
   )
 }

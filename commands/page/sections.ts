@@ -27,10 +27,12 @@ const MARKS: Readonly<Record<Cell, Mark>> = {
 }
 
 const markOf = (outcome: Outcome | undefined): Mark => {
-  if (outcome?.failed) return { sign: '✖', look: 'bad', meaning: 'failed' }
-  if (outcome?.check && outcome.planned > 0) return { sign: `${outcome.planned}`, look: 'wary', meaning: 'to change' }
+  if (outcome === undefined) return MARKS.none
+  if (outcome.failed) return { sign: '✖', look: 'bad', meaning: 'failed' }
+  if (outcome.open > 0) return { sign: `${outcome.open}`, look: 'wary', meaning: 'to change' }
+  if (outcome.waits) return { sign: '…', look: 'wary', meaning: 'not ready' }
   // a planned change may have turned out to be unnecessary
-  return outcome === undefined || outcome.made === 0
+  return outcome.made === 0
     ? { sign: '✔', look: 'well', meaning: 'nothing to change' }
     : { sign: `${outcome.made}`, look: 'well', meaning: 'changed' }
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { amended } from '../declare/amended.ts'
-import type { HostWithFacts } from '../declare/host.ts'
+import type { Host, HostWithFacts } from '../declare/host.ts'
 import { type Play, playsOfHost, portsIn } from '../declare/play.ts'
 import { noProviders, type Providers } from '../declare/providers.ts'
 import { describe, identityOf, type Resource } from '../declare/resource.ts'
@@ -10,7 +10,14 @@ import type { Inventory } from '../inventory/read.ts'
 import { serverHealth } from './cluster/server-health.ts'
 import { misplaced } from './root-alone.ts'
 
-export type Entry = Readonly<{ play: number; role: string; identity: string; resource: Resource }>
+export type Entry = Readonly<{
+  play: number
+  role: string
+  identity: string
+  resource: Resource
+  /** Only roles that are off declare it, so it removes what they may have left behind. */
+  off?: true
+}>
 
 export const inputFor = (
   plays: readonly Play[],
@@ -44,13 +51,17 @@ export const compile = (
   const merged = new Map<string, Entry>()
   const parts = new Map<string, Entry>()
   const chosen = new Map<string, number>()
+  const wanted = new Set<string>()
   const conflicts: ConflictError[] = []
   const own = playsOfHost(plays, host, inventory)
   for (const [index, play] of plays.entries()) {
     if (!own.includes(play)) continue
     const input = inputFor(plays, play, host, inventory, selected.has(index), providers)
+    const isOffHere = isOff(play, [host], inventory)
     for (const resource of resourcesOf(play, input)) {
       const entry = { play: index, role: play.role.name, identity: identityOf(resource), resource }
+      // a cluster resource may serve another host, where the role is on
+      if (!isOffHere || (resource.one && !isOff(play, inventory.hosts, inventory))) wanted.add(entry.identity)
       const known = merged.get(entry.identity)
       const union = known === undefined ? resource : mergeResources(known.resource, resource)
       const whole = resource.type.partOf?.(resource.id)
@@ -65,9 +76,12 @@ export const compile = (
   if (conflicts.length > 0) throw joined(conflicts)
   return [...chosen].map(([identity, play]) => {
     const { resource } = merged.get(identity) as Entry
-    return { play, role: plays[play]?.role.name ?? '', identity, resource }
+    return { play, role: plays[play]?.role.name ?? '', identity, resource, ...(!wanted.has(identity) && { off: true }) }
   })
 }
+
+const isOff = ({ role }: Play, hosts: readonly Host[], { cluster }: Inventory): boolean =>
+  hosts.every((host) => role.isOff?.({ cluster, vars: ownVarsOf(role, host) }))
 
 // The cluster health check is a resource, so that it runs as part of the probe.
 const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readonly Resource[] => {

@@ -16,10 +16,15 @@ export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInp
     foreign.length === 0 ? [] : [[host, foreign.map((item) => foreignEvent(item, nameOf(item.play)))]],
   )
   const unchanged = Object.fromEntries([...plan].map(([host, own]) => [host, own.unchanged]))
+  const roles = Object.fromEntries(
+    hostRuns.flatMap(({ host, compiled }) =>
+      plan.has(host.name) ? [[host.name, [...new Set(compiled.flatMap(({ role, off }) => (off ? [] : role)))]]] : [],
+    ),
+  )
   // A gate belongs to the whole cluster. The plan lists it under the first host.
   entries[0]?.[1].push(...closedGates(hostRuns, input))
   const foreign = others.length === 0 ? {} : { foreign: Object.fromEntries(others) }
-  input.emit({ event: 'plan', hosts: Object.fromEntries(entries), unchanged, ...foreign })
+  input.emit({ event: 'plan', hosts: Object.fromEntries(entries), unchanged, roles, ...foreign })
 }
 
 const plannedEvent = (planned: Planned, play: string): PlannedEvent => ({

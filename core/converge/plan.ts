@@ -106,7 +106,7 @@ const takePlanned = (planned: Planned, progress: Progress): void => {
 /** An up-to-date resource may need changes after an earlier install. This alone restarts no service. */
 const takeRight = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
   const { type, want } = entry.resource
-  const changes = progress.installs ? (type.ifInstalled?.(want) ?? []) : []
+  const changes = progress.installs && !entry.off ? (type.ifInstalled?.(want) ?? []) : []
   if (changes.length > 0) progress.planned.push({ ...entry, kind: 'provisional', changes, have })
   else progress.unchanged++
   if (replaced) progress.unconfirmed.push(entry)
@@ -124,6 +124,8 @@ const planEntry = (
     // An untrusted directory is fixed only by a change to that directory.
     const fixed = have.directory === undefined ? earlier : changed.has(pathIdentity(have.directory))
     if (!fixed) throw cannotObserve(entry, have)
+    // A new program holds nothing of a role that is off. If an old one does, its play asks again.
+    if (entry.off) return undefined
     return notYet(entry, `cannot be observed yet: ${have.why}`, have)
   }
   const triggersRestart = (resource: Resource): boolean =>

@@ -102,6 +102,10 @@ export const runEvent = z.discriminatedUnion('event', [
   event('plan', 'The plan. It is emitted once all hosts were observed.', {
     hosts: z.record(z.string(), z.array(planned)).describe('the planned resources of each observed host, in order'),
     unchanged: z.record(z.string(), amount).describe('for each of them, how many resources have nothing to do'),
+    roles: z
+      .record(z.string(), names)
+      .exactOptional()
+      .describe('for each of them, the selected roles that are on there; absent in records of earlier releases'),
     foreign: z
       .record(z.string(), z.array(foreign))
       .exactOptional()

@@ -48,6 +48,7 @@ export default defineRole(
   },
   {
     preflight: unguarded,
+    isOff: ({ vars }) => !vars.enabled,
     health: (input) => (input.vars.enabled ? [...refusesStrangers(input), ...guardsPorts(input)] : []),
   },
 )

@@ -21,6 +21,7 @@ export default defineRole(
     return [netplan(publicInterface, { nameservers: all })]
   },
   {
+    isOff: ({ vars: { nameservers = [] } }) => nameservers.length === 0,
     preflight: ({ host: { facts }, vars: { nameservers = [] } }) =>
       nameservers.length === 0
         ? []

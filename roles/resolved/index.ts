@@ -58,6 +58,7 @@ export default defineRole(
   },
   {
     preflight: ({ host, vars }) => (host.facts.resolved || vars.resolver === 'external' ? [] : [notManaged]),
+    isOff: ({ vars }) => vars.resolver === 'external',
     builtOn: ['coredns'],
     health: resolvedHealth,
   },

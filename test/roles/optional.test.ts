@@ -4,7 +4,9 @@ import { join } from 'node:path'
 import test from 'ava'
 import { parse } from 'yaml'
 import { compile } from '../../core/converge/compile.ts'
+import { makePlan } from '../../core/converge/plan.ts'
 import { noProviders } from '../../core/declare/providers.ts'
+import { Unknown } from '../../core/declare/resource.ts'
 import { defineRole, leftovers, type Play, play, z } from '../../core/index.ts'
 import { parseInventory } from '../../core/inventory/read.ts'
 import { plays } from '../../playbooks/plays.mjs'
@@ -12,24 +14,44 @@ import ssh from '../../roles/ssh/index.ts'
 import { law, sandbox } from '../resources/law.ts'
 import { byId, declared, facts, hosts, names, releasesOf, secretsOf, textOf } from './fixtures.ts'
 
-/** The resources of a server `a` and a client `b`, for the whole site. */
-const siteWith = (vars: object, all: readonly Play[] = plays) => {
+/** The entries of a server `a` and a client `b`, for the whole site. */
+const compiled = (vars: object, all: readonly Play[] = plays, ofClient: object = {}) => {
   const roles = all.map(({ role }) => role)
   const text = JSON.stringify({
     vars: { crate: { nodes: 1 }, ...vars },
     groups: { servers: ['a'] },
-    hosts: { a: { address: 'a', privateIp: '10.33.0.2', slot: 0 }, b: { address: 'b', privateIp: '10.33.0.3' } },
+    hosts: {
+      a: { address: 'a', privateIp: '10.33.0.2', slot: 0 },
+      b: { address: 'b', privateIp: '10.33.0.3', vars: ofClient },
+    },
   })
   const inventory = parseInventory(text, 'i.yaml', { roles, roleNames: roles.map(({ name }) => name) })
-  const [a = [], b = []] = inventory.hosts.map((host) =>
+  return inventory.hosts.map((host) =>
     compile(all, new Set(all.keys()), { ...host, facts: facts.debian12 }, inventory, {
       ...noProviders,
       secrets: (role) => secretsOf(role.secrets),
       releases: () => releasesOf('1.15.4'),
-    }).map(({ resource }) => resource),
+    }),
   )
+}
+
+const siteWith = (vars: object, all: readonly Play[] = plays) => {
+  const [a = [], b = []] = compiled(vars, all).map((entries) => entries.map(({ resource }) => resource))
   return { a, b }
 }
+
+test('plans nothing for roles that are off while their programs are missing', (t) => {
+  const planned = (ofClient: object) => {
+    const [entries = []] = compiled({}, plays, ofClient)
+    const haves = new Map(entries.map(({ identity }) => [identity, new Unknown('not installed')]))
+    const roles = makePlan([{ host: 'a', entries, haves }], true)
+      .get('a')
+      ?.planned.map(({ role }) => role)
+    return ['ssh', 'people', 'updates', 'logs', 'monitoring', 'backup'].filter((role) => roles?.includes(role))
+  }
+  t.deepEqual(planned({}), [])
+  t.deepEqual(planned({ monitoring: { enabled: true } }), ['monitoring'], 'the server makes the token of its client')
+})
 
 for (const name of ['monitoring', 'logs', 'ssh', 'updates', 'people'])
   test(`leaves the vars to a project's own role called ${name}`, (t) => {

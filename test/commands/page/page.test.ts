@@ -30,9 +30,40 @@ test('escapes host output in the page', (t) => {
 
 test('counts planned and applied changes for each role of a host', (t) => {
   const { 'node-1': first, 'node-2': second } = outcomesOf(timed(recorded('failing')))
-  t.deepEqual(first?.docker, { planned: 4, made: 4, failed: false, check: false })
+  t.deepEqual(first?.docker, { made: 4, open: 0, waits: false, failed: false })
   t.true(second?.docker?.failed)
-  t.is(outcomesOf(timed(recorded('check')))['node-1']?.docker?.check, true)
+  t.like(outcomesOf(timed(recorded('check')))['node-1']?.docker, { made: 0, open: 4 })
+})
+
+test('ticks only a role that is on, and has nothing left to do', (t) => {
+  const [hosts, roles] = [
+    ['a', 'b'],
+    ['base', 'ssh', 'people', 'crate'],
+  ]
+  const planned = (role: string, kind: 'firm' | 'wait') => ({
+    play: role,
+    role,
+    resource: 'x',
+    at: '',
+    changes: [],
+    kind,
+  })
+  const events: readonly RunEvent[] = [
+    { event: 'start', version: 1, run: 'x', playbook: 'site', check: false, hosts, roles },
+    { event: 'cluster', cluster: 'consul', leader: 'a', inside: ['a'], outside: [] },
+    {
+      event: 'plan',
+      hosts: { a: [planned('crate', 'wait')], b: [planned('people', 'firm')] },
+      unchanged: {},
+      roles: { a: ['base', 'crate'], b: ['base'] },
+    },
+    { event: 'summary', hosts: {}, exit: 1, seconds: 1 },
+  ]
+  const page = pageOfRun('site', timed(events), 0)
+  const texts = (pattern: RegExp) => [...page.matchAll(pattern)].map(([, text]) => text)
+  t.deepEqual(texts(/<th scope="col" class="middle">(\w+)/g), ['base', 'people', 'crate'])
+  t.deepEqual(texts(/<span aria-hidden="true">(.*?)<\/span>/g), ['✔', '', '…', '✔', '1', ''])
+  t.deepEqual(texts(/<li class="">(\w+)/g), ['base', 'crate', 'base', 'people'])
 })
 
 test('places each change at the time when it was applied', (t) => {
