@@ -7,7 +7,7 @@ import { type Action, actionSchema, KINDS, type Kind, type Thing } from './thing
 import { requireToken } from './token.ts'
 
 /** Filters by name, or by a label selector such as `cluster=prod,role`. */
-export type Filter = Readonly<{ name?: string; label_selector?: string }>
+export type Filter = Readonly<{ name?: string; label_selector?: string; include_deprecated?: 'true' }>
 
 /** A Hetzner project. All methods throw `HetznerError`. */
 export type Hetzner = Readonly<{

@@ -28,14 +28,16 @@ type Have = Readonly<{
 
 type Rule = Thing<'firewalls'>['rules'][number]
 
-const toRule = ({ protocol, port, from, what }: CloudRule): Rule => ({
-  direction: 'in',
-  protocol,
-  port,
-  source_ips: [...new Set(from.map(networkOf))].sort(),
-  destination_ips: [],
-  description: what,
-})
+// Source: `rules` of `POST /firewalls`, and "Apply to Resources". Each network of a rule is one effective rule.
+const LIMITS = { rules: 50, networksOfRule: 100, networks: 500, firewallsOfServer: 5 }
+
+const toRules = ({ protocol, port, from, what }: CloudRule): readonly Rule[] => {
+  const networks = [...new Set(from.map(networkOf))].sort()
+  const parts = Map.groupBy(networks, (_, index) => Math.floor(index / LIMITS.networksOfRule))
+  return [...parts.values()].map((source_ips) => ({
+    ...{ direction: 'in', protocol, port, source_ips, destination_ips: [], description: what },
+  }))
+}
 
 /** Formats a rule for display and comparison. Sorts the networks, so that their order is ignored. */
 const lineOf = ({ direction, protocol, port, source_ips, destination_ips, description }: Rule): string => {
@@ -62,11 +64,32 @@ const unguarded = ({ hosts }: Want, { firewall, servers }: Have) =>
 const diff = (want: Want, have: Have): readonly Change[] => {
   const { firewall } = have
   refuseSelector(firewall)
-  const changes = [...ruleChange(linesOf(firewall?.rules ?? []), linesOf(want.rules.map(toRule)))]
+  const changes = [...ruleChange(linesOf(firewall?.rules ?? []), linesOf(want.rules.flatMap(toRules)))]
   const names = unguarded(want, have).map(({ host }) => host.name)
   if (names.length > 0) changes.push({ property: 'guards', from: '-', to: names.join(', ') })
+  refuseBeyondLimits(want, have)
   if (changes.length > 0) refuseLockOut(want, have)
   return changes
+}
+
+const refuseBeyondLimits = (want: Want, have: Have): void => {
+  const rules = want.rules.flatMap(toRules)
+  const networks = rules.flatMap(({ source_ips }) => source_ips).length
+  if (rules.length > LIMITS.rules || networks > LIMITS.networks)
+    throw new CaravanError(
+      `it needs ${rules.length} rules with ${networks} networks, and Hetzner allows ${LIMITS.rules} with ${LIMITS.networks}`,
+      { hint: 'merge the addresses of cluster.management into networks, or open fewer ports' },
+    )
+  const full = unguarded(want, have).find(
+    ({ server }) => server.public_net.firewalls.length >= LIMITS.firewallsOfServer,
+  )
+  if (full !== undefined)
+    throw new CaravanError(
+      `${full.host.name} has ${LIMITS.firewallsOfServer} other firewalls, which is Hetzner's limit`,
+      {
+        hint: 'take one off the server: hcloud firewall remove-from-resource',
+      },
+    )
 }
 
 /** Rejects a firewall with a label selector, because it may protect foreign servers. */
@@ -142,7 +165,7 @@ const guard = async (
   have: Have,
   sets: boolean,
 ): Promise<() => Promise<void>> => {
-  const rules = want.rules.map(toRule)
+  const rules = want.rules.flatMap(toRules)
   const { firewall } = have
   const targets = unguarded(want, have).map(({ server }) => ({ type: 'server', server: { id: server.id } }))
   const labels = { [CLUSTER_LABEL]: want.cluster }

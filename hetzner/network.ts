@@ -1,3 +1,4 @@
+import { isNetwork, isWithin } from '../core/declare/networks.ts'
 import { apiType, declare, type Resource } from '../core/declare/resource.ts'
 import { CaravanError } from '../core/errors.ts'
 import { didYouMean } from '../core/text/nearest.ts'
@@ -12,15 +13,36 @@ type Want = Readonly<{
 }>
 type Have = Readonly<{ zone: string; network: Thing<'networks'> | undefined }>
 
+/** Source: `ip_range` of `POST /networks`; RFC 1918 */
+const refuseRange = (range: string): void => {
+  const [address = '', length] = range.split('/')
+  const fits = (outer: string) => isWithin(address, [outer]) && Number(length) >= Number(outer.split('/')[1])
+  const ranges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16']
+  if (isNetwork(range) && Number(length) <= 24 && ranges.some(fits)) return
+  throw new CaravanError(`Hetzner does not support the range ${range}`, {
+    hint: `set cluster.network to a /24 or larger network within ${ranges.join(', ')}, such as 10.33.0.0/16`,
+  })
+}
+
 const type = apiType<Want, Have>({
   name: 'network',
-  diff: ({ range }, { network, zone }) => {
-    if (network === undefined) return [{ property: 'range', from: '(absent)', to: range }]
+  diff: ({ range, location }, { network, zone }) => {
+    if (network === undefined) {
+      refuseRange(range)
+      return [{ property: 'range', from: '(absent)', to: range }]
+    }
     if (network.ip_range !== range)
       throw new CaravanError(`it has the range ${network.ip_range}, and cluster.network says ${range}`, {
         hint: 'correct cluster.network, or name another network: hetzner.network',
       })
-    const isThere = network.subnets.some(({ network_zone }) => network_zone === zone)
+    // Source: docs.hetzner.com/cloud/networks/faq, "Can Networks span multiple locations?"
+    const other = network.subnets.find(({ network_zone }) => network_zone !== zone)
+    if (other !== undefined)
+      throw new CaravanError(`its subnets are in ${other.network_zone}, and ${location} is in ${zone}`, {
+        hint: `set hetzner.location to a location in ${other.network_zone}, or name another network: hetzner.network`,
+      })
+    // a subnet of a vSwitch has addresses only for dedicated servers
+    const isThere = network.subnets.some(({ type }) => type !== 'vswitch')
     return isThere ? [] : [{ property: 'subnet', from: '(absent)', to: zone }]
   },
   api: {

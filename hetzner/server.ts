@@ -4,24 +4,25 @@ import { CaravanError, WaitError } from '../core/errors.ts'
 import { poll } from '../core/local/poll.ts'
 import type { Secret } from '../core/secrets/secret.ts'
 import { type Hetzner, ownProject } from './client.ts'
+import { type Order, refuseJoins, refuseOrders, refuseResizes } from './refusals.ts'
 import { serverNamed } from './server-named.ts'
 import { CLUSTER_LABEL, type Thing } from './things.ts'
 
-type Want = Readonly<{
-  type: string
-  image: string
-  location: string
-  network: string
-  placementGroup: string | undefined
-  cluster: string
-  /** Public SSH keys that may log in as root. */
-  keys: readonly string[]
-  /** Called only when the server is created. */
-  userData: () => Promise<Secret>
-  /** Turns the server off for `work`, which turns it on again. Undefined if it must stay on. */
-  resize: ((work: () => Promise<void>) => Promise<void>) | undefined
-}>
+type Want = Order &
+  Readonly<{
+    network: string
+    cluster: string
+    /** Public SSH keys that may log in as root. */
+    keys: readonly string[]
+    /** Called only when the server is created. */
+    userData: () => Promise<Secret>
+    /** Turns the server off for `work`, which turns it on again. Undefined if it must stay on. */
+    resize: ((work: () => Promise<void>) => Promise<void>) | undefined
+  }>
 type Have = Readonly<{ server: Thing<'servers'> | undefined; network: number | undefined }>
+
+const isAttached = ({ private_net }: Thing<'servers'>, network: number | undefined): boolean =>
+  private_net.some((one) => one.network === network)
 
 const diff = (want: Want, { server, network }: Have): readonly Change[] => {
   const { type, image, location, cluster } = want
@@ -32,10 +33,9 @@ const diff = (want: Want, { server, network }: Have): readonly Change[] => {
     throw new CaravanError(`it belongs to the cluster ${owner}`, {
       hint: `choose another name; or take its label ${CLUSTER_LABEL} away, if that is not true`,
     })
-  const isAttached = server.private_net.some((one) => one.network === network)
   return [
     owner === undefined ? { property: `label ${CLUSTER_LABEL}`, from: '-', to: cluster } : [],
-    isAttached ? [] : { property: 'network', from: '-', to: want.network },
+    isAttached(server, network) ? [] : { property: 'network', from: '-', to: want.network },
     want.resize && server.server_type.name !== type
       ? { property: 'type', from: server.server_type.name, to: type }
       : [],
@@ -59,19 +59,18 @@ const type = apiType<Want, Have>({
       const project = ownProject(fetch)
       const [servers, networks] = await Promise.all([project.list('servers'), project.list('networks')])
       const found = all.map(({ id, want }) => ({
+        want,
         server: servers.find(({ name }) => name === id),
         network: networks.find(({ name }) => name === want.network)?.id,
       }))
-      const ordered = all.filter(({ want }, index) => {
-        const server = found[index]?.server
-        return server === undefined || (want.resize && server.server_type.name !== want.type)
-      })
-      if (ordered.length > 0)
-        await refuseNotOffered(
-          project,
-          ordered.map(({ want }) => want),
-        )
-      return found
+      const existing = found.flatMap(({ server, ...more }) => (server ? [{ server, ...more }] : []))
+      const orders = found.flatMap(({ server, want }) => (server ? [] : [want]))
+      const resized = existing.filter(({ server, want }) => want.resize && server.server_type.name !== want.type)
+      const joining = existing.filter((one) => !isAttached(one.server, one.network))
+      await refuseOrders(project, orders)
+      await refuseResizes(project, resized)
+      await refuseJoins(project, joining, networks)
+      return found.map(({ server, network }) => ({ server, network }))
     },
     change: async ({ id, want, have, changes }, fetch) => {
       const project = ownProject(fetch)
@@ -99,36 +98,6 @@ export const hetznerServer = (name: string, want: Want): Resource<Want> => decla
 const networkNamed = async (project: Hetzner, name: string): Promise<number | undefined> =>
   (await project.list('networks', { name }))[0]?.id
 
-/** @throws CaravanError that lists the alternatives, which Hetzner's own error omits. */
-const refuseNotOffered = async (project: Hetzner, wanted: readonly Want[]): Promise<void> => {
-  const types = await project.list('server_types')
-  const isIn = ({ locations }: Thing<'server_types'>, place: string) =>
-    locations.some(
-      ({ name, deprecation }) =>
-        name === place && !(deprecation && Date.parse(deprecation.unavailable_after) < Date.now()),
-    )
-  const isLeft = (type: Thing<'server_types'>, place: string) =>
-    isIn(type, place) && type.locations.some(({ name, available }) => name === place && available !== false)
-  for (const { type: name, location } of wanted) {
-    const found = types.find((one) => one.name === name)
-    const there = types.filter((one) => isLeft(one, location)).map((one) => `${one.name} (${one.memory} GB)`)
-    const places = found?.locations.map((one) => one.name).join(', ')
-    if (found !== undefined && isIn(found, location)) {
-      if (isLeft(found, location)) continue
-      const others = found.locations.map((one) => one.name).filter((place) => isLeft(found, place))
-      throw new CaravanError(`${name} is sold out in ${location}`, {
-        hint: `${others.length > 0 ? `${name} is left in ${others.join(', ')}; ` : ''}in ${location} there are ${there.join(', ') || 'no others'}; or try again later`,
-      })
-    }
-    throw new CaravanError(
-      found === undefined
-        ? `Hetzner has no server type "${name}"`
-        : `Hetzner has no ${name} in ${location}, but in ${places}`,
-      { hint: `in ${location} there are ${there.join(', ')}` },
-    )
-  }
-}
-
 const create = async (project: Hetzner, name: string, want: Want): Promise<void> => {
   const { type: server_type, image, location, placementGroup: group, cluster } = want
   const [placed] = group === undefined ? [] : await project.list('placement_groups', { name: group })
@@ -146,16 +115,17 @@ const create = async (project: Hetzner, name: string, want: Want): Promise<void>
  * Source: "SSH key IDs (`integer`) or names (`string`)", in `POST /servers`, whose schema allows only strings
  */
 const keysOf = async (project: Hetzner, keys: readonly string[]): Promise<readonly string[]> => {
-  const known = await project.list('ssh_keys')
+  const known = [...(await project.list('ssh_keys'))]
   const contentOf = (key: string) => key.trim().split(/\s+/)[1] ?? ''
-  const names: string[] = []
+  const names = new Set<string>()
   for (const public_key of keys) {
     const content = contentOf(public_key)
     const same = known.find((one) => contentOf(one.public_key) === content)
     const name = `caravan-${createHash('sha256').update(content).digest('hex').slice(0, 12)}`
-    names.push((same ?? (await project.create('ssh_keys', { name, public_key })).thing).name)
+    if (same === undefined) known.push((await project.create('ssh_keys', { name, public_key })).thing)
+    names.add(same?.name ?? name)
   }
-  return names
+  return [...names]
 }
 
 /** Shutdown timeout in seconds. */
@@ -169,6 +139,6 @@ const changeType = async (project: Hetzner, { id, name }: Thing<'servers'>, serv
   if (!isOff) throw new WaitError(`${name} did not shut down within ${SHUTDOWN} s`, { hint: 'run again' })
   // a larger disk would prevent a later downgrade
   const changed = project.act('servers', id, 'change_type', { server_type, upgrade_disk: false })
-  // power on even if the change fails
+  // Hetzner starts the server after a change, but not after one that failed
   await changed.finally(() => project.act('servers', id, 'poweron'))
 }

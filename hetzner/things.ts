@@ -44,6 +44,8 @@ export const KINDS = {
       /** GB. */
       disk: z.number(),
     }),
+    /** GB. It is smaller than the disk of the type after a resize. */
+    primary_disk_size: z.number(),
     location,
     image: z.object({ name: z.string().nullable() }).nullish(),
     volumes: z.array(id).default([]),

@@ -8,14 +8,23 @@ type Want = Readonly<{
   /** GB. */
   size: number
   server: string
+  /** The location of the server, if it does not exist yet. */
+  location: string
   cluster: string
 }>
-type Have = Readonly<{ volume: Thing<'volumes'> | undefined; holder: string | undefined }>
+type Have = Readonly<{ volume: Thing<'volumes'> | undefined; holder: string | undefined; location: string }>
+
+/** Source: `POST /volumes` */
+const LONGEST_NAME = 64
 
 const type = apiType<Want, Have>({
   name: 'volume',
-  diff: ({ size, server }, { volume, holder }) => {
+  diff: ({ size, server }, { volume, holder, location }) => {
     if (volume === undefined) return [{ property: 'size', from: '(absent)', to: `${size} GB` }]
+    if (volume.location.name !== location)
+      throw new CaravanError(`it is in ${volume.location.name}, and ${server} is in ${location}`, {
+        hint: 'set hetzner.location to the location of the volume, or rename the volume: hcloud volume update',
+      })
     if (holder === undefined) return [{ property: 'server', from: '-', to: server }]
     if (holder === server) return []
     throw new CaravanError(`it is attached to ${holder}, and should be to ${server}`, {
@@ -31,9 +40,14 @@ const type = apiType<Want, Have>({
     observe: async (all, fetch) => {
       const project = ownProject(fetch)
       const [volumes, servers] = await Promise.all([project.list('volumes'), project.list('servers')])
-      return all.map(({ id }) => {
+      return all.map(({ id, want }) => {
+        if (id.length > LONGEST_NAME)
+          throw new CaravanError(`the volume name ${id} is longer than ${LONGEST_NAME} characters`, {
+            hint: 'give the host a shorter name',
+          })
+        const location = servers.find(({ name }) => name === want.server)?.location.name ?? want.location
         const volume = volumes.find(({ name }) => name === id)
-        return { volume, holder: servers.find((server) => server.id === volume?.server)?.name }
+        return { volume, location, holder: servers.find((server) => server.id === volume?.server)?.name }
       })
     },
     change: async ({ id, want: { size, server, cluster }, have }, fetch) => {

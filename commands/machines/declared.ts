@@ -49,7 +49,7 @@ export const declaredAtHetzner = (file: MachinesFile, wanted: Wanted): readonly 
     ...(added.some(({ machine }) => machine.isServer) ? [placementGroup(group, { cluster })] : []),
     ...own.map(({ id, machine }) =>
       hetznerServer(id, {
-        ...{ type: machine.type, image, location, network, cluster, keys: wanted.admins },
+        ...{ type: machine.type, image, location, network, range, cluster, keys: wanted.admins },
         placementGroup: machine.isServer ? group : undefined,
         userData: () => newUserData(inventory.file, machine, wanted.admins),
         resize: wanted.resize.includes(machine.name) ? (work) => wanted.whileOff(machine.name, work) : undefined,
@@ -57,7 +57,7 @@ export const declaredAtHetzner = (file: MachinesFile, wanted: Wanted): readonly 
     ),
     ...own.map(({ id }) => serverRuns(id)),
     ...(volume === undefined ? [] : added).map(({ id }) =>
-      hetznerVolume(`${id}-data`, { size: volume ?? 0, server: id, cluster }),
+      hetznerVolume(`${id}-data`, { size: volume ?? 0, server: id, location, cluster }),
     ),
     ...wanted.remove.map(deletedServer),
   ]

@@ -11,11 +11,10 @@ import {
   type Thing,
   thingOf,
 } from './project.ts'
-import { fits } from './selector.ts'
+import { named, QUERY, REQUESTS, read } from './requests.ts'
+import { selecting } from './selector.ts'
 
-// biome-ignore lint/suspicious/noExplicitAny: an unvalidated request body
-type Body = any
-export type Asked = Readonly<{ method: string; path: string; query: URLSearchParams; token: string; body: Body }>
+export type Asked = Readonly<{ method: string; path: string; query: URLSearchParams; token: string; body: unknown }>
 export type Answer = Readonly<{ status: number; body?: unknown; headers: Readonly<Record<string, string>> }>
 
 const catalogueOf = ({ options }: Project): Readonly<Record<string, readonly object[]>> => ({
@@ -64,9 +63,11 @@ const refuseToken = ({ options }: Project, { token, method }: Asked): void => {
 }
 
 const route = (project: Project, asked: Asked): Omit<Answer, 'headers'> => {
-  const [, kind = '', id, action, command = ''] = asked.path.split('/')
-  const { method, query } = asked
-  if (kind === 'actions') return { status: 200, body: actionsOf(project, id, query) }
+  const { method, path, query } = asked
+  const [, kind = '', id, command] = /^\/(\w+)(?:\/(\d+)(?:\/actions\/(\w+))?)?$/.exec(path) ?? []
+  const allowed = command !== undefined ? ['POST'] : id !== undefined ? ['GET', 'PUT', 'DELETE'] : ['GET', 'POST']
+  if (!allowed.includes(method)) throw new Refusal(405, 'method_not_allowed', 'method not allowed')
+  if (kind === 'actions' && method === 'GET') return { status: 200, body: actionsOf(project, id, query) }
   const collection = Object.hasOwn(COLLECTIONS, kind) ? COLLECTIONS[kind] : undefined
   const all = collection === undefined ? catalogueOf(project)[kind] : viewsOf(project, kind, collection)
   if (all === undefined) throw new Refusal(404, 'not_found', 'not found')
@@ -79,7 +80,7 @@ const route = (project: Project, asked: Asked): Omit<Answer, 'headers'> => {
   if (collection === undefined) throw new Refusal(405, 'method_not_allowed', 'method not allowed')
   if (id === undefined) return create(project, kind, collection, asked.body)
   const thing = thingOf(project, kind, Number(id))
-  if (action === undefined) return change(project, kind, collection, thing, asked)
+  if (command === undefined) return change(project, kind, collection, thing, asked)
   refuseLocked(project, singular(kind), thing)
   const done = collection.commands?.[command]?.(project, thing, asked.body)
   if (done === undefined) throw new Refusal(404, 'not_found', 'not found')
@@ -91,6 +92,7 @@ const viewsOf = (project: Project, kind: string, { view }: Collection): readonly
 
 const actionsOf = ({ actions }: Project, id: string | undefined, query: URLSearchParams): object => {
   const ids = query.getAll('id').map(Number)
+  if (id === undefined && ids.length === 0) throw invalid('id', 'is required')
   if (id === undefined) return { actions: actions.filter((one) => ids.includes(one.id)) }
   const action = actions.find((one) => one.id === Number(id))
   if (action === undefined) throw new Refusal(404, 'not_found', `action with ID '${id}' not found`)
@@ -98,15 +100,13 @@ const actionsOf = ({ actions }: Project, id: string | undefined, query: URLSearc
 }
 
 const pageOf = (kind: string, all: readonly Thing[], query: URLSearchParams): object => {
-  const [name, selector, architecture] = ['name', 'label_selector', 'architecture'].map((key) => query.get(key))
+  const { name, label_selector, architecture, ...paging } = read(QUERY, Object.fromEntries(query))
+  const fits = label_selector ? selecting(label_selector) : () => true
   const found = all.filter(
-    (one) =>
-      (!name || one.name === name) &&
-      (!selector || fits(selector, one.labels)) &&
-      (!architecture || one.architecture === architecture),
+    (one) => (!name || one.name === name) && fits(one.labels) && (!architecture || one.architecture === architecture),
   )
-  const page = Number(query.get('page') ?? 1)
-  const per_page = Math.min(50, Number(query.get('per_page') ?? 25))
+  const page = Number(paging.page ?? 1)
+  const per_page = Math.min(50, Number(paging.per_page ?? 25))
   const last_page = Math.max(1, Math.ceil(found.length / per_page))
   const pagination = {
     ...{ page, per_page, last_page, total_entries: found.length, previous_page: page > 1 ? page - 1 : null },
@@ -115,17 +115,21 @@ const pageOf = (kind: string, all: readonly Thing[], query: URLSearchParams): ob
   return { [kind]: found.slice((page - 1) * per_page, page * per_page), meta: { pagination } }
 }
 
-const create = (project: Project, kind: string, { make, view }: Collection, body: Body): Omit<Answer, 'headers'> => {
-  const things = project.things[kind] ?? []
-  if (typeof body?.name !== 'string' || body.name === '') throw invalid('name', 'missing name')
-  if (things.some(({ name }) => name === body.name))
+const refuseTaken = ({ things }: Project, kind: string, name: string): void => {
+  if (things[kind]?.some((one) => one.name === name))
     throw new Refusal(409, 'uniqueness_error', `${singular(kind)} name is already used`, { fields: [{ name: 'name' }] })
+}
+
+const create = (project: Project, kind: string, { make, view }: Collection, body: unknown): Omit<Answer, 'headers'> => {
+  const things = project.things[kind] ?? []
+  const given = read(named, body)
+  refuseTaken(project, kind, given.name)
   const limit = project.options.limits?.[kind]
   if (limit !== undefined && things.length >= limit)
     throw new Refusal(403, 'resource_limit_exceeded', `${singular(kind)} limit exceeded`, {
       limits: [{ name: `${singular(kind)}_limit` }],
     })
-  const thing = newThing(project, body)
+  const thing = newThing(project, given)
   const more = make(project, thing, body)
   things.push(thing)
   return { status: 201, body: { [singular(kind)]: view?.(project, thing) ?? thing, ...more } }
@@ -140,7 +144,11 @@ const change = (
 ): Omit<Answer, 'headers'> => {
   refuseLocked(project, singular(kind), thing)
   if (method === 'PUT') {
-    const { name = thing.name, labels = thing.labels } = body
+    const { name = thing.name, labels = thing.labels } = read(
+      kind === 'servers' ? REQUESTS.update_server : REQUESTS.update,
+      body,
+    )
+    if (name !== thing.name) refuseTaken(project, kind, name)
     Object.assign(thing, { name, labels })
     return { status: 200, body: { [singular(kind)]: view?.(project, thing) ?? thing } }
   }

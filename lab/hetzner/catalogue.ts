@@ -1,5 +1,9 @@
 /** The part of Hetzner's catalogue that the lab needs. Source: GET /locations, /server_types and /images of 2026 */
 
+/** Source: "ID or name". hcloud-go sends the ID of a location as a string. */
+export const isNamed = (key: number | string | undefined) => (one: Readonly<{ id: number; name: string }>) =>
+  one.name === key || String(one.id) === String(key)
+
 const place = (id: number, name: string, city: string, country: string, network_zone: string) => ({
   ...{ id, name, city, country, network_zone, description: `${city} DC Park 1`, latitude: 0, longitude: 0 },
 })
@@ -11,7 +15,13 @@ export const LOCATIONS = [
   place(4, 'ash', 'Ashburn, VA', 'US', 'us-east'),
 ]
 
-const type = (id: number, name: string, architecture: 'x86' | 'arm', size: readonly number[], places: string[]) => ({
+const type = (
+  id: number,
+  name: string,
+  architecture: 'x86' | 'arm',
+  size: readonly [number, number, number],
+  places: string[],
+) => ({
   ...{ id, name, architecture, cores: size[0], memory: size[1], disk: size[2], description: name.toUpperCase() },
   ...{ cpu_type: name.startsWith('ccx') ? 'dedicated' : 'shared', storage_type: 'local', prices: [] },
   ...{ category: 'Cost-Optimized', deprecated: false, deprecation: null },

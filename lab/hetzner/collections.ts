@@ -1,33 +1,29 @@
 /** The object kinds of a project, and their operations. */
-import { LOCATIONS } from './catalogue.ts'
-import { applyTo, firewallView, removeFrom, rulesOf, serversOf } from './firewalls.ts'
-import { type Action, begin, invalid, type Project, Refusal, type Thing, thingOf } from './project.ts'
+import { isNamed, LOCATIONS } from './catalogue.ts'
+import { applyTo, firewallView, removeFrom, rulesOf } from './firewalls.ts'
+import { addSubnet, createNetwork } from './networks.ts'
+import { type Action, begin, invalid, type Project, Refusal, type Thing } from './project.ts'
+import { fingerprintOf, REQUESTS, read } from './requests.ts'
 import {
   attachToNetwork,
   attachVolume,
   changeType,
   createServer,
   groupView,
+  idleServer,
   power,
   removeServer,
   serverView,
 } from './servers.ts'
 
-// biome-ignore lint/suspicious/noExplicitAny: an unvalidated request body
-type Body = any
 export type Collection = Readonly<{
   /** Completes a new object, and returns extra response fields. */
-  make: (project: Project, thing: Thing, body: Body) => object
+  make: (project: Project, thing: Thing, body: unknown) => object
   view?: (project: Project, thing: Thing) => object
-  commands?: Readonly<Record<string, (project: Project, thing: Thing, body: Body) => Action | readonly Action[]>>
+  commands?: Readonly<Record<string, (project: Project, thing: Thing, body: unknown) => Action | readonly Action[]>>
   /** @throws Refusal if it cannot be deleted. */
   remove?: (project: Project, thing: Thing) => Action | undefined
 }>
-
-const subnetOf = (subnet: Body, range: string) => {
-  const prefix = range.split('.').slice(0, 2).join('.')
-  return { ip_range: `${prefix}.0.0/24`, vswitch_id: null, ...subnet, gateway: `${prefix}.0.1` }
-}
 
 /** Indexed by URL path. */
 export const COLLECTIONS: Readonly<Record<string, Collection>> = {
@@ -36,8 +32,7 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     view: serverView,
     remove: removeServer,
     commands: {
-      attach_to_network: (project, server, { network, ip }) =>
-        attachToNetwork(project, server, thingOf(project, 'networks', network), undefined, [], ip),
+      attach_to_network: attachToNetwork,
       change_type: changeType,
       poweroff: (project, server) => power(project, server, 'stop_server', 'off'),
       shutdown: (project, server) => power(project, server, 'shutdown_server', 'off'),
@@ -45,50 +40,43 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     },
   },
   networks: {
-    make: (_, network, { ip_range, subnets = [], routes = [] }) => {
-      if (!/^(10|172|192)\.[\d.]+\/\d+$/.test(ip_range)) throw invalid('ip_range', 'must be a private range')
-      Object.assign(network, { ip_range, routes, subnets: subnets.map((one: Body) => subnetOf(one, ip_range)) })
-      return {}
-    },
+    make: createNetwork,
     view: ({ things }, network) => ({
       ...{ ...network, load_balancers: [], expose_routes_to_vswitch: false, protection: { delete: false } },
       servers: (things.servers ?? [])
-        .filter(({ private_net }) => private_net.some((one: Body) => one.network === network.id))
+        .filter(({ private_net }) => private_net.some((one: Thing) => one.network === network.id))
         .map(({ id }) => id),
     }),
-    commands: {
-      add_subnet: (project, network, body) =>
-        begin(project, 'add_subnet', [{ id: network.id, type: 'network' }], () => {
-          network.subnets.push(subnetOf(body, network.ip_range))
-        }),
-    },
+    commands: { add_subnet: addSubnet },
   },
   firewalls: {
-    make: (project, firewall, { rules, apply_to }) => {
+    make: (project, firewall, body) => {
+      const { rules, apply_to } = read(REQUESTS.firewall, body)
       Object.assign(firewall, { rules: rulesOf(rules), applied_to: [] })
       return { actions: applyTo(project, firewall, apply_to) }
     },
     view: firewallView,
     commands: {
-      set_rules: (project, firewall, { rules }) => {
-        const wanted = rulesOf(rules)
+      set_rules: (project, firewall, body) => {
+        const rules = rulesOf(read(REQUESTS.set_rules, body).rules)
         const resources = [{ id: firewall.id, type: 'firewall' }]
-        return [begin(project, 'set_firewall_rules', resources, () => void Object.assign(firewall, { rules: wanted }))]
+        return [begin(project, 'set_firewall_rules', resources, () => void Object.assign(firewall, { rules }))]
       },
-      apply_to_resources: (project, firewall, { apply_to }) => applyTo(project, firewall, apply_to),
-      remove_from_resources: (project, firewall, { remove_from }) => removeFrom(project, firewall, remove_from),
+      apply_to_resources: (project, firewall, body) =>
+        applyTo(project, firewall, read(REQUESTS.apply_to_resources, body).apply_to),
+      remove_from_resources: (project, firewall, body) =>
+        removeFrom(project, firewall, read(REQUESTS.remove_from_resources, body).remove_from),
     },
-    remove: (project, firewall) => {
-      if (firewall.applied_to.length > 0 || serversOf(project, firewall).length > 0)
-        throw new Refusal(422, 'resource_in_use', 'firewall is still in use')
+    remove: (_, firewall) => {
+      if (firewall.applied_to.length > 0) throw new Refusal(422, 'resource_in_use', 'firewall is still in use')
       return undefined
     },
   },
   volumes: {
-    make: (project, volume, { size, location, server, format = null }) => {
-      if (!Number.isInteger(size) || size < 10 || size > 10_240) throw invalid('size', 'must be 10 to 10240')
-      const on = server === undefined ? undefined : thingOf(project, 'servers', server)
-      const place = on?.location ?? LOCATIONS.find(({ name, id }) => name === location || id === Number(location))
+    make: (project, volume, body) => {
+      const { size, location, server, format = null } = read(REQUESTS.volume, body)
+      const on = server === undefined ? undefined : idleServer(project, server)
+      const place = on?.location ?? LOCATIONS.find(isNamed(location))
       if (place === undefined) throw invalid('location', 'missing location')
       Object.assign(volume, { size, format, location: place, server: null, status: 'available' })
       volume.linux_device = `/dev/disk/by-id/scsi-0HC_Volume_${volume.id}`
@@ -97,7 +85,8 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     },
     view: (_, volume) => ({ ...volume, protection: { delete: false } }),
     commands: {
-      attach: (project, volume, { server }) => attachVolume(project, volume, thingOf(project, 'servers', server)),
+      attach: (project, volume, body) =>
+        attachVolume(project, volume, idleServer(project, read(REQUESTS.attach, body).server)),
       detach: (project, volume) =>
         begin(project, 'detach_volume', [{ id: volume.id, type: 'volume' }], () => {
           volume.server = null
@@ -108,14 +97,20 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
       return undefined
     },
   },
-  placement_groups: { make: (_, group, { type }) => Object.assign(group, { type }) && {}, view: groupView },
+  placement_groups: {
+    make: (_, group, body) => {
+      group.type = read(REQUESTS.placement_group, body).type
+      return {}
+    },
+    view: groupView,
+  },
   ssh_keys: {
-    make: ({ things }, key, { public_key }) => {
-      const [type, content] = String(public_key).trim().split(/\s+/)
-      if (!type?.startsWith('ssh-') || !content) throw invalid('public_key', 'is not a valid SSH key')
-      if (things.ssh_keys?.some((one) => one.public_key.split(/\s+/)[1] === content))
+    make: ({ things }, key, body) => {
+      const { public_key } = read(REQUESTS.ssh_key, body)
+      const fingerprint = fingerprintOf(public_key)
+      if (things.ssh_keys?.some((one) => one.fingerprint === fingerprint))
         throw new Refusal(409, 'uniqueness_error', 'SSH key with the same fingerprint already exists')
-      Object.assign(key, { public_key, fingerprint: 'from:the:lab' })
+      Object.assign(key, { public_key, fingerprint })
       return {}
     },
   },

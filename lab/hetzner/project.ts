@@ -78,7 +78,7 @@ export const invalid = (name: string, message: string): Refusal =>
 
 const now = (): string => new Date().toISOString()
 
-export const newThing = ({ next }: Project, { name, labels = {} }: Pick<Thing, 'name' | 'labels'>): Thing => ({
+export const newThing = ({ next }: Project, { name, labels }: Pick<Thing, 'name' | 'labels'>): Thing => ({
   ...{ id: next(), name, labels, created: now() },
 })
 
@@ -123,15 +123,9 @@ export const refuseLocked = ({ actions }: Project, type: string, { id, name }: T
   throw new Refusal(423, 'locked', `${type} ${name} is locked`)
 }
 
-/**
- * Finds an object by its ID, which must be an integer. Only an SSH key can be given as a string, which is its name.
- * Source: "SSH key IDs (`integer`) or names (`string`)", in `POST /servers`
- * @throws Refusal
- */
-export const thingOf = ({ things }: Project, kind: string, key: unknown): Thing => {
-  const isName = kind === 'ssh_keys' && typeof key === 'string'
-  if (!isName && !Number.isInteger(key)) throw invalid(kind, `${JSON.stringify(key)} is not an ID`)
-  const found = things[kind]?.find(({ id, name }) => key === (isName ? name : id))
+/** Finds an object by its ID, or by its name if the key is a string. @throws Refusal */
+export const thingOf = ({ things }: Project, kind: string, key: number | string): Thing => {
+  const found = things[kind]?.find(({ id, name }) => key === (typeof key === 'string' ? name : id))
   if (found !== undefined) return found
   throw new Refusal(404, 'not_found', `${kind.slice(0, -1).replaceAll('_', ' ')} with ID '${key}' not found`)
 }

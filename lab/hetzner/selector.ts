@@ -1,14 +1,23 @@
-/** Whether labels match a selector such as `cluster=prod,!old`. Source: docs.hetzner.cloud, "Label Selector" */
-export const fits = (selector: string, labels: Readonly<Record<string, string>>): boolean =>
-  selector.split(/,(?![^(]*\))/).every((part) => holds(part.trim(), labels))
+import { invalid } from './project.ts'
+import { LABEL, LABEL_KEY } from './requests.ts'
 
-const holds = (part: string, labels: Readonly<Record<string, string>>): boolean => {
-  const [, name = '', not, list = ''] = /^(\S+) (not)?in \(([^)]*)\)$/.exec(part) ?? []
-  if (name !== '') {
-    const values = list.split(',').map((value) => value.trim())
-    return values.includes(labels[name] ?? '') && name in labels ? !not : not !== undefined
-  }
-  const [, key = '', different, value] = /^([^=!]+)(!)?={1,2}(.*)$/.exec(part) ?? []
-  if (key !== '') return (labels[key] === value) === (different === undefined)
-  return part.startsWith('!') ? !(part.slice(1) in labels) : part in labels
+type Labels = Readonly<Record<string, string>>
+
+const EXISTS = new RegExp(`^(!?)(${LABEL_KEY})$`)
+const EQUALS = new RegExp(`^(${LABEL_KEY}) *(=|==|!=) *(${LABEL})?$`)
+const AMONG = new RegExp(`^(${LABEL_KEY}) +(in|notin) *\\(([^()]*)\\)$`)
+
+/** Parses a selector such as `cluster=prod,!old`. Source: docs.hetzner.cloud, "Label Selector". @throws Refusal */
+export const selecting = (selector: string): ((labels: Labels) => boolean) => {
+  const parts = selector.split(/,(?![^(]*\))/).map((part) => conditionOf(part.trim()))
+  return (labels) => parts.every((holds) => holds(labels))
+}
+
+const conditionOf = (part: string): ((labels: Labels) => boolean) => {
+  const [, not, name] = EXISTS.exec(part) ?? []
+  if (name !== undefined) return (labels) => Object.hasOwn(labels, name) === (not === '')
+  const [, key, operator = '', list = ''] = EQUALS.exec(part) ?? AMONG.exec(part) ?? []
+  if (key === undefined) throw invalid('label_selector', `'${part}' is not a valid expression`)
+  const values = list.split(',').map((value) => value.trim())
+  return (labels) => values.some((value) => labels[key] === value) !== ['!=', 'notin'].includes(operator)
 }

@@ -30,12 +30,13 @@ export const serveProject = async (
 const askedBy = async (request: IncomingMessage): Promise<Asked | undefined> => {
   const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost')
   const body = await text(request)
+  if (body !== '' && !request.headers['content-type']?.startsWith('application/json')) return undefined
   try {
     return {
       method: request.method ?? '',
-      path: pathname.replace(/^\/v1/, ''),
+      path: /^\/v1(\/.*)/.exec(pathname)?.[1] ?? '',
       query: searchParams,
-      token: request.headers.authorization?.replace(/^Bearer /, '') ?? '',
+      token: /^Bearer (.*)/.exec(request.headers.authorization ?? '')?.[1] ?? '',
       body: body === '' ? undefined : JSON.parse(body),
     }
   } catch {

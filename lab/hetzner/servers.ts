@@ -1,21 +1,25 @@
-import { IMAGES, LOCATIONS, SERVER_TYPES, serverTypes } from './catalogue.ts'
-import { serversOf } from './firewalls.ts'
-import { type Action, begin, invalid, type Project, type Ref, Refusal, type Thing, thingOf } from './project.ts'
+import { IMAGES, isNamed, LOCATIONS, SERVER_TYPES, serverTypes } from './catalogue.ts'
+import { firewallsOf } from './firewalls.ts'
+import { reserve } from './networks.ts'
+import {
+  type Action,
+  begin,
+  invalid,
+  type Project,
+  type Ref,
+  Refusal,
+  refuseLocked,
+  type Thing,
+  thingOf,
+} from './project.ts'
+import { REQUESTS, read } from './requests.ts'
 
 const refOf = ({ id }: Thing): Ref => ({ id, type: 'server' })
-const isNamed = (key: unknown) => (one: Readonly<{ id: number; name: string }>) =>
-  one.name === key || one.id === Number(key)
 
-// biome-ignore lint/suspicious/noExplicitAny: an unvalidated request body
-type Body = any
-
-/** The type, image and location of a new server. @throws Refusal with the real API's message. */
-const orderOf = ({ options }: Project, { server_type, image, location }: Body) => {
+/** The type and location of a server. @throws Refusal with the real API's message. */
+const offerOf = ({ options }: Project, server_type: number | string, location: string | undefined) => {
   const type = SERVER_TYPES.find(isNamed(server_type))
   if (type === undefined) throw new Refusal(422, 'invalid_input', `server type '${server_type}' not found`)
-  const { architecture } = type
-  const system = IMAGES.find((one) => isNamed(image)(one) && one.architecture === architecture)
-  if (system === undefined) throw new Refusal(422, 'invalid_input', `image '${image}' not found`)
   const place = LOCATIONS.find(isNamed(location ?? type.locations[0]?.name))
   if (place === undefined) throw new Refusal(422, 'invalid_input', `location '${location}' not found`)
   if (!type.locations.some(({ id }) => id === place.id))
@@ -23,75 +27,94 @@ const orderOf = ({ options }: Project, { server_type, image, location }: Body) =
   // Source: seen by users, github.com/jenkinsci/hetzner-cloud-plugin, issue 21
   if (options.soldOut?.[place.name]?.includes(type.name))
     throw new Refusal(412, 'resource_unavailable', 'error during placement')
-  return { type, system, place }
+  return { type, place }
 }
 
 /** Handles `POST /servers`. The server boots and gets its private address while its actions run. */
-export const createServer = (project: Project, thing: Thing, body: Body): object => {
-  const { type, system, place } = orderOf(project, body)
-  if (Buffer.byteLength(body.user_data ?? '') > 32_768) throw invalid('user_data', 'is too long')
-  const networks = (body.networks ?? []).map((id: number) => thingOf(project, 'networks', id))
-  const volumes = (body.volumes ?? []).map((id: number) => thingOf(project, 'volumes', id))
-  const group = body.placement_group === undefined ? null : thingOf(project, 'placement_groups', body.placement_group)
-  const keys = (body.ssh_keys ?? []).map((key: number | string) => thingOf(project, 'ssh_keys', key).public_key)
-  const { machines, things } = { machines: project.options.machines, things: project.things }
+export const createServer = (project: Project, thing: Thing, body: unknown): object => {
+  const order = read(REQUESTS.server, body)
+  const { machines } = project.options
+  const { type, place } = offerOf(project, order.server_type, order.location)
+  const image = IMAGES.find((one) => isNamed(order.image)(one) && one.architecture === type.architecture)
+  if (image === undefined) throw new Refusal(422, 'invalid_input', `image '${order.image}' not found`)
+  const networks = order.networks.map((id) => thingOf(project, 'networks', id))
+  const volumes = order.volumes.map((id) => thingOf(project, 'volumes', id))
+  const firewalls = order.firewalls.map(({ firewall }) => thingOf(project, 'firewalls', firewall))
+  const keys = order.ssh_keys.map((key) => thingOf(project, 'ssh_keys', key).public_key)
   const given = machines?.addresses(thing.name)
   if (machines !== undefined && given === undefined)
     throw new Refusal(412, 'resource_unavailable', `the lab has no machine for ${thing.name}`)
+  const { enable_ipv4 = true, enable_ipv6: hasIpv6 = true } = order.public_net
   Object.assign(thing, {
-    ...{ status: 'initializing', type: type.name, image: system, location: place, placement_group: group?.id ?? null },
-    address: given?.public ?? `198.51.100.${(things.servers ?? []).length + 1}`,
-    private_net: [],
+    ...{ status: 'initializing', type: type.name, primary_disk_size: type.disk, image, location: place, hasIpv6 },
+    placement_group: order.placement_group === undefined ? null : placeIn(project, order.placement_group),
+    address: enable_ipv4 ? (given?.public ?? freeAddress(project)) : null,
+    ...{ private_net: [], reserved: {}, mac: given?.mac },
   })
-  for (const id of body.firewalls ?? [])
-    thingOf(project, 'firewalls', id.firewall).applied_to.push({ type: 'server', server: { id: thing.id } })
+  const ips = networks.map((network) => reserve(project, thing, network, given?.private))
+  for (const volume of volumes) refuseVolume(volume, thing)
+  for (const { applied_to } of firewalls) applied_to.push({ type: 'server', server: { id: thing.id } })
   const action = begin(project, 'create_server', [refOf(thing)], () =>
-    machines?.boot(thing.name, keys, body.user_data ?? ''),
+    machines?.boot(thing.name, keys, order.user_data),
   )
   const next_actions = [
-    ...networks.map((network: Thing) => attachToNetwork(project, thing, network, given, [action])),
-    ...volumes.map((volume: Thing) => attachVolume(project, volume, thing, [action])),
+    ...networks.map((network, index) => attach(project, thing, network, ips[index], [action])),
+    ...volumes.map((volume) => attachVolume(project, volume, thing, [action])),
     begin(project, 'start_server', [refOf(thing)], () => void Object.assign(thing, { status: 'running' }), [action]),
   ]
   return { action, next_actions, root_password: keys.length > 0 ? null : 'from-the-lab' }
 }
 
-export const attachToNetwork = (
-  project: Project,
-  server: Thing,
-  network: Thing,
-  given?: Readonly<{ private: string; mac: string }>,
-  after: readonly Action[] = [],
-  wanted?: string,
-): Action => {
-  const subnet = network.subnets.find(({ network_zone }: Thing) => network_zone === server.location.network_zone)
-  if (subnet === undefined) throw new Refusal(422, 'no_subnet_available', 'no subnet available for server')
-  if (server.private_net.some((one: Body) => one.network === network.id))
-    throw new Refusal(422, 'server_already_attached', 'server is already attached')
-  const used = (project.things.servers ?? []).flatMap(({ private_net }) =>
-    (private_net ?? []).map(({ ip }: Body) => ip),
+const freeAddress = ({ things: { servers = [] } }: Project): string | undefined =>
+  Array.from({ length: 254 }, (_, index) => `198.51.100.${index + 1}`).find((one) =>
+    servers.every(({ address }) => address !== one),
   )
-  const prefix = subnet.ip_range.split('.').slice(0, 3).join('.')
-  const free = Array.from({ length: 253 }, (_, index) => `${prefix}.${index + 2}`).find((ip) => !used.includes(ip))
-  const ip = wanted ?? given?.private ?? free
-  if (ip === undefined || used.includes(ip)) throw new Refusal(422, 'ip_not_available', `ip ${ip} is not available`)
-  const mac_address = given?.mac ?? `86:00:00:00:00:${(server.id % 256).toString(16).padStart(2, '0')}`
-  const attach = () => void server.private_net.push({ network: network.id, ip, alias_ips: [], mac_address })
-  return begin(project, 'attach_to_network', [refOf(server), { id: network.id, type: 'network' }], attach, after)
+
+/** Source: docs.hetzner.com/cloud/placement-groups/overview, "Limits" */
+const placeIn = (project: Project, id: number): number => {
+  if (groupView(project, thingOf(project, 'placement_groups', id)).servers.length < 10) return id
+  throw new Refusal(422, 'service_error', `placement group ${id} contains already 10 servers`)
+}
+
+export const attachToNetwork = (project: Project, server: Thing, body: unknown): Action => {
+  const { network: id, ip } = read(REQUESTS.attach_to_network, body)
+  const network = thingOf(project, 'networks', id)
+  return attach(project, server, network, reserve(project, server, network, ip))
+}
+
+const attach = (project: Project, server: Thing, { id }: Thing, ip?: string, after: readonly Action[] = []): Action => {
+  const mac_address = server.mac ?? `86:00:00:00:00:${(server.id % 256).toString(16).padStart(2, '0')}`
+  const show = () => void server.private_net.push({ network: id, ip, alias_ips: [], mac_address })
+  return begin(project, 'attach_to_network', [refOf(server), { id, type: 'network' }], show, after)
+}
+
+const refuseVolume = (volume: Thing, server: Thing): void => {
+  if (volume.server !== null) throw new Refusal(422, 'volume_already_attached', 'volume is already attached')
+  if (volume.location.id !== server.location.id) throw invalid('server', 'is not in the location of the volume')
+}
+
+/** The server for a volume. Source: seen by users, github.com/hetznercloud/terraform-provider-hcloud, issue 286 */
+export const idleServer = (project: Project, id: number): Thing => {
+  const server = thingOf(project, 'servers', id)
+  refuseLocked(project, 'server', server)
+  return server
 }
 
 export const attachVolume = (project: Project, volume: Thing, server: Thing, after: readonly Action[] = []): Action => {
-  if (volume.server !== null) throw new Refusal(422, 'volume_already_attached', 'volume is already attached')
-  if (volume.location.id !== server.location.id)
-    throw new Refusal(422, 'invalid_input', 'volume and server are not in the same location')
+  refuseVolume(volume, server)
   volume.server = server.id
   return begin(project, 'attach_volume', [refOf(server), { id: volume.id, type: 'volume' }], undefined, after)
 }
 
-export const changeType = (project: Project, server: Thing, { server_type }: Body): Action => {
+/** Source: "only … to Server types with the same `storage_type` and equal or bigger disks", "and starts it again" */
+export const changeType = (project: Project, server: Thing, body: unknown): Action => {
+  const { server_type, upgrade_disk } = read(REQUESTS.change_type, body)
   if (server.status !== 'off') throw new Refusal(422, 'server_not_stopped', 'server must be stopped')
-  const { type } = orderOf(project, { server_type, image: server.image.name, location: server.location.name })
-  return begin(project, 'change_server_type', [refOf(server)], () => void Object.assign(server, { type: type.name }))
+  const { type } = offerOf(project, server_type, server.location.name)
+  if (type.architecture !== server.image.architecture || type.disk < server.primary_disk_size)
+    throw new Refusal(422, 'invalid_server_type', 'the server type does not fit for the given server')
+  const changed = { type: type.name, status: 'running', ...(upgrade_disk && { primary_disk_size: type.disk }) }
+  return begin(project, 'change_server_type', [refOf(server)], () => void Object.assign(server, changed))
 }
 
 export const power = (project: Project, server: Thing, command: string, status: string): Action =>
@@ -101,35 +124,34 @@ export const removeServer = (project: Project, server: Thing): Action => {
   const { volumes = [], firewalls = [], servers = [] } = project.things
   for (const volume of volumes) if (volume.server === server.id) volume.server = null
   for (const firewall of firewalls)
-    firewall.applied_to = firewall.applied_to.filter((target: Body) => target.server?.id !== server.id)
+    firewall.applied_to = firewall.applied_to.filter((target: Thing) => target.server?.id !== server.id)
   servers.splice(servers.indexOf(server), 1)
   return begin(project, 'delete_server', [refOf(server)], () => project.options.machines?.remove(server.name))
 }
 
 export const serverView = (project: Project, server: Thing): object => {
-  const { type, address, placement_group, ...own } = server
-  const { volumes = [], firewalls = [], placement_groups = [] } = project.things
+  const { type, address, hasIpv6, placement_group, reserved: _, mac: __, ...own } = server
+  const { volumes = [], placement_groups = [] } = project.things
   const group = placement_groups.find(({ id }) => id === placement_group)
+  const ipv6 = `2001:db8:${(server.id % 65_536).toString(16)}::/64`
   return {
     ...own,
     server_type: serverTypes(project.options.soldOut).find(isNamed(type)),
     public_net: {
-      ipv4: { id: server.id, ip: address, blocked: false, dns_ptr: `${server.name}.example.com` },
-      ipv6: { id: server.id, ip: `2001:db8:${(server.id % 65_536).toString(16)}::/64`, blocked: false, dns_ptr: [] },
+      ipv4: address && { id: server.id, ip: address, blocked: false, dns_ptr: `${server.name}.example.com` },
+      ipv6: hasIpv6 ? { id: server.id, ip: ipv6, blocked: false, dns_ptr: [] } : null,
       floating_ips: [],
-      firewalls: firewalls
-        .filter((firewall) => serversOf(project, firewall).includes(server))
-        .map(({ id }) => ({ id, status: 'applied' })),
+      firewalls: firewallsOf(project, server).map(({ id }) => ({ id, status: 'applied' })),
     },
     placement_group: group === undefined ? null : groupView(project, group),
     volumes: volumes.filter((volume) => volume.server === server.id).map(({ id }) => id),
-    ...{ backup_window: null, iso: null, locked: false, rescue_enabled: false, primary_disk_size: 40 },
+    ...{ backup_window: null, iso: null, locked: false, rescue_enabled: false },
     ...{ included_traffic: 0, ingoing_traffic: 0, outgoing_traffic: 0, load_balancers: [] },
     protection: { delete: false, rebuild: false },
   }
 }
 
-export const groupView = ({ things }: Project, group: Thing): object => ({
+export const groupView = ({ things }: Project, group: Thing) => ({
   ...group,
   servers: (things.servers ?? []).filter(({ placement_group }) => placement_group === group.id).map(({ id }) => id),
 })

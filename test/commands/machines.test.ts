@@ -9,7 +9,7 @@ import { readMachines } from '../../core/inventory/machines.ts'
 import type { Ui } from '../../core/terminal/ui.ts'
 import type { Hetzner } from '../../hetzner/client.ts'
 import type { Options } from '../../lab/hetzner/project.ts'
-import { inventory } from '../hetzner/playbook.ts'
+import { ADMIN_KEY, inventory } from '../hetzner/playbook.ts'
 import { project } from '../hetzner/project.ts'
 import { needs } from '../programs/needs.ts'
 
@@ -292,6 +292,84 @@ for (const [what, text, told, token = 'writer', options] of cases)
     t.regex(said, told)
   })
 
+const subnet = (more: object = {}) => ({ type: 'cloud', network_zone: 'eu-central', ...more })
+const network = async (hetzner: Hetzner, name: string, ip_range: string, ...subnets: readonly object[]) =>
+  (await hetzner.create('networks', { name, ip_range, subnets })).thing.id
+const server = async (hetzner: Hetzner, name: string, more: object) =>
+  hetzner.finish((await hetzner.create('servers', { name, ...ORDER, ...more })).actions)
+const RESIZED = 'hosts: { a: { address: 198.51.100.1, privateIp: 10.33.0.2 } }\n'
+const withA = (hetzner: Hetzner) => fill(hetzner, ['a'], { caravan: 'caravan' })
+
+const refused: readonly [what: string, text: string, told: RegExp, prepare?: (hetzner: Hetzner) => Promise<unknown>][] =
+  [
+    ['an unknown image', withKey('image: debian13'), /no image "debian13" for x86 \(did you mean "debian-13"/],
+    ['a public range', `${THREE_LINES}cluster: { network: 100.64.0.0/16 }`, /does not support the range 100.64/],
+    ['a range below /24', `${THREE_LINES}cluster: { network: 10.33.0.0/25 }`, /does not support the range/],
+    ['a range with host bits', `${THREE_LINES}cluster: { network: 10.33.0.1/16 }`, /does not support the range/],
+    [
+      'a network in another zone',
+      THREE_LINES,
+      /its subnets are in us-east, and nbg1 is in eu-central/,
+      (hetzner) => network(hetzner, 'caravan', '10.33.0.0/16', subnet({ network_zone: 'us-east' })),
+    ],
+    [
+      'a server in another zone',
+      THREE_LINES,
+      /node-1 is in ash, and cannot join a network in eu-central/,
+      (hetzner) => server(hetzner, 'node-1', { server_type: 'ccx13', location: 'ash' }),
+    ],
+    [
+      'a server in an overlapping network',
+      THREE_LINES,
+      /node-1 is in the network old, which overlaps with 10.33.0.0\/16/,
+      async (hetzner) =>
+        server(hetzner, 'node-1', { networks: [await network(hetzner, 'old', '10.0.0.0/8', subnet())] }),
+    ],
+    [
+      'a full placement group',
+      THREE_LINES,
+      /the placement group caravan would have 11 servers/,
+      async (hetzner) => {
+        const { thing } = await hetzner.create('placement_groups', { name: 'caravan', type: 'spread' })
+        await Promise.all([...'abcdefgh'].map((name) => server(hetzner, name, { placement_group: thing.id })))
+      },
+    ],
+    [
+      'a volume in another location',
+      withKey('volume: 10'),
+      /it is in hel1, and node-1 is in nbg1/,
+      (hetzner) => hetzner.create('volumes', { name: 'node-1-data', size: 10, location: 'hel1' }),
+    ],
+    [
+      'a long volume name',
+      `hetzner: { identityFile: id, volume: 10 }\ngroups: { clients: [${'a'.repeat(60)}] }`,
+      /longer than 64 characters/,
+    ],
+    [
+      'a resize to a smaller disk',
+      `hetzner: { type: cx23 }\n${RESIZED}`,
+      /a has a disk of 80 GB, and cx23 has 40/,
+      withA,
+    ],
+    ['a resize to another architecture', `hetzner: { type: cax11 }\n${RESIZED}`, /a is x86, and cax11 is arm/, withA],
+  ]
+for (const [what, text, told, prepare] of refused)
+  test.serial(`the plan rejects ${what}, as Hetzner would`, async (t) => {
+    const { url, hetzner } = await project(t)
+    await prepare?.(hetzner)
+    const resize = text.includes(RESIZED) ? ['a'] : []
+    const { exit, lines } = await converge(t, url, inventory(t, url, text).file, { yes: false, resize })
+    t.is(exit, 1)
+    t.regex(lines.join('\n'), told)
+  })
+
+needs('ssh').serial('adds a subnet for servers to a network that has only a vSwitch', async (t) => {
+  const { url, hetzner } = await project(t)
+  await network(hetzner, 'caravan', '10.33.0.0/16', subnet({ type: 'vswitch', vswitch_id: 1 }))
+  t.is((await converge(t, url, inventory(t, url, THREE_LINES).file)).exit, 0)
+  t.is((await hetzner.list('servers'))[0]?.private_net[0]?.ip, '10.33.1.1')
+})
+
 test.serial('leaves a server on when its new type is sold out', async (t) => {
   const { url, hetzner, requests } = await project(t, { soldOut: { nbg1: ['cx43'] } })
   await fill(hetzner, ['a'], { caravan: 'caravan' })
@@ -334,6 +412,6 @@ needs('ssh').serial('user-data has only SSH settings, and its host key is record
   t.deepEqual(Object.keys(data), ['ssh_keys', 'ssh_authorized_keys', 'disable_root'])
   t.regex(data.ssh_keys.ed25519_private, /^-----BEGIN OPENSSH PRIVATE KEY-----\n/)
   t.is(`${parse(read()).hosts['node-1'].hostKeys[0]} node-1`, data.ssh_keys.ed25519_public)
-  t.deepEqual(data.ssh_authorized_keys, ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAdmin anna@laptop'])
+  t.deepEqual(data.ssh_authorized_keys, [ADMIN_KEY])
   t.regex((await run('cloud-init', ['node-1'])).text, /node-1 already has a host key/)
 })

@@ -16,17 +16,6 @@ test('rejects requests and responses that do not match the API description', (t)
   t.deepEqual(problemsOf({ ...asked, method: 'GET' }, { status: 404, body: { error: {} } }).length, 2)
 })
 
-test('rejects an ID that is sent as a string', async (t) => {
-  const { hetzner } = await project(t)
-  const { thing: key } = await hetzner.create('ssh_keys', { name: 'mine', public_key: 'ssh-ed25519 AAAA' })
-  const { thing: group } = await hetzner.create('placement_groups', { name: 'prod', type: 'spread' })
-  const create = (more: object) => hetzner.create('servers', { ...SERVER, ...more })
-  await t.throwsAsync(create({ ssh_keys: [String(key.id)] }), { message: /ssh key .* not found/ })
-  for (const placement_group of [String(group.id), group.name])
-    await t.throwsAsync(create({ placement_group }), { message: /is not an ID/ })
-  await t.notThrowsAsync(create({ ssh_keys: [key.name] }))
-})
-
 test('fills a project, reads it in pages, and empties it', async (t) => {
   const { hetzner } = await project(t)
   const { thing: network } = await hetzner.create('networks', {

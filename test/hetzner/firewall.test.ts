@@ -108,6 +108,23 @@ test.serial('rejects rules that would lock out the controller, before any change
   t.deepEqual(alone.errors, ['without hosts in the run the address of this computer is unknown'])
 })
 
+const offices = (count: number) => [OURS, ...Array.from({ length: count }, (_, index) => `2001:db8:${index + 1}::/48`)]
+
+test.serial('splits a rule with more than 100 networks', async (t) => {
+  const { converge, firewall } = await cluster(t)
+  t.deepEqual((await converge(offices(120))).errors, [])
+  t.is((await firewall())?.rules.length, RULES.length + 2)
+  t.deepEqual(said(await converge(offices(120))), [])
+})
+
+test.serial("the plan rejects a firewall beyond Hetzner's limits", async (t) => {
+  const { converge, hetzner, server } = await cluster(t)
+  t.regex((await converge(offices(250), { check: true })).errors.join(), /needs 9 rules with 508 networks/)
+  const apply_to = [{ type: 'server', server: { id: server.id } }]
+  for (const name of 'abcde') await hetzner.create('firewalls', { name, apply_to })
+  t.regex((await converge(MANAGEMENT, { check: true })).errors.join(), /node-1 has 5 other firewalls/)
+})
+
 test.serial('admits the new address of a controller that is locked out', async (t) => {
   const { converge, firewall } = await cluster(t, { dead: true })
   t.deepEqual((await converge(MANAGEMENT)).errors, ['no answer'])

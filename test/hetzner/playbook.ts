@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { projectRoot } from '../../core/local/project.ts'
 
+export const ADMIN_KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAdminAdminAdminAdminAdminAdminAdminAdminAdm anna@laptop'
+
 /** How a playbook ended; `text` is all that it printed. */
 export type Ran = Readonly<{ exit: number; text: string }>
 
@@ -14,7 +16,7 @@ export const inventory = (t: ExecutionContext, url: string, text: string) => {
   t.teardown(() => rmSync(room, { recursive: true }))
   const file = join(room, 'inventory.yaml')
   writeFileSync(file, text)
-  writeFileSync(join(room, 'id.pub'), 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAdmin anna@laptop\n')
+  writeFileSync(join(room, 'id.pub'), `${ADMIN_KEY}\n`)
   /** `isOver`: when it is killed. */
   const run = (
     playbook: string,

@@ -23,7 +23,7 @@ test('machines.mjs makes a machine appear, whose first SSH has a known key, and 
   let userData = ''
   const { url, server } = await serveProject(await labProject({ tokens: { [token]: 'write' }, seconds: 0.1 }), {
     watch: ({ method, path, body }) => {
-      if (method === 'POST' && path === '/servers') userData = body.user_data
+      if (method === 'POST' && path === '/servers') userData = (body as { user_data: string }).user_data
     },
   })
   const room = mkdtempSync(join(tmpdir(), 'cv-hetzner-'))
