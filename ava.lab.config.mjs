@@ -7,13 +7,14 @@ import { basename } from 'node:path'
 // leave others behind. Each converge takes minutes.
 const FIRST = ['site']
 const LAST = ['hetzner', 'lived-in', 'setup', 'lab', 'netplan']
-const place = (file) => {
+const place = (/** @type {string} */ file) => {
   const name = basename(file, '.test.ts')
   return FIRST.includes(name) ? -1 : LAST.indexOf(name) + 1
 }
 
 export default {
-  sortTestFiles: (one, other) => place(one) - place(other) || one.localeCompare(other),
+  sortTestFiles: (/** @type {string} */ one, /** @type {string} */ other) =>
+    place(one) - place(other) || one.localeCompare(other),
   files: ['test/lab/**/*.test.ts'],
   extensions: ['ts'],
   concurrency: 1,

@@ -1,12 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, matchesGlob } from 'node:path'
 import test from 'ava'
+import unit from '../ava.config.mjs'
+import lab from '../ava.lab.config.mjs'
 import { projectRoot } from '../core/local/project.ts'
 
 type Shown = readonly [file: string, title: string]
 
 /** Each protection that docs/security.md lists, and the tests that show it; a title may be the begin of a made one. */
-const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
+const PROTECTIONS: readonly (readonly [claim: string, first: Shown, ...more: Shown[]])[] = [
   [
     'Only their owner can read files with secrets.',
     ['secrets/sensitive.test.ts', 'writes a secret file unchanged for its owner alone, and never prints it'],
@@ -38,11 +40,11 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   ],
   [
     "It cannot join CrateDB as a node, because it has no certificate from CrateDB's CA.",
-    ['crate/tls.test.ts', 'rejects another node once TLS is on, and keeps the data through the switch'],
+    ['roles/crate-tls.test.ts', 'requires a certificate from nodes, and names only files in the job'],
   ],
   [
     'The certificates of Consul, Nomad and HAProxy do not admit it either.',
-    ['crate/tls.test.ts', 'admits only the certificate of a node to the transport port'],
+    ['roles/crate-tls.test.ts', 'gives a client certificate only to a host with a node'],
   ],
   [
     "The key of a CrateDB node is not in the job, and only root and the owner of the node's volume can read it.",
@@ -62,7 +64,15 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   ],
   [
     "With all tokens that are on its disk, in its processes' environments and in what a run sends it, nobody writes to the ACLs, keys or jobs of the cluster, or registers `consul` or `nomad` on another node.",
-    ['lab/least-secret.test.ts', 'the secrets of a client cannot write ACLs, keys, jobs or other Consul nodes'],
+    [
+      'roles/secrets-per-host.test.ts',
+      ', not a server, gets only its own token and secrets shared by all hosts or clients',
+    ],
+    ['roles/consul-real.test.ts', 'limits each agent to its own node, and migrates a cluster with a shared token'],
+    [
+      'roles/consul-real.test.ts',
+      "Nomad's clients can register services, but not as nomad or consul, and cannot create tokens",
+    ],
   ],
   [
     'A server keeps only the generation number and a digest of `secrets.age`. Neither opens the file.',
@@ -101,7 +111,9 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   ],
   [
     'Endless output, garbage and silence do not affect the other hosts.',
-    ['fuzz/hostile-host.test.ts', 'a hostile host: '],
+    ['remote/local.test.ts', 'aborts with an error when the output exceeds the cap'],
+    ['remote/local.test.ts', 'kills a run and its children when it times out'],
+    ['converge/run.test.ts', 'rejects unexpected output, but accepts a banner before the answer'],
   ],
   [
     'After an unclear answer, Caravan never treats a cluster as new or replaces its secrets.',
@@ -134,15 +146,35 @@ const PROTECTIONS: readonly (readonly [claim: string, ...tests: Shown[]])[] = [
   ],
 ]
 
-const isTest = ([file, title]: Shown): boolean => {
+/** The directories that CI runs: those of `npm test`, and the lab's. */
+const isInCi = (file: string): boolean =>
+  [unit, lab].some(({ files }) => {
+    const fits = (pattern: string) => matchesGlob(`test/${file}`, pattern.replace(/^!/, ''))
+    return files.some(fits) && !files.some((pattern) => pattern.startsWith('!') && fits(pattern))
+  })
+
+// CI has root and all programs, so it skips none of these. It skips `slow`.
+const DECLARES = /(?<![\w.])(test|both|asRoot|needs\([^()]*\))(\.serial)?\(\s*['"`](\$\{[^}]*\})?$/
+
+const runsInCi = ([file, title]: Shown): boolean => {
   const path = join(projectRoot, 'test', file)
-  if (!existsSync(path)) return false
-  const text = readFileSync(path, 'utf8')
+  if (!existsSync(path) || !isInCi(file)) return false
+  const parts = readFileSync(path, 'utf8').split(title)
   // `title ${more}` is one test for each case
-  return [`('${title}'`, `("${title}"`, `(\`${title}\${`].some((begin) => text.includes(begin))
+  return parts.slice(1).some((after, index) => /^(['"`]|\$\{)/.test(after) && DECLARES.test(parts[index] ?? ''))
 }
 
-test('every protection that docs/security.md lists has a test', (t) => {
+test('does not count a test that is missing, slow, or in a suite that CI does not run', (t) => {
+  const others: readonly Shown[] = [
+    ['security.test.ts', 'whatever'],
+    ['lab/least-secret.test.ts', 'the secrets of a client cannot write ACLs, keys, jobs or other Consul nodes'],
+    ['crate/tls.test.ts', 'admits only the certificate of a node to the transport port'],
+    ['fuzz/hostile-host.test.ts', 'a hostile host: '],
+  ]
+  t.deepEqual(others.filter(runsInCi), [])
+})
+
+test('every protection that docs/security.md lists has a test that CI runs', (t) => {
   const page = readFileSync(join(projectRoot, 'docs/security.md'), 'utf8')
   const lists = [...page.matchAll(/^Protections:\n\n((?:- .*\n)+)/gm)].flatMap(([, list = '']) =>
     list.trim().split('\n'),
@@ -152,8 +184,7 @@ test('every protection that docs/security.md lists has a test', (t) => {
     PROTECTIONS.map(([claim]) => `- ${claim}`),
   )
   t.deepEqual(
-    PROTECTIONS.filter(([, ...tests]) => tests.length === 0 || !tests.every(isTest)).map(([claim]) => claim),
+    PROTECTIONS.flatMap(([, ...tests]) => tests.filter((one) => !runsInCi(one))),
     [],
   )
-  t.false(isTest(['security.test.ts', 'whatever']))
 })

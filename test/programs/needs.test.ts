@@ -2,13 +2,17 @@ import test from 'ava'
 import { sh } from '../resources/sh.ts'
 import { needs } from './needs.ts'
 
-const inCi = process.env.CARAVAN_DECLARED === undefined ? test.skip : test
+const SCRIPTS = '.ci/run .ci/declared-only .ci/in-container test/stand-ins/systemctl'
 
 needs('shellcheck')('starts a declared program from a script without the environment', async (t) => {
-  t.like(await sh('shellcheck .ci/run .ci/declared-only'), { code: 0, stdout: '' })
+  t.like(await sh(`shellcheck ${SCRIPTS}`), { code: 0, stdout: '' })
 })
 
-inCi('rejects an undeclared program in CI, by name and by path', async (t) => {
+const isGuarded = process.env.CARAVAN_DECLARED !== undefined
+if (!isGuarded) console.warn('skipped: the test of undeclared programs, which runs only through .ci/declared-only')
+const guarded = isGuarded ? test : test.skip
+
+guarded('rejects an undeclared program in CI, by name and by path', async (t) => {
   for (const command of ['shellcheck --version', '/usr/sbin/haproxy -v']) {
     const { code, stderr } = await sh(command)
     t.is(code, 127)
