@@ -41,6 +41,8 @@ const subnet = z.strictObject({
   network_zone: z.enum(['eu-central', 'us-east', 'us-west', 'ap-southeast']),
   ip_range: range(30).optional(),
   vswitch_id: id.optional(),
+  // hcloud-go sends it, although Hetzner chooses it
+  gateway: z.literal('').optional(),
 })
 export type Subnet = z.infer<typeof subnet>
 

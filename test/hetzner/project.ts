@@ -13,10 +13,16 @@ type Described = Readonly<{
 }>
 const { operations, definitions }: Described = JSON.parse(readFileSync(new URL('api.json', import.meta.url), 'utf8'))
 
-const schemaOf = (schema: object): z.ZodType =>
-  z.fromJSONSchema({ ...schema, definitions } as Parameters<typeof z.fromJSONSchema>[0], {
-    defaultTarget: 'openapi-3.0',
-  })
+const built = new Map<string, z.ZodType>()
+
+/** Builds each schema once, because that costs more than a request. */
+const schemaOf = (schema: object): z.ZodType => {
+  const key = JSON.stringify(schema)
+  const described = { ...schema, definitions } as Parameters<typeof z.fromJSONSchema>[0]
+  const known = built.get(key) ?? z.fromJSONSchema(described, { defaultTarget: 'openapi-3.0' })
+  built.set(key, known)
+  return known
+}
 
 /** What the official description of the API says against a request and its answer; nothing is what it should be. */
 export const problemsOf = (
