@@ -8,13 +8,12 @@ import { LabError } from './errors.ts'
 import { reboot } from './machine.ts'
 import { labMirror } from './mirror/index.ts'
 import { ARCH } from './mirror/paths.ts'
-import { PROGRAMS } from './mirror/programs.ts'
 import { ssh } from './ssh.ts'
 
 /** Installs foreign software on a new machine, then reboots it to reach a stable state. @throws LabError */
 export const liveIn = async (node: Node): Promise<void> => {
-  const { url } = await labMirror()
-  const consul = PROGRAMS.find(({ product, use }) => product === 'consul' && use === 'lab')
+  const { url, installed } = await labMirror()
+  const consul = installed.find(({ product }) => product === 'consul')
   const release = `${url}/releases.hashicorp.com/consul/${consul?.version}/consul_${consul?.version}_linux_${ARCH}.zip`
   const script = `CONSUL=${release}\n${readFileSync(join(caravanRoot, 'lab/lived-in.sh'), 'utf8')}`
   const { code, stdout, stderr } = await ssh(node, `sh -c ${quote(script)}`)

@@ -37,8 +37,12 @@ export const broughtSite = (): string => labPath('brought', 'site')
 /** The directory of a supplied image, in skopeo's `dir:` layout. */
 export const broughtImage = (name: string): string => labPath('brought', 'images', name.replaceAll(/[/:]/g, '_'))
 
-/** Returns to the shared mirror. Also deletes the lock file, because the checksums differ. */
+/** The file that records the machines' set. */
+export const setFile = (): string => labPath('set')
+
+/** Returns to the shared mirror, and to a new choice of set. Deletes the lock file if its checksums may differ then. */
 export const forgetBrought = async (): Promise<void> => {
+  await rm(setFile(), { force: true })
   if (!existsSync(labPath('brought'))) return
   await rm(labPath('brought'), { recursive: true })
   await rm(labPath('versions.lock'), { force: true })
@@ -47,7 +51,7 @@ export const forgetBrought = async (): Promise<void> => {
 /** Imports the archives and images of a directory, recognised by their publishers' names. @throws LabError for none */
 export const bring = async (catalogue: Catalogue, directory: string, key: PrivateKey, log: Log): Promise<void> => {
   const files = await filesIn(directory)
-  await forgetBrought()
+  await rm(labPath('brought'), { recursive: true, force: true })
   await rm(labPath('versions.lock'), { force: true })
   await mkdir(labPath('brought', 'images'), { recursive: true })
   const releases: Published[] = []

@@ -29,18 +29,24 @@ const THEIRS: Readonly<Record<string, string>> = {
 
 const theirs = (name: string): string => mirrorPath('images', name.replace(':', '-'))
 
-/** Pulls the upstream images into the cache. The lab builds a substitute for any that fails. */
-export const takeImages = async (log: Log): Promise<void> => {
+/** Copies an image such as `docker.io/library/crate:6.4.3` into a directory. @throws LabError */
+export type Pull = (source: string, directory: string, log: Log) => Promise<void>
+
+export const puller = (): Pull => {
   const reach = reacher()
-  for (const [name, source] of Object.entries(THEIRS)) {
-    const registry = source.replace(/\/.*/, '').replace('docker.io', 'registry-1.docker.io')
-    await reach(`https://${registry}/v2/`)
-      .then(() => once(theirs(name), (part) => pull(`docker://${source}`, part, log)))
-      .then(
-        () => log(`${name}: ${source}`),
-        (error: Error) => log(`${name}: not from ${source}: ${error.message}`),
-      )
+  return async (source, directory, log) => {
+    await reach(`https://${source.replace(/\/.*/, '').replace('docker.io', 'registry-1.docker.io')}/v2/`)
+    await pull(`docker://${source}`, directory, log)
   }
+}
+
+/** Pulls the upstream images into the cache. The lab builds a substitute for any that fails. */
+export const takeImages = async (copy: Pull, log: Log): Promise<void> => {
+  for (const [name, source] of Object.entries(THEIRS))
+    await once(theirs(name), (part) => copy(source, part, log)).then(
+      () => log(`${name}: ${source}`),
+      (error: Error) => log(`${name}: not from ${source}: ${error.message}`),
+    )
 }
 
 /** `NAME:TAG` of a real CrateDB image, from the user or the vendor. Undefined if there is none. */

@@ -7,9 +7,10 @@ import { labPath, MIRROR_PORT, PUBLIC } from '../config.ts'
 import { LabError } from '../errors.ts'
 import { labProgram, startDaemon, waitFor } from '../processes.ts'
 import { listens } from '../reachable.ts'
-import { bring, brought, broughtSite } from './brought.ts'
+import { bring, brought, broughtSite, setFile } from './brought.ts'
 import { catalogue, isThere, labKey, obtain, sitesOf, take } from './build.ts'
-import { crateImage, takeImages } from './images.ts'
+import { chooseSet, chosenSet, currentReleases } from './current.ts'
+import { crateImage, type Pull, puller, takeImages } from './images.ts'
 import { fingerprintOf } from './key.ts'
 import { PROGRAMS, type Program } from './programs.ts'
 import type { Published } from './publish.ts'
@@ -28,6 +29,8 @@ export type Mirror = Readonly<{
   registry: string
   /** For `versions`. */
   versions: Inventory['versions']
+  /** The releases that the machines install, unless the user supplied others. */
+  installed: readonly Published[]
   available: readonly Published[]
   /** Whether it has the Data Plane API, which cannot be built here. */
   dataplaneapi: boolean
@@ -43,38 +46,56 @@ export const labMirror = async (): Promise<Mirror> => {
   const key = await labKey()
   const { versions, releases = [] } = brought()
   const there = PROGRAMS.filter((program) => isThere(program, key))
-  const machines = PROGRAMS.filter(({ use }) => use === 'lab').map(
+  const current = currentReleases()
+  const isCurrent = chosenSet(setFile()) === 'current'
+  const older = PROGRAMS.filter(({ use }) => use === 'lab').map(
     (program) => there.find((one) => one === program || one === spareOf(program)) ?? program,
   )
+  const installed = isCurrent ? current : older
   return {
     url: `http://${PUBLIC.controller}:${MIRROR_PORT}`,
     fingerprint: fingerprintOf(key),
     registry: REGISTRY,
-    versions: { ...labVersions(machines), ...versions },
-    available: [...there, ...releases],
+    versions: { ...labVersions(installed, isCurrent ? 'current' : 'open-source'), ...versions },
+    installed,
+    available: [...there, ...current.filter((one) => isThere(one, key)), ...releases],
     dataplaneapi: versions.dataplaneapi !== undefined || isThere(dataplaneapi(), key),
     crate: crateImage(),
   }
 }
 
-/** Gets missing programs and images. `all`: other versions too. `programs`: a directory with the user's own. */
+type Wanted = Readonly<{
+  /** Gets the versions for upgrades too: of all products, or of Nomad. */
+  all?: boolean | 'nomad'
+  /** A directory with the user's own programs. */
+  programs?: string | undefined
+  /** Default: the real publishers, unless CARAVAN_LAB_BUILD is set. */
+  upstream?: Upstream | undefined
+}>
+type Upstream = Readonly<{ fetch: Fetch; pull: Pull }>
+
+const realUpstream = (): Upstream | undefined =>
+  process.env.CARAVAN_LAB_BUILD ? undefined : { fetch: publishers(catalogue()), pull: puller() }
+
+/** Gets missing programs and images. */
 export const ensureMirror = async (
   log: Log,
-  { all = false, programs }: Readonly<{ all?: boolean | 'nomad'; programs?: string | undefined }> = {},
+  { all = false, programs, upstream = realUpstream() }: Wanted = {},
 ): Promise<void> => {
   if (programs) await bring(catalogue(), programs, await labKey(), log)
-  const fetch = process.env.CARAVAN_LAB_BUILD ? undefined : publishers(catalogue())
+  const isNew = chosenSet(setFile()) === undefined
+  const isCurrent = (await chooseSet(setFile(), upstream?.fetch, log)) === 'current'
   const { versions } = brought()
-  const wanted = PROGRAMS.filter(
-    ({ use, product }) =>
-      (use === 'lab' && !versions[product]) || (use === 'by hand' && (all === true || all === product)),
+  const wanted = PROGRAMS.filter(({ use, product }) =>
+    all === true || all === product ? use !== 'spare' : use === 'lab' && !isCurrent && !versions[product],
   )
   // builds run one at a time, because each uses all cores. Downloads run in parallel with them.
   const [downloads, builds] = [true, false].map((quick) => wanted.filter((one) => 'condaBuild' in one === quick))
-  const theirs = await Promise.all([downloads, builds].map((some = []) => obtainAll(some, fetch, log)))
-  if (!theirs.some(Boolean) || !fetch) return
-  await take(dataplaneapi(), fetch, await labKey(), log)
-  await takeImages(log)
+  const theirs = await Promise.all([downloads, builds].map((some = []) => obtainAll(some, upstream?.fetch, log)))
+  if (!upstream || !((isNew && isCurrent) || theirs.some(Boolean))) return
+  const key = await labKey()
+  if (!isThere(dataplaneapi(), key)) await take(dataplaneapi(), upstream.fetch, key, log)
+  await takeImages(upstream.pull, log)
 }
 
 const obtainAll = async (programs: readonly Program[], fetch: Fetch | undefined, log: Log): Promise<boolean> => {
@@ -99,7 +120,7 @@ export const startMirror = async (log: Log): Promise<void> => {
   const key = await labKey()
   const program = labProgram('mirror/server')
   const listen = [PUBLIC.controller, String(MIRROR_PORT)]
-  const sites = [dataplaneapi(), ...PROGRAMS].flatMap((one) => Object.values(sitesOf(one, key)))
+  const sites = [dataplaneapi(), ...currentReleases(), ...PROGRAMS].flatMap((one) => Object.values(sitesOf(one, key)))
   await startDaemon('mirror', [process.execPath, program, ...listen, broughtSite(), ...sites])
   if (!(await waitFor(() => listens(PUBLIC.controller, MIRROR_PORT, 500), 10)))
     throw new LabError('lab: the mirror does not listen', { hint: `read ${labPath('mirror.log')}` })

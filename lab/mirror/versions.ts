@@ -8,14 +8,15 @@ import type { Published } from './publish.ts'
 
 type Versions = Inventory['versions']
 
-const SET = 'open-source'
-
-/** The set `open-source` with the machines' own versions. The lab accepts all vulnerabilities. */
-export const labVersions = (machines: readonly Published[] = PROGRAMS.filter(({ use }) => use === 'lab')): Versions => {
+/** A set with the machines' own versions. The lab accepts all vulnerabilities. */
+export const labVersions = (
+  machines: readonly Published[] = PROGRAMS.filter(({ use }) => use === 'lab'),
+  set: Versions['set'] = 'open-source',
+): Versions => {
   const { sets, holes } = catalogue()
-  const others = machines.filter(({ product, version }) => sets[SET][product] !== version)
+  const others = machines.filter(({ product, version }) => sets[set][product] !== version)
   const accept = Object.values(holes).flatMap((some) => Object.keys(some))
-  return { set: SET, ...Object.fromEntries(others.map(({ product, version }) => [product, version])), accept }
+  return { set, ...Object.fromEntries(others.map(({ product, version }) => [product, version])), accept }
 }
 
 /** Uses another inventory's versions where the mirror has them, otherwise the lab's. */

@@ -9,8 +9,6 @@ import { labNodes } from '../../lab/config.ts'
 import { labUp } from '../../lab/index.ts'
 import { labMirror } from '../../lab/mirror/index.ts'
 import { once } from '../../lab/mirror/once.ts'
-import { PROGRAMS } from '../../lab/mirror/programs.ts'
-import { labVersions } from '../../lab/mirror/versions.ts'
 import { ssh } from '../../lab/ssh.ts'
 
 const [one] = labNodes(1) as [ReturnType<typeof labNodes>[0]]
@@ -26,15 +24,14 @@ test.before(async () => {
 })
 
 test('a machine gets each program from the mirror, with a signed or published checksum, and runs it', async (t) => {
-  const { url, fingerprint } = await labMirror()
-  const programs = PROGRAMS.filter(({ use }) => use === 'lab')
+  const { url, fingerprint, versions, installed: programs } = await labMirror()
   const pins: Pins = Object.fromEntries(programs.map(({ product, version }) => [product, version]))
   const { releases } = await openReleases({
     catalogue: 'versions.yaml',
     lock: join(tmpdir(), `caravan-mirror-${process.pid}.lock`), // never written
     inventory: {
       file: 'inventory.yaml',
-      versions: labVersions(),
+      versions,
       downloads: { mirror: url, by: 'host', keys: { hashicorp: fingerprint } },
     },
     asked: [{ role: 'toy', pins }],
@@ -61,7 +58,8 @@ const RUN: Readonly<Partial<Record<Product, string>>> = {
 
 test('a machine finds the images in the registry', async (t) => {
   const { registry } = await labMirror()
-  const accept = '-H "accept: application/vnd.docker.distribution.manifest.v2+json"'
+  const accept =
+    '-H "accept: application/vnd.docker.distribution.manifest.v2+json, application/vnd.oci.image.manifest.v1+json"'
   for (const image of ['busybox/manifests/lab', 'pause/manifests/3.9']) {
     const manifest = JSON.parse(await on(`curl -fsS ${accept} http://${registry}/v2/${image}`))
     const [{ digest, size }] = manifest.layers

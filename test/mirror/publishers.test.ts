@@ -7,11 +7,13 @@ import test, { type ExecutionContext } from 'ava'
 import { readCatalogue } from '../../core/artifacts/catalogue.ts'
 import { recognise } from '../../lab/mirror/brought.ts'
 import { sitesOf, take } from '../../lab/mirror/build.ts'
+import { chooseSet, currentReleases } from '../../lab/mirror/current.ts'
 import { fingerprintOf, makeKey, readKey } from '../../lab/mirror/key.ts'
 import { ARCH } from '../../lab/mirror/paths.ts'
-import { publish } from '../../lab/mirror/publish.ts'
-import { publishers } from '../../lab/mirror/publishers.ts'
+import { type Published, publish } from '../../lab/mirror/publish.ts'
+import { type Fetch, publishers } from '../../lab/mirror/publishers.ts'
 import { serve } from '../../lab/mirror/server.ts'
+import { labVersions } from '../../lab/mirror/versions.ts'
 import { needs } from '../programs/needs.ts'
 
 const catalogue = readCatalogue('versions.yaml')
@@ -35,7 +37,7 @@ const publisher = async (t: ExecutionContext) => {
   t.teardown(() => server.closeAllConnections())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const fetch = publishers(catalogue, { mirror: url, by: 'controller', keys: { hashicorp: fingerprintOf(key) } })
-  return { at, fetch, archive: () => readFileSync(at('site', ARCHIVE)) }
+  return { at, fetch, key, archive: () => readFileSync(at('site', ARCHIVE)) }
 }
 
 needs('zip')('downloads an archive from its publisher, byte for byte', async (t) => {
@@ -82,6 +84,23 @@ asRoot('what came is signed by the lab, and where nothing came it says why', asy
   t.false(await take({ product: 'nomad', version: '1.6.2' }, fetch, key, log))
   t.is(said[0], "nomad 1.6.1: its publisher's own")
   t.regex(said[1] ?? '', /^nomad 1\.6\.2: not from its publisher: .*404/)
+})
+
+asRoot('chooses the set current only if the publishers have all of it, and keeps its choice', async (t) => {
+  const { at, fetch, key } = await publisher(t)
+  const choose = (lab: string, from: Fetch | undefined) => chooseSet(at(lab), from, t.log)
+  const offer = async (releases: readonly Published[]) => {
+    for (const release of releases) await publish(catalogue, release, { archive: Buffer.from('x') }, at('site'), key)
+  }
+  await offer(currentReleases().slice(0, -1))
+  t.is(await choose('early', fetch), 'open-source')
+  await offer(currentReleases())
+  t.is(await choose('late', fetch), 'current')
+  const unasked = () => Promise.reject(new Error(`asked again: ${t.fail()}`))
+  t.deepEqual([await choose('early', unasked), await choose('late', unasked)], ['open-source', 'current'])
+  t.is(await choose('ci', undefined), 'open-source')
+  const { accept: _, ...versions } = labVersions(currentReleases(), 'current')
+  t.deepEqual(versions, { set: 'current' })
 })
 
 test('recognises archives by the file names of their publishers', (t) => {
