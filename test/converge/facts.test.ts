@@ -5,6 +5,7 @@ import { factsFragment, parseFacts } from '../../core/converge/facts.ts'
 import { host } from '../remote/hosts.ts'
 import { sandbox } from '../resources/law.ts'
 import { fragment } from '../resources/sh.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 
 test('reads the port on which sshd accepted the connection', async (t) => {
   const portIn = async (connection: string) => {
@@ -30,7 +31,7 @@ for (const [title, v4, v6, name, ipv6Only] of routes) {
     const tool = (program: string, script: string) =>
       writeFileSync(join(tools, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
     tool('ip', `case "$*" in *'-4 route'*) echo '${v4}' ;; *'-6 route'*) echo '${v6}' ;; esac`)
-    tool('systemctl', 'echo "systemd 252 (252.1)"')
+    systemctlIn(tools)
     const { stdout } = await fragment(factsFragment, { env: { PATH: `${tools}:${process.env.PATH}` } })
     const { facts } = parseFacts(stdout, host('a', 'a'))
     t.deepEqual([facts.publicInterface, facts.ipv6Only], [name, ipv6Only])

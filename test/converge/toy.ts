@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
@@ -18,6 +18,7 @@ import type { Start } from '../../core/remote/child.ts'
 import { localTransport } from '../../core/remote/local.ts'
 import { quote, words } from '../../core/remote/shell.ts'
 import type { Transport } from '../../core/remote/transport.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 
 /**
  * A host that is a directory: scripts run by the real `sh`, with /run/caravan and /var/lib/caravan inside of it and a
@@ -43,10 +44,7 @@ export const toyHost = (t: ExecutionContext, name = 'node-1', more: ToyOptions =
 
 /** The same, in a directory that outlives this process: several may work on one host. */
 export const toyHostIn = (dir: string, name = 'node-1', more: ToyOptions = {}): ToyHost => {
-  mkdirSync(join(dir, 'bin'), { recursive: true })
-  writeFileSync(join(dir, 'bin/systemctl'), '#!/bin/sh\n[ "$1" != --version ] || echo "systemd 252 (252.1)"\n', {
-    mode: 0o755,
-  })
+  systemctlIn(join(dir, 'bin'), { 'chrony.service': { ActiveState: 'active' } })
   writeFileSync(join(dir, 'boot'), 'first\n')
   const local = localTransport({ start: more.start })
   const scripts: string[] = []

@@ -17,6 +17,7 @@ import { service } from '../../core/resources/systemd/service.ts'
 import { Secret } from '../../core/secrets/secret.ts'
 import { toyHost } from '../converge/toy.ts'
 import { me } from '../resources/law.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 import { arrives, asName, type Field, texts } from './texts.ts'
 
 const read = (...path: string[]): string => readFileSync(join(...path), 'utf8')
@@ -29,25 +30,14 @@ const programs = (all: Readonly<Record<string, string>>) => (root: string) => {
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
 }
 
-// Everything runs, with the same invocation, and is reloaded at once.
-const systemctl = `
-[ "$1" = show ] || exit 0
-case $2$3 in
-  -pInvocationID) echo 0123; exit ;;
-  -pActiveState) echo active; exit ;;
-  -pNeedDaemonReload) echo no; exit ;;
-esac
-while [ "$1" != -- ]; do shift; done
-shift
-for unit do
-  printf 'LoadState=loaded\\nActiveState=active\\nUnitFileState=enabled\\nNeedDaemonReload=no\\nInvocationID=0123\\nInactiveExitTimestamp=\\n\\n'
-done`
+/** Makes the unit of a service run. */
+const running = (dir: string, declared: ReturnType<typeof service>) => {
+  systemctlIn(join(dirname(dir), 'bin'), { [declared.id]: { ActiveState: 'active', InvocationID: '0123' } })
+  return declared
+}
 const asService: Partial<Field> = {
   moved: [['/run/caravan', '/run']],
-  begin: (root) => {
-    programs({ systemctl })(root)
-    mkdirSync(join(root, 'run'))
-  },
+  begin: (root) => void mkdirSync(join(root, 'run')),
   env: withPrograms,
   changes: [{ property: 'reload', from: '', to: '' }],
 }
@@ -101,7 +91,7 @@ const fields: Readonly<Record<string, Field>> = {
     observed: false,
   },
   'the name of a unit': {
-    declare: (_, text) => service(text, { running: true }),
+    declare: (dir, text) => running(dir, service(text, { running: true })),
     came: (dir, _, { id }) => existsSync(join(dirname(dir), 'run', id)),
     ...asService,
   },
@@ -109,7 +99,7 @@ const fields: Readonly<Record<string, Field>> = {
     declare: (dir, text) => {
       const input = file(join(dir, asName(text)), { ...me, content: text })
       writeFileSync(input.id, text)
-      return service(`u${basename(dir)}`, { running: true, reloadOn: [input] })
+      return running(dir, service(`u${basename(dir)}`, { running: true, reloadOn: [input] }))
     },
     came: (dir) => existsSync(join(dirname(dir), 'run', `u${basename(dir)}.service`)),
     ...asService,

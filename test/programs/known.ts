@@ -31,6 +31,7 @@ const TABLE = {
   consul: { install: 'npx zx playbooks/lab.mjs up', path: labConsul },
   curl: { apt: ['curl'] },
   dig: { apt: ['bind9-dnsutils'] },
+  dnsmasq: { apt: ['dnsmasq-base'] },
   git: { apt: ['git'], also: ['git-receive-pack', 'git-upload-pack'] },
   gpg: { apt: ['gpg', 'gpg-agent'], also: ['gpg-agent', 'gpg-connect-agent', 'gpgconf'] },
   haproxy: { apt: ['haproxy'] },

@@ -1,6 +1,9 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
-import { fileNeeds } from '../programs/needs.ts'
+import { locate } from '../programs/known.ts'
+import { fileNeeds, needs } from '../programs/needs.ts'
+import { serveDns } from '../stand-ins/dns.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 import { answering, running } from './backup-program.ts'
 
 const test = fileNeeds('curl', 'jq')
@@ -183,11 +186,16 @@ for (const [amounts, isRefused] of [
     t.regex(err, isRefused ? /^this cluster is empty/ : /^$/)
   })
 
-test('waits when all nodes of CrateDB miss a health check', async (t) => {
+needs('dig', 'dnsmasq')('waits when all nodes of CrateDB miss a health check', async (t) => {
   const port = await answering(t, () => [200, '{"rows":[[1]]}'])
-  const dig = `[ -e "$0.asked" ] || { : >"$0.asked"; exit; }
-case $* in *SRV) echo '1 1 ${port} node.' ;; *) echo 127.0.0.1 ;; esac`
-  const { root, call } = running(t, { directory: '/mnt/x' }, { dig, systemctl: 'exit 3' })
+  const records = [
+    `--srv-host=crate-http.service.consul,node.addr.consul,${port}`,
+    '--host-record=node.addr.consul,127.0.0.1',
+  ]
+  const [without, withNode] = await Promise.all([serveDns(t, []), serveDns(t, records)])
+  const dig = `port=${withNode}; [ -e "$0.asked" ] || { : >"$0.asked"; port=${without}; }; exec ${locate('dig')} "$@" -p $port`
+  const { root, call } = running(t, { directory: '/mnt/x' }, { dig })
+  systemctlIn(`${root}/bin`)
   writeFileSync(`${root}/own/crate.curl`, 'silent\n')
   t.like(await call('sql countNodes; field .rows'), { code: 0, err: '', out: ['[[1]]'] })
 })

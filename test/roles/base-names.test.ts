@@ -55,7 +55,7 @@ for (const [title, names, answer] of known) {
   test(`checks that a node resolves all node names: ${title}`, async (t) => {
     const tools = sandbox(t)
     // as getent(1) prints them: a line for each type of socket
-    const getent = `#!/bin/sh\nwhile read -r address name; do [ "$name" != "$2" ] || { printf '%s      STREAM %s\\n%s      DGRAM\\n' "$address" "$name" "$address"; exit 0; }; done <<'END'\n${names}\nEND\nexit 2\n`
+    const getent = `#!/bin/sh\n[ "$1" = ahostsv4 ] || exit 1\nwhile read -r address name; do [ "$name" != "$2" ] || { printf '%s      STREAM %s\\n%s      DGRAM\\n' "$address" "$name" "$address"; exit 0; }; done <<'END'\n${names}\nEND\nexit 2\n`
     writeFileSync(join(tools, 'getent'), getent, { mode: 0o755 })
     const { ask, judge } = knowsNodes(nodes)
     const { stdout, code } = await fragment(String(ask), { env: { PATH: `${tools}:${process.env.PATH}` } })

@@ -5,6 +5,7 @@ import docker from '../../roles/docker/index.ts'
 import { DockerVars } from '../../roles/docker/vars.ts'
 import { sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 import { declared, facts, hosts, names } from './fixtures.ts'
 
 const before = ['precondition no Docker but docker.io', 'precondition dockerd is told nothing twice']
@@ -101,14 +102,9 @@ test('docker-ce comes from its own repository and requires its key', (t) => {
   )
 })
 
-/** Answers as systemd 252 does about a unit of this command line. */
-const systemctl = (line: string, environment = '') => `#!/bin/sh
-for name in $(echo "$3" | tr , ' '); do case $name in
-  ExecStart) echo 'ExecStart={ path=/usr/sbin/dockerd ; argv[]=${line} ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=0 ; code=(null) ; status=0/0 }' ;;
-  EnvironmentFiles) echo "EnvironmentFiles=$0.env (ignore_errors=yes)" ;;
-  Environment) echo 'Environment=${environment}' ;;
-esac; done
-`
+/** As systemd 252 shows a command line. */
+const execStart = (line: string) =>
+  `{ path=/usr/sbin/dockerd ; argv[]=${line} ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=0 ; code=(null) ; status=0/0 }`
 const DEBIAN = '/usr/sbin/dockerd -H fd:// --containerd=/run/containerd/containerd.sock $DOCKER_OPTS'
 const twice: [
   title: string,
@@ -129,8 +125,11 @@ const twice: [
 for (const [title, line, environment, file, settings, found] of twice)
   test(`detects options in both dockerd's command line and its configuration: ${title}`, async (t) => {
     const directory = sandbox(t)
-    writeFileSync(join(directory, 'systemctl'), systemctl(line, environment), { mode: 0o755 })
-    writeFileSync(join(directory, 'systemctl.env'), file)
+    const EnvironmentFiles = `${directory}/env (ignore_errors=yes)`
+    systemctlIn(directory, {
+      'docker.service': { ExecStart: execStart(line), Environment: environment, EnvironmentFiles },
+    })
+    writeFileSync(join(directory, 'env'), file)
     const resource = declared(docker, hosts[0], facts.debian12, { settings }).find(({ id }) => /twice/.test(id))
     const { code, stdout } = await sh(resource?.want.check, { env: { PATH: `${directory}:${process.env.PATH}` } })
     const message = found === '' ? '' : `dockerd has ${found} on its command line too, and does not start with both\n`

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
 import type { Host } from '../../core/declare/host.ts'
 import { localTransport } from '../../core/remote/local.ts'
@@ -9,6 +10,7 @@ import type { ToyHost } from '../converge/toy.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
 import { host as hostOf } from '../roles/fixtures.ts'
+import { SYSTEMCTL } from '../stand-ins/systemctl.ts'
 
 /** This computer as a host of its own: what is changed there is real, and gone afterwards. */
 export type DemoHost = Pick<ToyHost, 'host' | 'dir' | 'transport'> & Readonly<{ sh: (script: string) => Promise<void> }>
@@ -41,49 +43,8 @@ export const demoHosts = (
     }),
   )
 
-// As much of systemctl(1) as Caravan uses: a unit that has a unit file can be enabled, and runs once it was started.
-const SYSTEMCTL = `#!/bin/sh
-mkdir -p /run/units && cd /run/units
-verb= value= names=
-while [ $# -gt 0 ]; do
-  case $1 in
-    --version) echo 'systemd 252 (252.1)'; exit ;;
-    --value) value=1 ;;
-    -p) names=$2; shift ;;
-    --) shift; break ;;
-    -*) ;;
-    *) [ -z "$verb" ] || break; verb=$1 ;;
-  esac
-  shift
-done
-property() {
-  case $1 in
-    LoadState) if ls /*/systemd/system/$2 /usr/*/systemd/system/$2 >/dev/null 2>&1; then echo loaded; else echo not-found; fi ;;
-    ActiveState) if [ -f $2.active ]; then echo active; else echo inactive; fi ;;
-    UnitFileState) if [ -f $2.enabled ]; then echo enabled; else echo disabled; fi ;;
-    NeedDaemonReload) echo no ;;
-    InvocationID) [ ! -f $2.active ] || stat -c %i-%Y $2.active ;;
-    InactiveExitTimestamp) [ ! -f $2.active ] || cat $2.active ;;
-  esac
-}
-case $verb in
-  start | restart | reload) for u; do rm -f $u.active; date -u '+%a %F %T.%6N UTC' >$u.active; done ;;
-  stop) for u; do rm -f $u.active; done ;;
-  enable) for u; do : >$u.enabled; done ;;
-  disable) for u; do rm -f $u.enabled; done ;;
-  is-active) for u; do [ -f $u.active ] && exit 0; done; exit 3 ;;
-  show)
-    for u; do
-      for p in $(echo $names | tr , ' '); do
-        if [ -n "$value" ]; then property $p $u; else echo "$p=$(property $p $u)"; fi
-      done
-      [ -n "$value" ] || echo
-    done ;;
-esac
-exit 0`
-
 // The rule is there while its unit is active.
-const IPTABLES = '#!/bin/sh\n[ -f /run/units/caravan-mss-clamp.service.active ]'
+const IPTABLES = '#!/bin/sh\nsystemctl -q is-active caravan-mss-clamp'
 const DOCKER = "#!/bin/sh\ncase $1 in info) echo true ;; --help) echo '--validate' ;; esac"
 
 const SETUP = `
@@ -92,7 +53,7 @@ ip link add enp7s0 mtu 1450 type veth peer name peer
 ip link set enp7s0 up
 program() { printf '%s\\n' "$2" >"$1"; chmod 0755 "$1"; }
 rm -f /usr/local/bin/docker
-program /usr/bin/systemctl ${quote(SYSTEMCTL)}
+program /usr/bin/systemctl ${quote(readFileSync(SYSTEMCTL, 'utf8'))}
 program /usr/local/bin/iptables ${quote(IPTABLES)}
 printf '127.0.0.1 localhost\\n' >/etc/hosts
 mount -t tmpfs tmpfs /sys/fs/cgroup && touch /sys/fs/cgroup/cgroup.controllers

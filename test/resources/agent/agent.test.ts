@@ -9,6 +9,7 @@ import { sha256Of } from '../../../core/resources/common/observe.ts'
 import { Secret } from '../../../core/secrets/secret.ts'
 import { serve } from '../../artifacts/server.ts'
 import { needs } from '../../programs/needs.ts'
+import { systemctlIn } from '../../stand-ins/systemctl.ts'
 import { observe, sandbox } from '../law.ts'
 import { diffTable, garbageTable, wrongTable } from '../tables.ts'
 
@@ -114,8 +115,8 @@ const place = (t: ExecutionContext) => {
     mkdirSync(dirname(join(dir, path)), { recursive: true })
     writeFileSync(join(dir, path), text)
   }
-  write('bin/systemctl', `#!/bin/sh\necho 'ExecStart=/usr/bin/toyagent agent -config-dir=${dir}/config'\n`)
-  chmodSync(join(dir, 'bin/systemctl'), 0o755)
+  const file = `[Service]\nExecStart=/usr/bin/toyagent agent -config-dir=${dir}/config\n`
+  systemctlIn(join(dir, 'bin'), { 'toyagent.service': { file } })
   const env = { PATH: `${dir}/bin:${process.env.PATH}` }
   const look = async (more: Partial<AgentOptions> = {}, name = 'toyagent') => {
     const own = { ...options, sign: `${dir}/join`, data: `${dir}/data`, ...more }

@@ -10,6 +10,7 @@ import { DeclarationError, ProbeError } from '../../../core/errors.ts'
 import { file } from '../../../core/resources/files/file.ts'
 import { ready } from '../../../core/resources/run/ready.ts'
 import { service, serviceType } from '../../../core/resources/systemd/service.ts'
+import { systemctlIn } from '../../stand-ins/systemctl.ts'
 
 const config = file('/etc/toy.conf', { content: 'a' })
 const soft = file('/etc/toy.soft', { content: 'b' })
@@ -273,18 +274,12 @@ for (const [title, listed, present, enables] of enabling)
     const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
     t.teardown(() => rmSync(room, { recursive: true }))
     // systemd calls a unit enabled as soon as one link to it exists
-    writeFileSync(
-      join(room, 'systemctl'),
-      '#!/bin/sh\ncase $1 in enable) echo "$1" ;; is-enabled) echo enabled ;; esac',
-      {
-        mode: 0o755,
-      },
-    )
+    const { changes } = systemctlIn(room, { 'toy.service': { UnitFileState: 'enabled' } })
     for (const name of present) writeFileSync(join(room, name), '')
     if (listed) writeFileSync(join(room, 'toy.service.dsh-also'), listed.map((name) => `${room}/${name}\n`).join(''))
     const text = (await script(['enabled'], unit)).replace('/var/lib/systemd/deb-systemd-helper-enabled', room)
-    const { stdout } = await promisify(execFile)('sh', ['-ec', text], { env: { PATH: `${room}:${process.env.PATH}` } })
-    t.is(stdout, enables ? 'enable\n' : '')
+    await promisify(execFile)('sh', ['-ec', text], { env: { PATH: `${room}:${process.env.PATH}` } })
+    t.deepEqual(changes(), enables ? ['enable toy.service'] : [])
   })
 
 test('service: waits for a unit that is still stopping', async (t) => {
@@ -292,20 +287,14 @@ test('service: waits for a unit that is still stopping', async (t) => {
   t.teardown(() => rmSync(room, { recursive: true }))
   const program = (name: string, text: string) =>
     writeFileSync(join(room, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
-  program('sleep', ':')
   program('journalctl', ':')
-  // it stops for as many questions as the file has lines
-  program(
-    'systemctl',
-    `cd ${room}
-case "$*" in
-  *ActiveState*) if [ -s stops ]; then sed -i 1d stops; echo deactivating; else cat then; fi ;;
-  *InvocationID*) if [ -s stops ]; then echo old; else echo new; fi ;;
-esac`,
-  )
+  // it stops for as many pauses as the file has lines
+  const state = `${room}/systemctl.units/toy.service.d`
+  program('sleep', `cd ${state}; sed -i 1d stops; [ -s stops ] || { cp then ActiveState; echo new >InvocationID; }`)
   const run = async (after: string) => {
-    writeFileSync(join(room, 'stops'), '\n'.repeat(24))
-    writeFileSync(join(room, 'then'), after)
+    systemctlIn(room, { 'toy.service': { ActiveState: 'deactivating', InvocationID: 'old' } })
+    writeFileSync(join(state, 'stops'), '\n'.repeat(24))
+    writeFileSync(join(state, 'then'), after)
     const text = await script(['restart'], service('toy', { running: true, noBlock: true }))
     return promisify(execFile)('sh', ['-ec', text.replaceAll('/run/caravan', room)], {
       env: { PATH: `${room}:${process.env.PATH}` },
