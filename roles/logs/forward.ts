@@ -51,15 +51,30 @@ export const forwarding = ({ host, cluster, vars, secrets }: RoleInput<LogsVars>
   ]
 }
 
-// Source: syslog-ng-ctl(1), stats
+// A quiet host has few lines, so one that waits is enough. `queued` omits a batch on its way. Source: syslog-ng-ctl(1), stats
 export const forwardingHealth: HealthCheck = {
   name: 'lines that wait to be sent',
   ask: `${onlyIfActive(UNIT)}
-syslog-ng-ctl stats | awk -F';' '$1 ~ /^dst/ && $5 == "queued" && $6 >= most { most = $6 } END { print most }'`,
-  expect: 'fewer than 500',
-  problem: (answer) => (/^\d+$/.test(answer) ? `the log server has not accepted ${answer} lines` : answer),
+waiting() {
+  stats=$(syslog-ng-ctl stats) || exit
+  printf '%s\\n' "$stats" | awk -F';' '$1 !~ /^dst/ { next }
+    $5 == "processed" { taken[$3] = $6 }
+    $5 == "written" || $5 == "dropped" { done[$3] += $6 }
+    END { for (server in done) if (taken[server] > done[server]) print done[server], server }'
+}
+stuck=$(waiting) || exit
+for _ in $(seq 40); do
+  [ -n "$stuck" ] || break
+  sleep 0.2
+  now=$(waiting) || exit
+  stuck=$(printf '%s\\n' "$now" | grep -xF "$stuck")
+done
+printf '%s\\n' "\${stuck:-none}" | cut -d , -f 2-`,
+  within: 30,
+  expect: 'none for longer than 8 s',
+  problem: (answer) => `the log server does not accept lines: ${answer.replaceAll('\n', ', ')}`,
   remedy: ['logs', 'syslog-ng', '--limit', 'HOSTS'],
-  judge: (answer) => /^\d+$/.test(answer) && Number(answer) < 500,
+  judge: (answer) => answer === 'none',
 }
 
 export const droppedHealth: HealthCheck = {
