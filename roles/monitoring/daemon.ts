@@ -13,6 +13,8 @@ type Daemon = Readonly<{
   config: string
   /** The directory that the daemon writes to. */
   data?: string
+  /** A further directory below /var/lib, which systemd creates for the daemon. */
+  state?: string
   /** MiB. */
   memory?: number
 }>

@@ -12,8 +12,11 @@ import {
 } from '../../core/index.ts'
 import { OWN } from '../backup/access.ts'
 import { ROLE } from '../crate/resource/statements.ts'
-import { CERTIFICATES } from '../haproxy/publish/config.ts'
+import { HTTPS_CERTIFICATE } from '../haproxy/https.ts'
+import { SERVED } from '../haproxy/publish/config.ts'
+import { domainsOf } from '../haproxy/publish/vars.ts'
 import { curl, daemon } from './daemon.ts'
+import { publishedOn } from './sites.ts'
 import { type MonitoringVars, PORTS } from './vars.ts'
 
 const NAME = 'prometheus-node-exporter'
@@ -56,7 +59,8 @@ export const exporter = ({ host, vars }: RoleInput<MonitoringVars>): readonly Re
   })
   const script = file(COLLECTOR, {
     content: template('monitoring/collect-metrics.sh.ejs', {
-      ...{ server: isServer(host), published: CERTIFICATES, backups: OWN, seconds: vars.scrapeSeconds },
+      ...{ server: isServer(host), backups: OWN, seconds: vars.scrapeSeconds },
+      ...{ served: SERVED, domains: [...domainsOf(publishedOn(host)).keys()], proxy: HTTPS_CERTIFICATE },
       insideCrate: insideTask('crate'),
       sql: ROLE,
     }),

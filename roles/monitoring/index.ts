@@ -4,7 +4,8 @@ import { CrateVars } from '../crate/vars.ts'
 import { StorageVars } from '../storage/index.ts'
 import { curl } from './daemon.ts'
 import { exporter, noExporter } from './exporter.ts'
-import { ALERTMANAGER, noPrometheus, prometheus, scrapes } from './prometheus.ts'
+import { noPrometheus, prometheus, scrapes } from './prometheus.ts'
+import { ALERTMANAGER, deliveryHealth } from './receivers.ts'
 import { noScrapeToken, scrapeToken, TOKEN } from './token.ts'
 import { MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
 
@@ -34,6 +35,9 @@ export default defineOptionalRole(
     secrets: {
       [TOKEN]: 'uuid',
       'alert-webhook': 'given',
+      'alert-slack': 'given',
+      'alert-discord': 'given',
+      'alert-telegram-token': 'given',
       'alert-mail-password': 'given',
       'consul-management-token': 'uuid',
       'consul-ca': 'ca',
@@ -42,7 +46,7 @@ export default defineOptionalRole(
   },
 )
 
-const health = ({ host, hosts }: HealthInput<MonitoringVars>): readonly HealthCheck[] => [
+const health = ({ host, hosts, vars }: HealthInput<MonitoringVars>): readonly HealthCheck[] => [
   ...prometheusHosts(hosts).map(
     (server): HealthCheck => ({
       name: `scraped by ${server.name}`,
@@ -53,7 +57,7 @@ const health = ({ host, hosts }: HealthInput<MonitoringVars>): readonly HealthCh
       judge: (answer) => answer === 'all',
     }),
   ),
-  ...(runsPrometheus(host, hosts) ? [rulesWork(host), alertmanagerAnswers] : []),
+  ...(runsPrometheus(host, hosts) ? [rulesWork(host), alertmanagerAnswers, ...deliveryHealth(vars)] : []),
 ]
 
 /** A rule that fails never fires. */

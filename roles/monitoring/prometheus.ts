@@ -14,15 +14,14 @@ import {
 import { httpsPort } from '../consul/vars.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
 import { CONFIG, curl, daemon, READABLE } from './daemon.ts'
+import { ALERTMANAGER, ALERTMANAGER_YML, DELIVERIES, LAUNCHER, receiverFiles } from './receivers.ts'
 import { rulesOf } from './rules.ts'
 import { FINDER, TOKEN_FILE, targetFinder } from './targets.ts'
 import { type MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
 
 type Input = RoleInput<MonitoringVars>
 
-export const ALERTMANAGER = '127.0.0.1:9093'
 const PROMETHEUS_YML = `${CONFIG}/prometheus.yml`
-const ALERTMANAGER_YML = `${CONFIG}/alertmanager.yml`
 const RULES = `${CONFIG}/rules.yml`
 const CA = `${CONFIG}/ca.pem`
 const PROGRAMS = ['node', 'consul', 'nomad', 'coredns', 'haproxy', 'docker'] as const
@@ -32,7 +31,7 @@ export const prometheus = (input: Input): readonly Resource[] => {
   const { host } = input
   const data = dataDirectory(input)
   const [server, alerts] = [serverOf(input, `${data}/prometheus`), alertmanagerOf(input, `${data}/alertmanager`)]
-  const [scraping, routing] = [scrapeFiles(input, `${data}/targets`), routeFile(input)]
+  const [scraping, routing] = [scrapeFiles(input, `${data}/targets`), receiverFiles(input)]
   return [
     ...[server.check, alerts.check, server.unit, alerts.unit, ...server.installed, ...alerts.installed],
     ...(input.vars.volume === undefined ? [directory(data)] : []),
@@ -42,8 +41,8 @@ export const prometheus = (input: Input): readonly Resource[] => {
     directory(CONFIG),
     ...scraping,
     ...targetFinder(input, `${data}/targets`),
-    routing,
-    service('prometheus-alertmanager', { enabled: true, running: true, restartOn: [alerts.unit, routing] }),
+    ...routing,
+    service('prometheus-alertmanager', { enabled: true, running: true, restartOn: [alerts.unit, ...routing] }),
     service('prometheus', {
       enabled: true,
       running: true,
@@ -68,7 +67,7 @@ export const noPrometheus = (): Resource =>
   leftovers('of prometheus', {
     marker: CA,
     units: ['prometheus.service', 'prometheus-alertmanager.service', 'caravan-targets.service'],
-    files: [PROMETHEUS_YML, ALERTMANAGER_YML, RULES, FINDER, TOKEN_FILE],
+    files: [PROMETHEUS_YML, ALERTMANAGER_YML, LAUNCHER, RULES, FINDER, TOKEN_FILE],
   })
 
 /** Queries the Prometheus on `server` about `host`. Fails with the programs whose metrics are missing. */
@@ -104,7 +103,7 @@ const serverOf = ({ host, vars }: Input, data: string) =>
 const alertmanagerOf = ({ host, hosts }: Input, data: string) => {
   const peers = prometheusHosts(hosts).filter(({ name }) => name !== host.name)
   return daemon({
-    ...{ name: 'prometheus-alertmanager', config: ALERTMANAGER_YML, data },
+    ...{ name: 'prometheus-alertmanager', program: LAUNCHER, config: ALERTMANAGER_YML, data, state: DELIVERIES },
     flags: [
       `--config.file=${ALERTMANAGER_YML}`,
       `--web.listen-address=${ALERTMANAGER}`,
@@ -132,16 +131,3 @@ const scrapeFiles = (input: Input, targets: string): readonly Resource[] => {
     file(PROMETHEUS_YML, { ...READABLE, content }),
   ]
 }
-
-const routeFile = ({ vars: { webhook, mail }, secrets }: Input): Resource =>
-  file(ALERTMANAGER_YML, {
-    ...READABLE,
-    content: template('monitoring/caravan-alertmanager.yml.ejs', {
-      mail,
-      webhook: webhook === 'secret' ? secrets.value('alert-webhook') : webhook,
-      password: mail?.user && secrets.value('alert-mail-password'),
-    }),
-    // also without a secret, because the diff would show the one that is removed
-    sensitive: true,
-    validate: '/usr/bin/amtool check-config "$1"',
-  })

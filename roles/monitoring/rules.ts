@@ -3,21 +3,30 @@ import { DRILL_HOURS } from '../backup/health.ts'
 import { BackupVars, place } from '../backup/vars.ts'
 import { CLEAN_UP } from '../base/space.ts'
 import { CrateVars } from '../crate/vars.ts'
+import { SERVED } from '../haproxy/publish/config.ts'
+import { sitesWithService } from './sites.ts'
 import { isMonitored, type MonitoringVars } from './vars.ts'
 
 type Input = Pick<HealthInput<MonitoringVars>, 'host' | 'hosts' | 'vars'>
 type Alert = Readonly<{ alert: string; expr: string; summary: string; fix: string; critical?: true }>
 
 const HOST = '{{ $labels.instance }}'
+/** Prints why a domain gets no certificate. */
+const WHY = `status --roles haproxy --limit ${HOST}`
 const FREE = 'node_filesystem_avail_bytes / node_filesystem_size_bytes'
+
+const always = (record: string, labels: Readonly<Record<string, string>>) => ({ record, expr: 'vector(1)', labels })
 
 /** Source: Prometheus' documentation, "Alerting rules" */
 export const rulesOf = (input: Input) => {
-  // Consul drops a node that is gone, so the expected hosts come from the inventory
-  const expected = input.hosts
-    .filter(isMonitored)
-    .map(({ name }) => ({ record: 'caravan_host', expr: 'vector(1)', labels: { instance: name } }))
-  const alerts = [...ofCluster(input), ...OF_HOSTS, ...ofBackups(input)].map(
+  // a program that is gone has no metrics, so the inventory supplies the series that must exist
+  const hosts = input.hosts.filter(isMonitored)
+  const expected = [
+    ...hosts.map(({ name }) => always('caravan_host', { instance: name })),
+    ...(serversOf(hosts).length === 0 ? [] : ['consul', 'nomad']).map((program) => always('caravan_raft', { program })),
+    ...sitesWithService(hosts).map((site) => always('caravan_site', site)),
+  ]
+  const alerts = [...ofCluster(input), ...OF_HOSTS, ...OF_SITES, ...ofBackups(input)].map(
     ({ alert, expr, summary, fix, critical }) => ({
       ...{ alert, expr, for: input.vars.alertAfter },
       labels: { severity: critical ? 'critical' : 'warning' },
@@ -43,7 +52,7 @@ const ofCluster = ({ host, hosts }: Input): readonly Alert[] => {
   return [
     {
       alert: 'QuorumLost',
-      expr: 'sum by (program) (caravan_has_leader) == 0',
+      expr: 'caravan_raft unless on (program) caravan_has_leader == 1',
       summary: '{{ $labels.program }} has no leader',
       fix: 'site',
       critical: true,
@@ -80,6 +89,13 @@ const OF_HOSTS: readonly Alert[] = [
     critical: true,
   },
   {
+    alert: 'ProgramDown',
+    expr: 'up{job=~"coredns|docker|haproxy"} == 0 and on (instance) up{job="node"} == 1',
+    summary: `{{ $labels.job }} on ${HOST} does not answer`,
+    fix: `site --limit ${HOST}`,
+    critical: true,
+  },
+  {
     alert: 'DiskFills',
     expr: `(${FREE} < 0.15 or node_filesystem_files_free / node_filesystem_files < 0.15
 or (${FREE} < 0.4 and predict_linear(node_filesystem_avail_bytes[6h], 86400) < 0 and node_filesystem_avail_bytes offset 1h))
@@ -91,7 +107,30 @@ unless node_filesystem_readonly == 1`,
     alert: 'CertificateExpires',
     expr: '(caravan_certificate_expiry_timestamp_seconds - time()) / 86400 < 14',
     summary: `{{ $labels.path }} on ${HOST} expires in {{ printf "%.0f" $value }} days`,
-    fix: `{{ if match "tls/ca.pem$" $labels.path }}secrets rotate consul-ca nomad-ca{{ else }}site{{ end }}`,
+    fix: [
+      '{{ if match "^/etc/crate-tls/ca" $labels.path }}secrets rotate crate-ca',
+      '{{ else if match "tls/ca.pem$" $labels.path }}secrets rotate consul-ca nomad-ca',
+      `{{ else if match "^${SERVED}/" $labels.path }}${WHY}`,
+      '{{ else }}site{{ end }}',
+    ].join(''),
+  },
+]
+
+const OF_SITES: readonly Alert[] = [
+  {
+    alert: 'SiteDown',
+    // the minimum, because DNS sends visitors to every host
+    expr: 'caravan_site unless on (proxy) min by (proxy) (haproxy_backend_active_servers) > 0',
+    summary: '{{ $labels.site }} has no healthy instance of the service {{ $labels.service }}',
+    fix: 'status --roles haproxy',
+    critical: true,
+  },
+  {
+    alert: 'CertificateMissing',
+    expr: 'caravan_domain_has_certificate == 0',
+    summary: `{{ $labels.domain }} has no certificate on ${HOST}`,
+    fix: WHY,
+    critical: true,
   },
 ]
 
@@ -100,7 +139,8 @@ const ofBackups = ({ host, hosts }: Input): readonly Alert[] => {
   const vars = varsOf(serversOf(hosts)[0] ?? host, BackupVars)
   if (place(vars) === undefined) return []
   const older = (what: string, hours: number) => ({
-    expr: `time() - max(caravan_backup_${what}_timestamp_seconds) > ${2 * hours} * 3600`,
+    // a date in the future comes from a wrong clock, and would hide that newer backups are missing
+    expr: `abs(time() - max(caravan_backup_${what}_timestamp_seconds)) > ${2 * hours} * 3600`,
     summary: `no readable backup was ${what} in the last ${2 * hours} hours`,
   })
   return [

@@ -2,20 +2,32 @@ import { type Host, isEnabled, serversOf, z } from '../../core/index.ts'
 
 const duration = z.string().regex(/^\d+[smh]$/, 'must be a duration such as 30s or 5m')
 
-export const MonitoringVars = z.strictObject({
-  enabled: z.boolean().default(false).meta({ description: 'Serve metrics on the private network' }),
-  prometheus: z.boolean().optional().meta({
-    description:
-      'Run Prometheus and Alertmanager on this host. Default: the first server, unless another host has `true`',
-  }),
-  webhook: z
+const urlOf = (receiver: string, what: string) =>
+  z
     .string()
     .refine(
       (text) => text === 'secret' || (/^https?:\/\/\S+$/.test(text) && URL.canParse(text)),
       'must be a URL, or: secret',
     )
     .optional()
-    .meta({ description: 'The URL that receives alerts. `secret` takes it from the secret `alert-webhook`' }),
+    .meta({ description: `${what}. \`secret\` takes it from the secret \`alert-${receiver}\`` })
+
+export const MonitoringVars = z.strictObject({
+  enabled: z.boolean().default(false).meta({ description: 'Serve metrics on the private network' }),
+  prometheus: z.boolean().optional().meta({
+    description:
+      'Run Prometheus and Alertmanager on this host. Default: the first server, unless another host has `true`',
+  }),
+  webhook: urlOf('webhook', "A URL that accepts Alertmanager's JSON"),
+  slack: urlOf('slack', 'An incoming webhook of Slack'),
+  discord: urlOf('discord', 'A webhook of Discord'),
+  telegram: z
+    .strictObject({
+      chat: z.int().refine((id) => id !== 0, 'must be the id of a chat, such as -1001234567890'),
+      api: z.url({ protocol: /^https?$/ }).default('https://api.telegram.org'),
+    })
+    .optional()
+    .meta({ description: "A chat of Telegram: { chat, api }. The bot's token is the secret `alert-telegram-token`" }),
   mail: z
     .strictObject({
       to: z.email(),

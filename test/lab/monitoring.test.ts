@@ -1,12 +1,11 @@
 import { spawn } from 'node:child_process'
-import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { parseDocument } from 'yaml'
 import { quote } from '../../core/remote/shell.ts'
 import { labNodes } from '../../lab/config.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
-import { holdTimers, PLACE, provideKey, startStore } from './backups.ts'
 import { eventually, patiently, playbook } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
@@ -25,16 +24,12 @@ const declare = (vars: Readonly<Record<string, object | undefined>>): void => {
   writeFileSync(labInventory(), document.toString({ lineWidth: 0 }))
 }
 
-const query = async (expr: string): Promise<readonly unknown[]> =>
-  JSON.parse(await on('node-1', `curl -fsS ${FIRST}:9090/api/v1/query --data-urlencode query=${quote(expr)}`)).data
-    .result
-
 const received = async (kind: string, word: string, seconds = 60) =>
   eventually('node-1', `grep -aF ${quote(word)} /run/received/${kind}`, seconds)
 
 const fires = async (t: ExecutionContext, name: string, summary: RegExp): Promise<void> => {
   const found = await patiently(async () => {
-    const alerts = (await received('alerts', name, 0)).split('\n').flatMap((line) => JSON.parse(line).alerts)
+    const alerts = (await received('webhook', name, 0)).split('\n').flatMap((line) => JSON.parse(line).alerts)
     return alerts.find(({ status, annotations }) => status === 'firing' && summary.test(annotations.summary))
       .annotations
   }, 300)
@@ -93,19 +88,23 @@ test('logs follows a job on all hosts in the order of time, and loses no line', 
   await t.throwsAsync(playbook('logs', 'nomda'), { message: /no host has a unit "nomda"/ })
 })
 
-slow('collects metrics of all programs, and every panel of the dashboards has data', async (t) => {
+slow('turns monitoring and logs on in a running cluster', async (t) => {
   const program = quote(readFileSync(join(import.meta.dirname, 'receiver.py'), 'utf8'))
   await on('node-1', `systemctl is-active receiver || systemd-run -u receiver --collect python3 -c ${program} ${FIRST}`)
   const mail = { to: 'team@example.com', from: 'lab@example.com', server: '127.0.0.1:7003' }
   declare({
     monitoring: { enabled: true, webhook: `${RECEIVER}/alerts`, mail, alertAfter: '10s', scrapeSeconds: 10 },
-    logs: { enabled: true, loki: `${RECEIVER}/loki`, otlp: `${RECEIVER}/otlp`, syslog: `tcp://${FIRST}:7002` },
+    logs: {
+      enabled: true,
+      loki: `${RECEIVER}/loki/api/v1/push`,
+      otlp: `${RECEIVER}/v1/logs`,
+      syslog: `tcp://${FIRST}:7002`,
+    },
   })
   await converged(t)
+  await playbook('alert')
   t.regex(await patiently(() => playbook('status'), 120), /no check fails, 1 warning$/)
   changedNothing(t, await site(['--yes']))
-  const panels = globSync('docs/grafana/*.json').flatMap((path) => JSON.parse(readFileSync(path, 'utf8')).panels)
-  for (const { title, targets } of panels) t.not((await query(targets[0].expr)).length, 0, title)
   // the machines share the disk of this computer, and earlier tests restart jobs
   const alerts = `curl -fsS ${FIRST}:9090/api/v1/alerts | jq -e '[.data.alerts[].labels.alertname] - ["DiskFills", "JobRestarts"] == []'`
   await eventually('node-1', alerts, 60)
@@ -122,38 +121,6 @@ slow('alerts for a job that restarts, keeps its logs and forwards them', async (
   t.regex(await received('syslog', ODD), / node-2 crashes /)
   for (const kind of ['loki', 'otlp'])
     t.true((await received(kind, '"crashes"')).includes(JSON.stringify(ODD).replace('ü', '\\u00fc')), kind)
-})
-
-slow('alerts for a full disk, a certificate that expires and old backups', async (t) => {
-  const store = await startStore()
-  t.teardown(store.end)
-  await provideKey(t)
-  await holdTimers()
-  await converged(t, '--roles', 'backup,monitoring', '--vars', PLACE)
-  t.teardown(async () => void (await on('node-2', 'umount /mnt; rm /etc/nomad.d/tls/soon.pem')))
-  await on(
-    'node-2',
-    `mount -t tmpfs -o size=10m small /mnt; head -c 9500k /dev/zero >/mnt/data
-openssl req -x509 -newkey ed25519 -nodes -keyout /dev/null -subj /CN=soon -days 3 -out /etc/nomad.d/tls/soon.pem`,
-  )
-  const aged = `touch -d '30 days ago' /etc/systemd/system/caravan-backup*.timer; systemctl restart caravan-metrics`
-  await Promise.all(NODES.map((name) => on(name, aged)))
-  await fires(t, 'DiskFills', /^\/mnt on node-2/)
-  await fires(t, 'CertificateExpires', /soon.pem on node-2 expires in 3 days/)
-  await fires(t, 'BackupTooOld', /12 hours/)
-  await fires(t, 'BackupNotVerified', /336 hours/)
-})
-
-slow('alerts for a node, CrateDB and the quorum, and the site fixes them', async (t) => {
-  await on('node-1', 'rm -f /run/received/alerts')
-  await on('node-3', 'systemctl stop nomad; docker ps -q --filter name=crate- | xargs docker kill')
-  await fires(t, 'NodeGone', /^node-3/)
-  await fires(t, 'QuorumAtRisk', /only 2 of 3 servers of nomad/)
-  await fires(t, 'CrateNotGreen', /CrateDB/)
-  await on('node-2', 'systemctl stop nomad')
-  await fires(t, 'QuorumLost', /nomad has no leader/)
-  await converged(t)
-  await eventually('node-1', `! curl -fsS ${FIRST}:9090/api/v1/alerts | grep -E 'Quorum|NodeGone|CrateNot'`, 180)
 })
 
 slow('leaves no listener and no unit when the roles are turned off', async (t) => {

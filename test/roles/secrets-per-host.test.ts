@@ -86,7 +86,10 @@ for (const own of hosts.filter(isServer))
     const all = secretsIn([...probes, ...changes, ...asked])
     t.deepEqual(values.flatMap(([name]) => (all.includes(name) ? [] : [name])).sort(), [
       // there is no place for backups here, and nothing is published, monitored or forwarded
+      'alert-discord',
       'alert-mail-password',
+      'alert-slack',
+      'alert-telegram-token',
       'alert-webhook',
       'backup-secret-key',
       'certificates-key',
