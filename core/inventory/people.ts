@@ -1,26 +1,11 @@
 import { z } from 'zod'
+import { readKey } from '../declare/login-key.ts'
 import { isRecipient } from '../secrets/identity.ts'
 
-/** Field count per key type, including the type. Source: RFC 4253, 6.6; RFC 5656; RFC 8709; OpenSSH's PROTOCOL.u2f */
-const FIELDS: Readonly<Record<string, number>> = {
-  'ssh-ed25519': 2,
-  'ssh-rsa': 3,
-  'ecdsa-sha2-nistp256': 3,
-  'ecdsa-sha2-nistp384': 3,
-  'ecdsa-sha2-nistp521': 3,
-  'sk-ssh-ed25519@openssh.com': 3,
-  'sk-ecdsa-sha2-nistp256@openssh.com': 4,
-}
-
-/** sshd silently ignores a key that was cut off while pasting. */
-const isPublicKey = (line: string): boolean => {
-  const [, type = '', text = ''] = /^(\S+)\s+([A-Za-z0-9+/]+={0,2})(?:[ \t].*)?$/.exec(line.trim()) ?? []
-  const blob = Buffer.from(text, 'base64')
-  let [at, fields] = [0, 0]
-  for (; at + 4 <= blob.length; fields++) at += 4 + blob.readUInt32BE(at)
-  const isWhole = at === blob.length && fields === FIELDS[type] && blob.toString('base64') === text
-  return isWhole && blob.toString('latin1', 4, 4 + type.length) === type
-}
+const publicKey = z.string().superRefine((text, context) => {
+  const found = readKey(text)
+  if (typeof found === 'string') context.addIssue(found)
+})
 
 export const personSchema = z
   .strictObject({
@@ -28,9 +13,9 @@ export const personSchema = z
       description: 'An admin has sudo and management tokens. A reader has the journal and tokens that only read',
     }),
     keys: z
-      .array(z.string().refine(isPublicKey, 'must be the whole line of a .pub file, such as "ssh-ed25519 AAAA…"'))
+      .array(publicKey)
       .default([])
-      .meta({ description: 'Public SSH keys' }),
+      .meta({ description: 'Public SSH keys, with or without the options of `authorized_keys`' }),
     age: z
       .string()
       .refine(isRecipient, 'must be the public key age1… that "npx caravan secrets init" prints')
