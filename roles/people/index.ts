@@ -1,7 +1,7 @@
 import {
-  bareKey,
   defineRole,
   file,
+  type Host,
   leftovers,
   type People,
   packages,
@@ -12,9 +12,10 @@ import {
 } from '../../core/index.ts'
 import { DROP_INS, dropIn, RELOAD, readsDropIns, restoring } from '../ssh/drop-in.ts'
 import { accounts, GROUP } from './resource/accounts.ts'
-import { KEYS, loginKeys, ROOT_KEYS } from './resource/login-keys.ts'
+import { KEYS, loginKeys, SUDOERS } from './resource/login-keys.ts'
+import { logins } from './resource/logins.ts'
+import { withKeyFiles } from './resource/other-accounts.ts'
 
-const SUDOERS = '/etc/sudoers.d/caravan-people'
 const DROP_IN = 'zzz-caravan-people.conf'
 
 // Only root can write these files, so a compromised account cannot add a key. Source: sshd_config(5)
@@ -24,9 +25,14 @@ Match Group ${GROUP}
   AuthenticationMethods publickey
 `
 
-const deadMan = restoring('people', [KEYS, ROOT_KEYS, SUDOERS, `${DROP_INS}/${DROP_IN}`])
+const deadMan = withKeyFiles(restoring('people', [KEYS, SUDOERS, `${DROP_INS}/${DROP_IN}`]))
 
-export const PeopleVars = z.strictObject({})
+export const PeopleVars = z.strictObject({
+  excluded: z.array(z.string()).default([]).meta({ description: 'People whom sshd may reject on this host' }),
+  readmit: z.array(z.string()).default([]).meta({
+    description: 'People whose revoked keys and age recipient are accepted again. Set it for one run, with `--vars`',
+  }),
+})
 
 export const optional: RoleOptions<unknown> = { yieldsName: true, isOff: ({ cluster }) => cluster.people === undefined }
 
@@ -36,9 +42,9 @@ export const optional: RoleOptions<unknown> = { yieldsName: true, isOff: ({ clus
 export default defineRole(
   'people',
   PeopleVars,
-  ({ cluster: { people = {} } }) => {
+  ({ host, cluster: { people = {} }, vars }) => {
     const names = Object.keys(people)
-    const keys = loginKeys(Object.fromEntries(names.map((name) => [name, people[name]?.keys.map(bareKey) ?? []])))
+    const keys = loginKeys(people, vars.readmit)
     if (names.length === 0) {
       const files = leftovers('of people', { marker: SUDOERS, files: [`${DROP_INS}/${DROP_IN}`], after: RELOAD })
       return [...underDeadMan(deadMan, keys, files), accounts(names)]
@@ -48,10 +54,18 @@ export default defineRole(
       ...packages(['sudo']),
       ...underDeadMan(deadMan, keys, sudoers(people), ...dropIn(DROP_IN, SSHD)),
       accounts(names),
+      logins({ people, excluded: vars.excluded, upcoming: sshSettingsOf(host) }),
     ]
   },
   optional,
 )
+
+// A project may have its own role `ssh`, or none, so the vars can have any shape.
+const sshSettingsOf = ({ vars }: Host): Readonly<Record<string, string>> => {
+  const { enabled, settings = {} } = (vars.ssh ?? {}) as Readonly<{ enabled?: unknown; settings?: object }>
+  const entries = enabled === true ? Object.entries(settings) : []
+  return Object.fromEntries(entries.map(([keyword, value]) => [keyword.toLowerCase(), `${value}`]))
+}
 
 // The accounts have no password. Source: sudoers(5)
 const sudoers = (people: People): Resource => {

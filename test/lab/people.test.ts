@@ -1,23 +1,16 @@
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { spawnSync } from 'node:child_process'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { makeIdentity } from '../../core/secrets/identity.ts'
-import { labNodes, labPath } from '../../lab/config.ts'
-import { sshOptions } from '../../lab/ssh.ts'
-import { askConsul, askNomad, patiently, playbook } from './cluster.ts'
+import { labPath } from '../../lab/config.ts'
+import { patiently } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
 import { changedNothing, converged, inventoryText, labInventory, NODES, on, planOf, site } from './machines.ts'
+import { can, keyOf, NO_RIGHTS, rightsOf, room, sessionOf, tokensOf } from './persons.ts'
 
 saySkipped('changes of sshd and of keys that lock Caravan out, and nightly updates')
 
-const room = mkdtempSync(join(tmpdir(), 'caravan-people-'))
-const keyOf = (name: string): string => {
-  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', name, '-f', join(room, name)])
-  return readFileSync(join(room, `${name}.pub`), 'utf8').trim()
-}
 const anna = { access: 'admin', keys: [keyOf('anna')], age: await makeIdentity(join(room, 'age')) }
 const ben = { access: 'reader', keys: [keyOf('ben')] }
 const ROLES = ['--roles', 'people,ssh,updates']
@@ -26,28 +19,8 @@ let original = ''
 const declare = (people: object, text = original) =>
   writeFileSync(labInventory(), `${text}people: ${JSON.stringify(people)}\n`)
 
-const sshAs = (user: string, key: string, command: string): string[] => [
-  ...sshOptions().map((word) => word.replace(/^IdentityFile=.*/, `IdentityFile=${join(room, key)}`)),
-  ...['-o', 'BatchMode=yes', `${user}@${labNodes(1)[0]?.address}`, command],
-]
-const can = (user: string, key: string, command = 'true'): boolean =>
-  spawnSync('ssh', sshAs(user, key, command)).status === 0
 const opensSecrets = (): boolean =>
   spawnSync('age', ['-d', '-i', join(room, 'age'), labPath('secrets.age')]).status === 0
-
-const tokensOf = async (name: string) => (await playbook('tokens', name)).match(/[0-9a-f-]{36}/g) ?? []
-
-/** The statuses of reading jobs, reading a variable, reading Raft's peers and deleting a key. */
-const rightsOf = async ([nomad = '', consul = '']: readonly string[]): Promise<string> => {
-  const answers = await Promise.all([
-    askNomad('node-1', nomad, '/v1/jobs'),
-    askNomad('node-1', nomad, '/v1/var/none'),
-    askConsul('node-1', consul, '/v1/operator/raft/configuration'),
-    askConsul('node-1', consul, '/v1/kv/none', '-X DELETE'),
-  ])
-  return answers.map((answer) => answer.slice(-3)).join(' ')
-}
-const NONE = '403 403 403 403'
 
 test.before(async (t) => {
   await converged(t)
@@ -57,7 +30,7 @@ test.before(async (t) => {
 test.after.always(async (t) => {
   if (original !== '') writeFileSync(labInventory(), original)
   await converged(t, ...ROLES)
-  await Promise.all(NODES.map((name) => on(name, 'rm -rf /home/*.removed-*')))
+  await Promise.all(NODES.map((name) => on(name, 'rm -rf /home/*.removed-* /etc/ssh/caravan-people')))
   rmSync(room, { recursive: true })
 })
 
@@ -76,16 +49,11 @@ test('gives an admin and a reader their logins and tokens', async (t) => {
 
 test('replaces a lost key, with its sessions and tokens', async (t) => {
   const tokens = await tokensOf('ben')
-  const session = spawn(
-    'ssh',
-    sshAs('ben', 'ben', `mkdir .ssh; echo ${ben.keys[0]} >.ssh/authorized_keys; echo; sleep 300`),
-  )
-  const ended = once(session, 'exit')
-  await once(session.stdout, 'data')
+  const { ended } = await sessionOf('ben', 'ben', `mkdir .ssh; echo ${ben.keys[0]} >.ssh/authorized_keys`)
   declare({ anna, ben: { ...ben, keys: [keyOf('new')] } })
   await converged(t, ...ROLES)
-  t.deepEqual([can('ben', 'ben'), can('ben', 'new'), (await ended)[0]], [false, true, 255])
-  t.is(await rightsOf(tokens), NONE)
+  t.deepEqual([can('ben', 'ben'), can('ben', 'new'), await ended], [false, true, 255])
+  t.is(await rightsOf(tokens), NO_RIGHTS)
   t.is(await rightsOf(await tokensOf('ben')), '200 403 200 403')
 })
 
@@ -101,7 +69,7 @@ slow('locks root out, and undoes the removal of the admin who runs Caravan', asy
   declare({}, asAnna)
   t.regex((await site(['--yes', ...never])).errors.join(), /was undone by its dead-man switch/)
   declare({ anna }, asAnna)
-  await converged(t, ...ROLES)
+  await converged(t, ...ROLES, '--vars', 'people.readmit=[anna]')
   t.is(await on('node-1', 'whoami'), 'root')
 })
 
@@ -116,7 +84,7 @@ test('revokes all access of a removed person, and shows it in the plan', async (
   for (const what of ['keys of people', 'accounts of people', 'in consul', 'in nomad', 'secrets.age'])
     t.regex(plan, new RegExp(`${what}: .*anna`))
   t.deepEqual([can('anna', 'anna'), can('root', 'anna'), opensSecrets()], [false, false, false])
-  t.is(await rightsOf(tokens), NONE)
+  t.is(await rightsOf(tokens), NO_RIGHTS)
   t.is(await on('node-1', 'getent passwd anna ben || stat -c "%U %a" /home/anna.removed-*'), 'root 700')
 })
 

@@ -2,36 +2,31 @@ import { declare, type Resource, type ResourceType } from '../../../core/declare
 import { ForeignError } from '../../../core/errors.ts'
 import { quote, words } from '../../../core/remote/shell.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
+import { SIGN_OUT } from './sessions.ts'
 
 /** Caravan owns the accounts in this group. */
 export const GROUP = 'caravan-people'
+const JOURNAL = 'systemd-journal'
 
-/** `foreign`: requested names that belong to accounts outside the group. */
-type Have = Readonly<{ members: readonly string[]; foreign: readonly string[] }>
+type Account = Readonly<{ name: string; uid: number; home: string; isMember: boolean; hasJournal: boolean }>
 
 const ABSENT = 'no account'
-
-/** `sign_out NAME` ends all processes of a person. Source: loginctl(1), kill(2) with -1 */
-export const SIGN_OUT = `
-sign_out() {
-  uid=$(id -u -- "$1" 2>/dev/null) && [ "$uid" -ge 1000 ] || return 0
-  loginctl terminate-user "$uid" 2>/dev/null || :
-  setpriv --reuid "$uid" sh -c 'kill -KILL -1' 2>/dev/null || :
-}`
+const CLOSED = `${ABSENT}; only root can read its home`
 
 // The first free uid would be 1000, which owns the data of CrateDB. A later account may get the uid of a removed one.
 const FUNCTIONS = `${SIGN_OUT}
 add() {
   groupadd -f -r ${GROUP}
   getent passwd "$1" >/dev/null ||
-    useradd -m -U -s /bin/bash -p '*' -K UID_MIN=20000 -K GID_MIN=20000 -K HOME_MODE=0700 -G ${GROUP},systemd-journal -- "$1"
+    useradd -m -U -s /bin/bash -p '*' -K UID_MIN=20000 -K GID_MIN=20000 -K HOME_MODE=0700 -G ${GROUP} -- "$1"
+  usermod -aG ${JOURNAL} -- "$1"
 }
 remove() {
   getent passwd "$1" >/dev/null || return 0
   crontab -r -u "$1" 2>/dev/null || :
   loginctl disable-linger "$1" 2>/dev/null || :
   sign_out "$1"
-  if [ -d "/home/$1" ] && [ ! -L "/home/$1" ]; then
+  if [ "$2" = close ] && [ -d "/home/$1" ] && [ ! -L "/home/$1" ]; then
     chown root:root "/home/$1"
     chmod 0700 "/home/$1"
     mv -T "/home/$1" "/home/$1.removed-$(date -u +%Y%m%d-%H%M%S)"
@@ -39,33 +34,68 @@ remove() {
   userdel -f -- "$1"
 }`
 
-const accountsType: ResourceType<readonly string[], Have> = {
+/** Source: Debian Policy, 9.2.2 */
+const isOfSystem = ({ uid }: Account): boolean => uid < 1000 || uid === 65534
+
+/** @throws ForeignError */
+const refuseForeign = (account: Account): void => {
+  const { name, uid, isMember } = account
+  if (isOfSystem(account))
+    throw new ForeignError(`the account ${name} exists, and belongs to the system (uid ${uid})`, {
+      hint: `choose another name${isMember ? `, and release this one: gpasswd -d ${name} ${GROUP}` : ''}`,
+    })
+  if (!isMember)
+    throw new ForeignError(`the account ${name} exists, and Caravan did not create it`, {
+      hint: `choose another name; or, if it is this person's: groupadd -fr ${GROUP}; usermod -aG ${GROUP} ${name}`,
+    })
+}
+
+const accountsType: ResourceType<readonly string[], readonly Account[]> = {
   name: 'accounts',
-  probe: ([one]) => `grep '^${GROUP}:' /etc/group || :
-${one?.want.length ? `timeout 10 getent passwd ${words(one.want)} || [ $? = 2 ]` : ''}`,
+  probe: ([one]) => `names=${quote(one?.want.join(' ') ?? '')}
+while IFS=: read -r group _ _ members; do
+  case $group in ${GROUP}) names="$names,$members" ;; ${JOURNAL}) ;; *) continue ;; esac
+  echo "$group:::$members"
+done </etc/group
+[ -z "\${names#,}" ] || echo "$names" | tr , ' ' | xargs -r timeout 10 sh -c 'getent passwd -- "$@" || [ $? = 2 ]' sh`,
   parse: (output) => {
     const rows = output.split('\n').flatMap((line) => (line === '' ? [] : [line.split(':')]))
     if (rows.some(({ length }) => length !== 4 && length !== 7)) unexpectedOutput('accounts', output)
-    const members = rows.find(({ length }) => length === 4)?.[3]?.match(/[^,]+/g) ?? ([] as string[])
-    const existing = rows.flatMap((row) => (row.length === 7 ? row.slice(0, 1) : []))
-    return [{ members, foreign: existing.filter((name) => !members.includes(name)) }]
-  },
-  diff: (names, { members, foreign: [foreign] }) => {
-    if (foreign !== undefined)
-      throw new ForeignError(`the account ${foreign} exists, and Caravan did not create it`, {
-        hint: `choose another name; or, if it is this person's: groupadd -fr ${GROUP}; usermod -aG ${GROUP} ${foreign}`,
-      })
+    const isIn = (group: string, name: string) =>
+      rows.some((row) => row.length === 4 && row[0] === group && row[3]?.split(',').includes(name))
+    const found = new Map(rows.filter(({ length }) => length === 7).map((row) => [row[0] ?? '', row]))
     return [
-      ...members
-        .filter((name) => !names.includes(name))
-        .map((property) => ({ property, from: 'account', to: `${ABSENT}; only root can read its home` })),
-      ...names.filter((name) => !members.includes(name)).map((property) => ({ property, from: ABSENT, to: 'account' })),
+      [...found].map(([name, [, , uid, , , home = '']]) => ({
+        ...{ name, uid: Number(uid), home },
+        ...{ isMember: isIn(GROUP, name), hasJournal: isIn(JOURNAL, name) },
+      })),
+    ]
+  },
+  diff: (names, have) => {
+    for (const account of have) refuseForeign(account)
+    return [
+      // an adopted account may have its home where services need it
+      ...have
+        .filter(({ name }) => !names.includes(name))
+        .map(({ name, home }) => ({
+          property: name,
+          from: 'account',
+          to: home === `/home/${name}` ? CLOSED : `${ABSENT}; its home ${home} stays as it is`,
+        })),
+      ...names.flatMap((property) => {
+        const account = have.find(({ name }) => name === property)
+        return account?.hasJournal
+          ? []
+          : [{ property, from: account ? 'cannot read the journal' : ABSENT, to: 'account' }]
+      }),
     ]
   },
   apply: ({ changes }) =>
     [
       FUNCTIONS,
-      ...changes.map(({ property, from }) => `${from === ABSENT ? 'add' : 'remove'} ${quote(property)}`),
+      ...changes.map(({ property, to }) =>
+        to === 'account' ? `add ${quote(property)}` : `remove ${words([property, to === CLOSED ? 'close' : 'keep'])}`,
+      ),
     ].join('\n'),
 }
 
