@@ -1,6 +1,7 @@
 import { beforeLoss } from '../core/converge/losses.ts'
 import { CaravanError, UsageError } from '../core/errors.ts'
 import { isRecipient, readIdentities, recipientsOf } from '../core/secrets/identity.ts'
+import { encryptedTo } from '../core/secrets/recipients.ts'
 import { changeStore, type FileKey, type Store } from '../core/secrets/store.ts'
 import { commandOf } from '../core/terminal/cli.ts'
 import type { Ui } from '../core/terminal/ui.ts'
@@ -37,15 +38,14 @@ export const rekey = async (
       ui.emit,
     ))
   if (!isAgreed) return 1
-  const recipientsIn = (now: Store) =>
-    [...new Set([...own, ...now.recipients, ...add])].filter((one) => !remove.includes(one))
-  const change = (now = store) => ({ ...now, recipients: recipientsIn(now) })
+  const recipientsIn = (now: Store) => [...own, ...now.recipients, ...add].filter((one) => !remove.includes(one))
+  const change = (now = store) => encryptedTo(now, recipientsIn(now))
   const written = await changeStore(place.file, key, change, { kind: 'identities', identities })
   const recipients = written?.recipients ?? []
   ui.print(`${place.file} is encrypted to`, ...recipients.map((one) => `  ${one}`))
   warnOfOnlyRecipient(recipients, ui.emit)
   if (remove.length > 0)
-    ui.print('Earlier copies of the file still open: rotate the secrets too (docs/day-2/rotation.md).')
+    ui.print('Earlier copies of the file still open: rotate the secrets too (docs/day-2/leaving.md).')
   return 0
 }
 

@@ -1,6 +1,7 @@
 import { beforeLoss } from '../core/converge/losses.ts'
 import type { Play } from '../core/declare/play.ts'
 import { CaravanError, UsageError } from '../core/errors.ts'
+import { recipientsOf } from '../core/secrets/identity.ts'
 import { isGiven, makeSecret } from '../core/secrets/kinds.ts'
 import { fileKeyFor, kindsOf } from '../core/secrets/open.ts'
 import { refuseForeign } from '../core/secrets/path.ts'
@@ -8,6 +9,8 @@ import { advance, beginRotation, STAGES, type Values } from '../core/secrets/rot
 import { changeStore, type FileKey, readEncrypted, type Store, unlock } from '../core/secrets/store.ts'
 import { commandOf } from '../core/terminal/cli.ts'
 import { didYouMean } from '../core/text/nearest.ts'
+import { BACKUP_KEY, backupIdentities } from './backup/key.ts'
+import { byOrigin, reportRemaining, warnOfUnnamedRecipients } from './exposure.ts'
 import { secretsPlace } from './opening-secrets.ts'
 import type { PlaybookInput } from './runner.ts'
 import { approval, runSite, stopOnInterrupt } from './site.ts'
@@ -39,24 +42,40 @@ export const rotate = async (asked: Asked, plays: readonly Play[], given: Playbo
     })
   const fresh = names.filter((name) => !begun.includes(name))
   const { ui, options } = input
+  if (asked.all) warnOfUnnamedRecipients(store, await ownRecipients(key), input)
   const losses = fresh.map((name) => ({ what: `the value of ${name}`, ...writtenIn(store, name) }))
   const agree = async () => options.yes || (await ui.confirm(`Give new values to ${fresh.join(', ')}?`))
   if (fresh.length > 0 && !(await beforeLoss({ losses, agree }, ui.emit))) return 1
-  const next = await newValues(fresh, plays)
   // that confirmation covers all stages. Changes left by an interrupted run need their own confirmation.
   const agreed = approval({ ui, options: { yes: true } })
   let approve = begun.length === 0 ? agreed : approval(input)
-  let now = await changeStore(file, key, (found = store) => beginRotation(found, next))
-  while (now?.rotating !== undefined && Object.keys(now.rotating).length > 0) {
-    const { rotating } = now
-    if (!options.json) ui.printWrapped('', ...stageLines(rotating))
-    if ((await run(Object.keys(rotating), approve)) !== 0) throw cutOff(rotating, input)
-    approve = agreed
-    now = await changeStore(file, key, (found) => found && advance(found, rotating))
+  const replace = async (some: readonly string[]): Promise<Store> => {
+    const next = await newValues(some, plays)
+    let now = await changeStore(file, key, (found = store) => beginRotation(keepingBackupKey(found, some), next))
+    while (now?.rotating !== undefined && Object.keys(now.rotating).length > 0) {
+      const { rotating } = now
+      if (!options.json) ui.printWrapped('', ...stageLines(rotating))
+      if ((await run(Object.keys(rotating), approve)) !== 0) throw cutOff(rotating, input)
+      approve = agreed
+      now = await changeStore(file, key, (found) => found && advance(found, rotating))
+    }
+    return now ?? store
   }
-  if (!options.json) ui.printWrapped('', `${[...begun, ...fresh].join(', ')}: changed. Commit ${file}.`)
+  let now = await replace(fresh)
+  // somebody who left during a rotation knows its new values too
+  const known = names.filter((name) => now.exposed?.[name] !== undefined)
+  if (known.length > 0) now = await replace(known)
+  const changed = [...begun, ...fresh]
+  if (!options.json) ui.printWrapped('', `${changed.join(', ')}: changed. Commit ${file}.`)
+  reportRemaining(now, changed, plays, input)
   return 0
 }
+
+const ownRecipients = async (key: FileKey) => (key.kind === 'identities' ? recipientsOf(key.identities) : [])
+
+/** Earlier backups are encrypted to the key that is replaced. */
+const keepingBackupKey = (store: Store, names: readonly string[]): Store =>
+  names.includes(BACKUP_KEY) ? { ...store, identities: backupIdentities(store) } : store
 
 /** When the value was set, if that was recorded. */
 const writtenIn = ({ since = {} }: Store, name: string) =>
@@ -87,8 +106,7 @@ const namesFor = (
   plays: readonly Play[],
 ): readonly string[] => {
   const kinds = kindsOf(plays.map(({ role }) => role))
-  // Caravan cannot rotate a secret that a person provides
-  const used = [...kinds].flatMap(([name, kind]) => (isGiven(kind) || secrets[name] === undefined ? [] : [name]))
+  const used = byOrigin({ secrets }, plays).generated
   for (const name of names) {
     if (secrets[name] === undefined) throw new UsageError(`no secret "${name}"${didYouMean(name, used)}`)
     if (!used.includes(name))

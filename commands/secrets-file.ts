@@ -3,7 +3,7 @@ import { CaravanError } from '../core/errors.ts'
 import { editPrivately } from '../core/local/edit-privately.ts'
 import { mergeStores, undecidedError } from '../core/secrets/merge.ts'
 import { fileKeyFor, newStore } from '../core/secrets/open.ts'
-import { today } from '../core/secrets/rotation.ts'
+import { today, without } from '../core/secrets/rotation.ts'
 import {
   changeStore,
   type FileKey,
@@ -52,12 +52,13 @@ export const editFile = async (place: Paths): Promise<boolean> => {
   return true
 }
 
-/** Sets the date of edited secrets to today. */
+/** Sets the date of edited secrets to today. Nobody who has left knows their new values. */
 const sinceToday = (edited: Store, before: Store): Store => {
   const changed = Object.keys(edited.secrets).filter(
     (name) => !isDeepStrictEqual(edited.secrets[name], before.secrets[name]),
   )
-  return { ...edited, since: { ...edited.since, ...Object.fromEntries(changed.map((name) => [name, today()])) } }
+  const since = { ...edited.since, ...Object.fromEntries(changed.map((name) => [name, today()])) }
+  return { ...edited, since, exposed: without(edited.exposed, changed) }
 }
 
 const NOTHING: Store = { recipients: [], secrets: {} }

@@ -25,7 +25,7 @@ import { withKept } from './kept-releases.ts'
 import { nextLines, nextStepsOf } from './next-steps.ts'
 import { establishedServer, saveSecrets, secretsPlace } from './opening-secrets.ts'
 import { withGuards } from './public-ports.ts'
-import { recipientsIn, withRecipients } from './recipients.ts'
+import { peopleIn, withRecipients } from './recipients.ts'
 import { releasesInput } from './releases.ts'
 import { reportFlag, withReport } from './report.ts'
 import { type Playbook, type PlaybookInput, runPlaybook } from './runner.ts'
@@ -73,8 +73,8 @@ export const runSite = async (
   const { releases, image, ...lock } = await releasesOf(chosen, taking, input)
   const templates = ownTemplatesOf(chosen, ui.emit)
   let planned: NewPlan = {}
-  const people = only === undefined ? recipientsIn(chosen, inventory.cluster) : undefined
-  const { secrets, file: secretsFile } = await openSecrets({ ...secretsInputOf(plays, selected, input), people })
+  const people = only === undefined ? peopleIn(chosen, inventory) : {}
+  const { secrets, file: secretsFile } = await openSecrets({ ...secretsInputOf(plays, selected, input), ...people })
   // `only` plays run alone, so their resources are not compared with the site's
   const scope = { plays: only ?? plays, selected: only === undefined ? selected : new Set(only.keys()), hosts: taking }
   const exit = await run({

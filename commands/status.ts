@@ -14,6 +14,7 @@ import type { Values } from '../core/secrets/rotation.ts'
 import { commandOf, type Options, shortCommandOf } from '../core/terminal/cli.ts'
 import { errorEvents, printError } from '../core/terminal/errors.ts'
 import { hanging } from '../core/text/layout.ts'
+import { warnOfExposure } from './exposure.ts'
 import { healthAtHetzner } from './hetzner-health.ts'
 import { withKept } from './kept-releases.ts'
 import { orphans } from './orphans.ts'
@@ -63,6 +64,7 @@ const report = async (plays: readonly Play[], input: Input): Promise<number> => 
   const { secrets, values, recipients } = await openSecrets(secretsInputOf(plays, selected, input))
   if (options.orphans) return orphans(plays, secrets, input)
   warnOfOldSecrets(values, input)
+  warnOfExposure(values, chosen, input)
   // the lab's identity is created and deleted with the lab
   if (!options.lab) warnOfOnlyRecipient(recipients, ui.emit)
   const releases = releasesInput(chosen, input.hosts, { inventory: await withKept(chosen, inventory) })

@@ -4,6 +4,8 @@ import { age } from '../../core/secrets/encryption.ts'
 import { readIdentities } from '../../core/secrets/identity.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { secretsPlace } from '../opening-secrets.ts'
+import { openFile } from '../secrets-file.ts'
+import { backupIdentities } from './key.ts'
 import type { Input, Keeper } from './program.ts'
 
 /** The first line of an archive. */
@@ -42,14 +44,22 @@ export const fetchArchive = async (input: Input, keeper: Keeper, wanted: string 
     if (names.includes(name)) throw error
     throw new UsageError(`there is no backup ${name}${didYouMean(name, names)}`, { detail: error.message })
   })
-  return { name, ...(await openArchive(name, content, secretsPlace(input).identity)) }
+  return { name, ...(await openArchive(name, content, secretsPlace(input).identity, await storedIdentities(input))) }
 }
 
-/** @throws CaravanError if the archive was modified, or is encrypted to other recipients. */
+// A person's own identity is enough for the backups of her time, so a missing or locked file is not an error here.
+const storedIdentities = (input: Input): Promise<readonly string[]> =>
+  openFile(secretsPlace(input)).then(
+    ({ store }) => backupIdentities(store),
+    (error) => (error instanceof CaravanError ? [] : Promise.reject(error)),
+  )
+
+/** `stored`: more identities. @throws CaravanError if the archive was modified, or is encrypted to other recipients. */
 export const openArchive = async (
   name: string,
   encrypted: Uint8Array,
   identity: string,
+  stored: readonly string[] = [],
 ): Promise<Pick<Archive, 'about' | 'content'>> => {
   const identities = await readIdentities(identity)
   if (identities === undefined)
@@ -57,14 +67,18 @@ export const openArchive = async (
       hint: 'CARAVAN_AGE_IDENTITY=/path/of/the/identity that opens secrets.age',
     })
   const decrypter = new (age().Decrypter)()
-  for (const one of identities) decrypter.addIdentity(one)
+  for (const one of [...identities, ...stored]) decrypter.addIdentity(one)
   const content = await decrypter.decrypt(encrypted).catch((error: Error) => {
     const isForOthers = /no identity matched/.test(error.message)
     throw new CaravanError(
       isForOthers
         ? `the backup ${name} is not encrypted to ${identity}`
         : `the backup ${name} is damaged: its content has changed (${error.message})`,
-      { hint: isForOthers ? 'CARAVAN_AGE_IDENTITY names another one' : 'use another backup, and check the storage' },
+      {
+        hint: isForOthers
+          ? 'CARAVAN_AGE_IDENTITY names another one; see "Older backups" in docs/day-2/leaving.md'
+          : 'use another backup, and check the storage',
+      },
     )
   })
   return { about: firstLine(name, content), content }

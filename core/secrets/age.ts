@@ -17,7 +17,10 @@ export type Age = Readonly<{
   ends: number | undefined
 }>
 
-export const agesOf = ({ secrets, since = {}, rotating = {} }: Values, now = Date.now()): readonly Age[] =>
+export const agesOf = (
+  { secrets, since = {}, rotating = {}, exposed = {} }: Values,
+  now = Date.now(),
+): readonly Age[] =>
   Object.keys(secrets)
     .sort()
     .map((name) => {
@@ -27,6 +30,7 @@ export const agesOf = ({ secrets, since = {}, rotating = {} }: Values, now = Dat
         since[name] === undefined ? `from before ${FIRST_DAY}` : `since ${since[name]}`,
         ...(ends === undefined ? [] : [`ends ${new Date(ends).toISOString().slice(0, 10)}`]),
         ...(rotating[name] === undefined ? [] : ['is being changed']),
+        ...(exposed[name] === undefined ? [] : [`known to ${exposed[name]}`]),
       ]
       const days = Math.max(0, Math.floor((now - Date.parse(since[name] ?? FIRST_DAY)) / DAY))
       return { name, days, text: words.join(', '), ends }

@@ -1,4 +1,4 @@
-import { createHmac, createSecretKey } from 'node:crypto'
+import { createHmac, createPrivateKey, createPublicKey, createSecretKey } from 'node:crypto'
 import { bech32 } from '@scure/base'
 import { Secret } from './secret.ts'
 
@@ -18,3 +18,12 @@ export const derivedBytes = (key: Secret, name: string): Buffer =>
 /** An age identity per name, derived from a key. Its holder can encrypt and decrypt. Source: age(1); C2SP, age.md */
 export const derivedIdentity = (key: Secret, name: string): Secret =>
   Secret.of(`${name}, by ${key.name}`, bech32.encodeFromBytes('age-secret-key-', derivedBytes(key, name)).toUpperCase())
+
+/** The DER that precedes an X25519 private key. Source: RFC 8410, 7 */
+const X25519 = Buffer.from('302e020100300506032b656e04220420', 'hex')
+
+/** The recipient `age1…` of `derivedIdentity`. It is public. */
+export const derivedRecipient = (key: Secret, name: string): string => {
+  const own = createPrivateKey({ key: Buffer.concat([X25519, derivedBytes(key, name)]), format: 'der', type: 'pkcs8' })
+  return bech32.encodeFromBytes('age', createPublicKey(own).export({ format: 'der', type: 'spki' }).subarray(-32))
+}

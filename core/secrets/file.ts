@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CaravanError } from '../errors.ts'
 import { isKept, keptText, staleness } from './generation.ts'
-import { type Recipients, sameRecipients, withPeople } from './recipients.ts'
+import { formerAdmins, type Recipients, sameRecipients, type Team, withPeople } from './recipients.ts'
 import type { Values } from './rotation.ts'
 import { changeStore, encryptFor, type FileKey, type Store } from './store.ts'
 
@@ -13,8 +13,12 @@ export type SecretsFile = Readonly<{
   save: (kept: ReadonlyMap<string, string>) => Promise<void>
   /** The record that replaces a server's `kept`. Undefined: it is current, or nothing was saved yet. */
   keptInstead: (kept: string) => string | undefined
-  /** The changes to people's recipients that `save` has yet to write. */
+  /** The changes to people and their recipients that `save` has yet to write. */
   recipientChanges: () => readonly Readonly<{ name: string; from: string | undefined; to: string | undefined }>[]
+  /** The people who lose their access to the secrets with this run. */
+  leaving: readonly string[]
+  /** The day on which a secret came into use, if an older Caravan created the file. Otherwise undefined. */
+  addedOn: (secret: string) => string | undefined
   /** Encrypts other data to the recipients of the file. */
   encrypt: (content: Uint8Array) => Promise<Uint8Array>
 }>
@@ -27,9 +31,10 @@ type InRun = Readonly<{
   /** The names of secrets that the selected roles use. */
   used: ReadonlySet<string>
   people?: Recipients | undefined
+  team?: Team | undefined
 }>
 
-export const secretsFile = (path: string, key: FileKey, { opened, whole, used, people }: InRun): SecretsFile => {
+export const secretsFile = (path: string, key: FileKey, { opened, whole, used, people, team }: InRun): SecretsFile => {
   const made = Object.entries(whole.secrets).filter(([name]) => opened.secrets[name] === undefined)
   let saved = opened
   return {
@@ -49,23 +54,38 @@ export const secretsFile = (path: string, key: FileKey, { opened, whole, used, p
         if (others.length > 0) throw writtenSince(path, others)
         const isNew = made.some(([name]) => now?.secrets[name] === undefined) || now?.cluster !== whole.cluster
         const since = { ...whole.since, ...now?.since }
-        const next = { ...withPeople(now ?? opened, people), cluster: whole.cluster, secrets, since }
-        return isNew || !sameRecipients(now ?? opened, next) ? next : undefined
+        const next = { ...withPeople(now ?? opened, people, team), cluster: whole.cluster, secrets, since }
+        const isSame = sameRecipients(now ?? opened, next) && isDeepStrictEqual(now?.team, next.team)
+        return isNew || !isSame ? next : undefined
       }
       saved = (await changeStore(path, key, change)) ?? opened
     },
     keptInstead: (kept) => (isKept(saved, kept) ? undefined : keptText(saved)),
-    recipientChanges: () =>
-      Object.keys(people === undefined ? {} : { ...saved.people, ...people })
-        .map((name) => ({
-          name,
-          from: saved.recipients.find((one) => one === saved.people?.[name]),
-          to: people?.[name],
-        }))
-        .filter(({ from, to }) => from !== to),
+    recipientChanges: () => (people === undefined ? [] : changesOf(saved, people, team)),
+    leaving: leavingOf(opened, whole),
+    addedOn: (secret) => (opened.edition === undefined ? whole.since?.[secret] : undefined),
     encrypt: (content) => encryptFor(saved, key, content),
   }
 }
+
+// The first record of a team is not listed, because it changes nobody's access.
+const changesOf = (saved: Store, people: Recipients, team: Team | undefined) =>
+  [
+    ...Object.keys({ ...saved.people, ...people }).map((name) => ({
+      name,
+      from: saved.recipients.find((one) => one === saved.people?.[name]),
+      to: people[name],
+    })),
+    ...Object.keys(saved.team && team ? { ...saved.team, ...team.members } : {}).map((name) => ({
+      name: `${name} login`,
+      from: saved.team?.[name],
+      to: team?.members[name],
+    })),
+  ].filter(({ from, to }) => from !== to)
+
+const leavingOf = (before: Store, after: Store): readonly string[] => [
+  ...new Set([...before.recipients.flatMap((one) => after.revoked?.[one] ?? []), ...formerAdmins(before, after)]),
+]
 
 const stateOf = ({ secrets, rotating }: Values, name: string) => [secrets[name], rotating?.[name]]
 

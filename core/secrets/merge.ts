@@ -17,12 +17,17 @@ export const mergeStores = (base: Store, ours: Store, theirs: Store): Store => {
   const undecided = { ...earlier.merged, ...secrets.undecided }
   const rotating = mergeValues(base.rotating ?? {}, ours.rotating ?? {}, theirs.rotating ?? {})
   const since = mergeValues(base.since ?? {}, ours.since ?? {}, theirs.since ?? {}).merged
-  const people = orNothing(mergeValues(base.people ?? {}, ours.people ?? {}, theirs.people ?? {}).merged)
+  const records = (['people', 'team', 'revoked', 'exposed'] as const).flatMap((key) => {
+    const merged = orNothing(mergeValues(base[key] ?? {}, ours[key] ?? {}, theirs[key] ?? {}).merged)
+    return merged === undefined ? [] : [[key, merged] as const]
+  })
+  const identities = mergeLists(base.identities ?? [], ours.identities ?? [], theirs.identities ?? [])
   const { edition } = ours.edition === base.edition ? theirs : ours
   refuseTwoRotations(Object.keys(rotating.undecided))
   return {
-    recipients: mergeRecipients(base.recipients, ours.recipients, theirs.recipients),
-    ...(people && { people }),
+    recipients: mergeLists(base.recipients, ours.recipients, theirs.recipients),
+    ...Object.fromEntries(records),
+    ...(identities.length > 0 && { identities }),
     cluster,
     ...(edition !== undefined && { edition }),
     secrets: secrets.merged,
@@ -71,8 +76,8 @@ const mergeValues = <Value>(
   return { merged, undecided }
 }
 
-// A recipient that either side removed stays removed.
-const mergeRecipients = (base: readonly string[], ours: readonly string[], theirs: readonly string[]) =>
+// An entry that either side removed stays removed.
+const mergeLists = (base: readonly string[], ours: readonly string[], theirs: readonly string[]) =>
   [...new Set([...ours, ...theirs])].filter(
     (one) => (ours.includes(one) && theirs.includes(one)) || !base.includes(one),
   )

@@ -5,7 +5,7 @@ import { makeIdentity, readIdentities, recipientsOf } from './identity.ts'
 import { isGiven, makeSecret, type SecretKind, unfit } from './kinds.ts'
 import { undecidedError } from './merge.ts'
 import { isForeign, namedBeside, refuseForeign } from './path.ts'
-import { type Recipients, requireAccess, sameRecipients, withPeople } from './recipients.ts'
+import { type Recipients, requireAccess, sameRecipients, type Team, withPeople } from './recipients.ts'
 import { today, type Values } from './rotation.ts'
 import { EDITION, type FileKey, keyKindOf, readEncrypted, type Store, unlock } from './store.ts'
 
@@ -27,6 +27,7 @@ export type SecretsInput = Readonly<{
   established: () => Promise<string | undefined>
   /** The people who should open the file. Default: no change. */
   people?: Recipients | undefined
+  team?: Team | undefined
   /** Asks for the passphrase of the file; undefined without a terminal. */
   askPassphrase: ((question: string) => Promise<string>) | undefined
 }>
@@ -53,7 +54,7 @@ export const openSecrets = async (input: SecretsInput): Promise<OpenedSecrets> =
   )
   const made = await Promise.all(missing.map(async ({ name, kind }) => [name, await makeSecret(name, kind)] as const))
   const whole: Store = {
-    ...withPeople(store, input.people),
+    ...withPeople(store, input.people, input.team),
     cluster: store.cluster ?? input.cluster,
     secrets: { ...store.secrets, ...Object.fromEntries(made) },
     since: { ...store.since, ...Object.fromEntries(made.map(([name]) => [name, today()])) },
@@ -62,7 +63,7 @@ export const openSecrets = async (input: SecretsInput): Promise<OpenedSecrets> =
   const ownSecrets = Object.fromEntries(Object.entries(whole.secrets).filter(([name]) => used.has(name)))
   return {
     secrets: handles(whole),
-    file: secretsFile(file, key, { opened: store, whole, used, people: input.people }),
+    file: secretsFile(file, key, { opened: store, whole, used, people: input.people, team: input.team }),
     values: { ...whole, secrets: ownSecrets },
     recipients: whole.recipients,
   }

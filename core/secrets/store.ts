@@ -23,6 +23,12 @@ export type Store = Values &
     recipients: readonly string[]
     /** The recipients that belong to people of the inventory, by name. */
     people?: Readonly<Record<string, string>> | undefined
+    /** Each person's access and a digest of her keys. A change of people thus makes older checkouts stale. */
+    team?: Readonly<Record<string, string>> | undefined
+    /** Removed recipients, with the names of their owners. An older inventory does not bring them back. */
+    revoked?: Readonly<Record<string, string>> | undefined
+    /** The age identities that open earlier backups. */
+    identities?: readonly string[] | undefined
     /** The cluster's name in the inventory. Undefined: the lab, or an older file without a name. */
     cluster?: string | undefined
     /** The `EDITION` of the Caravan that created the file. Undefined: 1. */
@@ -42,6 +48,9 @@ const values = z.record(name, value)
 const schema = z.strictObject({
   recipients: z.array(z.string().regex(/^age1[0-9a-z]+$/)),
   people: z.record(z.string(), z.string()).optional(),
+  team: z.record(z.string(), z.string()).optional(),
+  revoked: z.record(z.string(), z.string()).optional(),
+  identities: z.array(z.string().regex(/^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]+$/)).optional(),
   cluster: z
     .string()
     .regex(/^[a-z0-9-]{1,63}$/)
@@ -52,6 +61,7 @@ const schema = z.strictObject({
   undecided: values.nullish().transform((all) => all ?? undefined),
   rotating: z.record(name, z.strictObject({ stage: z.enum(STAGES), other: value })).optional(),
   since: z.record(name, z.iso.date()).optional(),
+  exposed: z.record(name, z.string()).optional(),
   history: z.array(z.string().regex(/^[0-9a-f]{32}$/)).optional(),
 })
 

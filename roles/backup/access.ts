@@ -1,5 +1,6 @@
 import {
   absent,
+  derivedRecipient,
   directory,
   file,
   type Resource,
@@ -20,9 +21,11 @@ export const access = (input: Input): readonly Resource[] => {
   const { host, vars, secrets } = input
   const { authentication, adminUser } = varsOf(host, CrateVars)
   const password = secrets.value('crate-admin-password')
+  // with this key, an admin who joins later can open earlier backups. No host has it.
+  const recipients = [...secrets.recipients, derivedRecipient(secrets.value('backup-encryption-key'), 'backups')]
   return [
     directory(OWN, { mode: '0700' }),
-    file(`${OWN}/recipients`, { content: secrets.recipients.map((one) => `${one}\n`).join('') }),
+    file(`${OWN}/recipients`, { content: recipients.map((one) => `${one}\n`).join('') }),
     curl('consul', {
       header: ['X-Consul-Token: ', secrets.value('consul-management-token')],
       cacert: '/etc/consul.d/tls/ca.pem',

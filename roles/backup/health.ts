@@ -1,4 +1,5 @@
 import type { HealthCheck } from '../../core/index.ts'
+import { OWN } from './access.ts'
 import { type BackupVars, place } from './vars.ts'
 
 export const backupHealth = (program: string, vars: BackupVars): readonly HealthCheck[] =>
@@ -9,6 +10,7 @@ export const backupHealth = (program: string, vars: BackupVars): readonly Health
         newest(program, vars),
         ...(vars.drill === 'off' ? [] : [proved(program, vars.drill)]),
         files(program),
+        filesAfterRecipients(program),
         unsaved(program),
       ]
 
@@ -93,6 +95,20 @@ const files = (program: string): HealthCheck =>
     none: 'backup.mjs now puts them there',
     remedy: 'now',
   })
+
+/** After a hand-over, the stored files may open only for the person who left. */
+const filesAfterRecipients = (program: string): HealthCheck => ({
+  name: 'recipients of the files beside the backups',
+  // the check of their age reports missing files
+  ask: `set -- $(${program} files-age 2>/dev/null)
+[ "\${1:-none}" = none ] || [ "$2" -le $(($(date +%s) - $(stat -c %Y ${OWN}/recipients) + 2)) ] || echo outdated`,
+  within: 30,
+  expect: 'the current recipients',
+  problem: 'the inventory and secrets beside the backups are from before the last change of recipients or keys',
+  remedy: ['backup', 'now'],
+  warns: true,
+  judge: isEmpty,
+})
 
 type Drill = Exclude<BackupVars['drill'], 'off'>
 

@@ -35,6 +35,7 @@ export default defineRole('backup', BackupVars, (input) => (place(input.vars) ==
     'nomad-management-token': 'uuid',
     'crate-admin-password': 'password',
     'backup-secret-key': 'given',
+    'backup-encryption-key': 'key',
   },
   reads: [CrateVars, NomadVars],
   preflight: ({ host, vars }) => (vars.s3 !== undefined && host.facts.os.codename === 'jammy' ? [TOO_OLD] : []),

@@ -1,7 +1,14 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
+import { BACKUP_KEY, backupIdentities } from '../../commands/backup/key.ts'
 import { UsageError } from '../../core/errors.ts'
+import { derivedRecipient } from '../../core/secrets/derived.ts'
+import { makeIdentity, readIdentities, recipientsOf } from '../../core/secrets/identity.ts'
+import { encryptedTo } from '../../core/secrets/recipients.ts'
+import { beginRotation } from '../../core/secrets/rotation.ts'
+import { Secret } from '../../core/secrets/secret.ts'
+import { changeStore, type Store } from '../../core/secrets/store.ts'
 import type { ToyHost } from '../converge/toy.ts'
 import { clones, home, secretSite, storeIn } from './secret-site.ts'
 
@@ -83,4 +90,39 @@ test('rejects a secret that cannot be rotated before it contacts any host', asyn
     await t.throwsAsync(site.rotate(...names), { instanceOf: UsageError, message })
   t.is(toy.scripts.length, asked)
   t.true(existsSync(join(dir, 'secrets.age')))
+})
+
+const change = async (dir: string, work: (store: Store) => Store) => {
+  const identities = (await readIdentities(join(own, 'identity'))) ?? []
+  await changeStore(join(dir, 'secrets.age'), { kind: 'identities', identities }, (now) => now && work(now))
+}
+
+test('replaces a value that a leaver saw during its rotation, and lists what it cannot replace', async (t) => {
+  const { toy, dirs, token } = clones(t)
+  const [dir = ''] = dirs
+  const site = secretSite(toy, { dir, flags: ['--json'] })
+  t.is(await site.run(), 0)
+  const [hers, founder] = [await makeIdentity(join(dir, 'hers')), await makeIdentity(join(dir, 'founder'))]
+  const seen = '11111111-1111-1111-1111-111111111111'
+  await change(dir, (store) => {
+    const before = { ...store, recipients: [...store.recipients, hers], secrets: { ...store.secrets, provided: 'x' } }
+    return encryptedTo(beginRotation(before, { 'toy-token': seen }), [...store.recipients, founder])
+  })
+  t.is(await site.rotateAll(), 0)
+  t.not(token(), seen)
+  t.deepEqual(Object.keys((await storeIn(dir)).exposed ?? {}), ['provided'])
+  t.true(site.warnings().includes('provided did not change'))
+  t.true(site.warnings().includes(`${founder} can read the new values too, and belongs to nobody in people`))
+})
+
+test('keeps the identity of earlier backups when their key is rotated', async (t) => {
+  const { toy, dirs } = clones(t)
+  const [dir = ''] = dirs
+  const site = secretSite(toy, { dir }, BACKUP_KEY)
+  const inUse = () => derivedRecipient(Secret.of(BACKUP_KEY, read(toy, BACKUP_KEY)), 'backups')
+  t.is(await secretSite(toy, { dir }).run(), 0)
+  t.is(await site.run(), 0)
+  const earlier = inUse()
+  t.is(await site.rotate(BACKUP_KEY), 0)
+  t.deepEqual(await recipientsOf(backupIdentities(await storeIn(dir))), [earlier, inUse()])
 })

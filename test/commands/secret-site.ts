@@ -114,7 +114,9 @@ export const secretSite = (
   return {
     run: () => runSite({ playbook: 'toy', plays }, opened as PlaybookInput),
     rotate: (...names: string[]) => rotate({ names, all: false }, plays, opened as PlaybookInput),
+    rotateAll: () => rotate({ names: [], all: true }, plays, opened as PlaybookInput),
     errors,
+    warnings: () => events.flatMap((event) => (event.event === 'warning' ? [event.message] : [])),
   }
 }
 

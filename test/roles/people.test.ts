@@ -7,7 +7,9 @@ import { makeIdentity } from '../../core/secrets/identity.ts'
 import { mergeStores } from '../../core/secrets/merge.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
 import { type Recipients, withPeople } from '../../core/secrets/recipients.ts'
+import { beginRotation } from '../../core/secrets/rotation.ts'
 import { accounts } from '../../roles/people/resource/accounts.ts'
+import { logins } from '../../roles/people/resource/logins.ts'
 import { personalTokens } from '../../roles/people/resource/tokens.ts'
 import { differences, sandbox } from '../resources/law.ts'
 
@@ -27,9 +29,7 @@ test('accepts a key with a comment, and a section without names', (t) => {
 })
 
 for (const [what, people, message] of [
-  ['a key that is cut off', { anna: { ...anna, keys: [KEY.slice(0, -4)] } }, /^i.yaml:2:\d+: .*whole line of a .pub/],
-  ['two keys in one text', { anna: { ...anna, keys: [`${KEY} a\n${KEY}`] } }, /whole line/],
-  ['a key with options', { anna: { ...anna, keys: [`no-pty ${KEY}`] } }, /whole line/],
+  ['a key that is cut off', { anna: { ...anna, keys: [KEY.slice(0, -4)] } }, /^i.yaml:2:\d+: keys\[0\]: is cut off/],
   ['a name that means everybody to sudo', { ALL: anna }, /login name/],
   ['a damaged recipient', { anna: { ...anna, age: 'age1abc' } }, /secrets init/],
   ['a reader with a recipient', { anna: { access: 'reader', age: 'age1abc' } }, /for admins only/],
@@ -54,6 +54,17 @@ test('replaces a token that was given more rights, removes a copy, and ignores f
   )
 })
 
+test('replaces the tokens that a former management token could read', (t) => {
+  const resource = personalTokens({ program: 'nomad', api: { url: 'http://127.0.0.1:1' }, people: { anna } })
+  const changesAt = (CreateIndex: number) => {
+    const all = JSON.stringify([{ Name: tokenNameOf('anna', anna), Type: 'management', CreateIndex }])
+    const output = `GET /v1/acl/tokens 200 ${all}\0GET /v1/acl/token/self 200 {"CreateIndex":50}\0`
+    const [have] = resource.type.parse(output, [resource])
+    return resource.type.diff(resource.want, have, { triggersRestart: () => false }).map(({ to }) => to)
+  }
+  t.deepEqual([changesAt(49), changesAt(51)], [['revoked', 'new token (management)'], []])
+})
+
 test('changes only the recipients of people, and never locks out the current user', async (t) => {
   const room = sandbox(t)
   const [own, hers] = [await makeIdentity(join(room, 'own')), await makeIdentity(join(room, 'hers'))]
@@ -72,6 +83,7 @@ test('changes only the recipients of people, and never locks out the current use
   await t.throwsAsync(run('hers', {}), { message: /would lock you out/ })
   t.deepEqual(await run('own', {}), [own])
   await t.throwsAsync(run('hers'), { message: /cannot be opened/ })
+  await t.throwsAsync(run('own', { anna: hers }), { message: /of anna was revoked/ })
 })
 
 test('keeps the owner of each recipient through a merge', (t) => {
@@ -79,3 +91,39 @@ test('keeps the owner of each recipient through a merge', (t) => {
   const merged = mergeStores(base, withPeople(base, { anna: 'age1a' }), withPeople(base, { ben: 'age1b' }))
   t.deepEqual(withPeople(merged, { ben: 'age1b' }).recipients, ['age1own', 'age1b'])
 })
+
+test('records which secrets a former admin knows, through a merge and until their rotation begins', (t) => {
+  const team = (members: Record<string, string>) => ({ members, readmit: [] })
+  const base = withPeople(
+    { recipients: ['age1own'], secrets: { a: '1', b: '2' } },
+    {},
+    team({ anna: 'admin', ben: 'reader' }),
+  )
+  t.is(withPeople(base, {}, team({ anna: 'admin' })).exposed, undefined)
+  const demoted = withPeople(base, {}, team({ anna: 'reader' }))
+  t.deepEqual(beginRotation(mergeStores(base, base, demoted), { a: '3' }).exposed, { b: 'anna' })
+})
+
+const SSHD = 'anna pubkeyacceptedalgorithms ssh-ed25519,rsa-sha2-512\n'
+
+for (const [observed, message] of [
+  [
+    'anna allowusers root\n* allowusers /etc/a.conf:root',
+    /sshd rejects anna, because of AllowUsers root in .etc.a.conf/,
+  ],
+  ['anna allowusers root\nanna allowusers a*@10.0.0.0/8', undefined],
+  ['anna denyusers anna@10.0.0.1', undefined],
+  ['anna denygroups caravan-*', /DenyGroups/],
+  ['anna uid 1000\nanna noshell /usr/sbin/nologin', /the shell is/],
+  ['anna uid 1000\nanna shadow locked\nanna usepam no', /is locked/],
+  ['anna uid 1000\nanna shadow locked\nanna usepam yes', undefined],
+  ['anna granted anna ALL=(ALL:ALL) NOPASSWD: ALL\nanna uid 1000\nanna sudo (ALL) ALL', /cannot become root/],
+  ['anna granted anna ALL=(ALL:ALL) NOPASSWD: ALL', undefined],
+] as const)
+  test(`${message ? 'rejects' : 'accepts'} a login with ${JSON.stringify(observed)}`, (t) => {
+    const resource = logins({ people: { anna }, excluded: [], upcoming: {} })
+    const [have] = resource.type.parse(`${SSHD}${observed}\n`, [resource])
+    const diff = () => resource.type.diff(resource.want, have, { triggersRestart: () => false })
+    if (message) t.throws(diff, { message })
+    else t.deepEqual(diff(), [])
+  })

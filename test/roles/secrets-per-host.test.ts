@@ -91,6 +91,7 @@ for (const own of hosts.filter(isServer))
       'alert-slack',
       'alert-telegram-token',
       'alert-webhook',
+      'backup-encryption-key',
       'backup-secret-key',
       'certificates-key',
       'consul-agent-key',

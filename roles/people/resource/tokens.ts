@@ -13,6 +13,7 @@ type Want = Readonly<{ program: 'consul' | 'nomad'; api: HttpAccess; people: Peo
 /** Source: the "ACL Tokens" APIs of Consul and Nomad */
 type Body = Readonly<{
   AccessorID?: string
+  CreateIndex?: number
   Name?: string
   Description?: string
   Type?: string
@@ -20,7 +21,12 @@ type Body = Readonly<{
   Roles?: readonly Readonly<{ Name: string }>[] | null
 }>
 
-type Token = Readonly<{ name: string; rights: string; id: string }>
+type Token = Readonly<{ name: string; rights: string; id: string; index: number }>
+
+/** `since`: the Raft index at which the management token was created. */
+type Have = Readonly<{ tokens: readonly Token[]; since: number }>
+
+const PATHS = ['/v1/acl/tokens', '/v1/acl/token/self']
 
 const bodyOf = (program: Want['program'], name: string, { access }: Person): Body => {
   if (program === 'consul')
@@ -28,39 +34,64 @@ const bodyOf = (program: Want['program'], name: string, { access }: Person): Bod
   return access === 'admin' ? { Name: name, Type: 'management' } : { Name: name, Type: 'client', Policies: [READER] }
 }
 
-const tokenOf = ({ AccessorID = '', Name, Description, Type, Policies, Roles }: Body): Token => {
+const tokenOf = ({
+  AccessorID = '',
+  CreateIndex: index = 0,
+  Name,
+  Description,
+  Type,
+  Policies,
+  Roles,
+}: Body): Token => {
   const granted = [...(Policies ?? []), ...(Roles ?? [])].map((one) => (typeof one === 'string' ? one : one.Name))
-  return { name: Name ?? Description ?? '', rights: Type === 'management' ? Type : granted.join(', '), id: AccessorID }
+  return {
+    name: Name ?? Description ?? '',
+    rights: Type === 'management' ? Type : granted.join(', '),
+    id: AccessorID,
+    index,
+  }
 }
 
-const compare = ({ program, people }: Want, have: readonly Token[]) => {
+// A former management token could read every token of its time, so those tokens are replaced with it.
+const compare = ({ program, people }: Want, { tokens, since }: Have) => {
   const wanted = Object.entries(people).map(([name, person]) => bodyOf(program, tokenNameOf(name, person), person))
   const kept = wanted
     .map(tokenOf)
-    .map((own) => have.find(({ name, rights }) => name === own.name && rights === own.rights))
+    .map((own) =>
+      tokens.find(({ name, rights, index }) => name === own.name && rights === own.rights && index >= since),
+    )
   return {
-    surplus: have.filter((one) => !kept.includes(one)),
+    surplus: tokens.filter((one) => !kept.includes(one)),
     missing: wanted.filter((_, index) => kept[index] === undefined),
   }
 }
 
 const ownerOf = ({ name }: Token): string => name.split(' ')[1] ?? ''
 
-const tokensIn = (text: string): readonly Token[] => {
+const haveIn = (list: string, self = '{}'): Have => {
   try {
-    return (JSON.parse(text) as readonly Body[]).map(tokenOf).filter(({ name }) => name.startsWith(TOKEN_PREFIX))
+    const all = (JSON.parse(list) as readonly Body[]).map(tokenOf)
+    return { tokens: all.filter(({ name }) => name.startsWith(TOKEN_PREFIX)), since: tokenOf(JSON.parse(self)).index }
   } catch {
     // the text contains tokens and must not be shown
     return unexpectedOutput('tokens', 'not a list of tokens')
   }
 }
 
-const tokensType: ResourceType<Want, readonly Token[]> = {
+const ASKING = PATHS.map((path) => `ask ${path}\nreport\n`).join('')
+
+const tokensType: ResourceType<Want, Have> = {
   name: 'tokens',
-  probe: (all) => `${ASK}${all.map(({ want }) => `${accessOf(want.api)}ask /v1/acl/tokens\nreport\n`).join('')}`,
-  requests: (_, { api }) => requestsTo(api, ['/v1/acl/tokens']),
-  parse: (output) =>
-    answersIn('tokens', output).map(({ status, text }) => (status === 200 ? tokensIn(text) : noAnswer(status, text))),
+  probe: (all) => `${ASK}${all.map(({ want }) => `${accessOf(want.api)}${ASKING}`).join('')}`,
+  requests: (_, { api }) => requestsTo(api, PATHS),
+  parse: (output, all) => {
+    const answers = answersIn('tokens', output)
+    return all.map((_, index) => {
+      const own = answers.slice(index * PATHS.length, (index + 1) * PATHS.length)
+      const failed = own.find(({ status }) => status !== 200)
+      return failed === undefined ? haveIn(own[0]?.text ?? '', own[1]?.text) : noAnswer(failed.status, failed.text)
+    })
+  },
   diff: (want, have) => {
     const { surplus, missing } = compare(want, have)
     return [
