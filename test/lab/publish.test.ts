@@ -1,12 +1,13 @@
-import { readFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TLSSocket } from 'node:tls'
+import { connect, type TLSSocket } from 'node:tls'
 import test, { type ExecutionContext } from 'ava'
 import { ISSUER } from '../../lab/authority.ts'
 import { dnsmasqConfig } from '../../lab/dnsmasq.ts'
-import { labReset, labStart, labStop, labUp, nodeNamed } from '../../lab/index.ts'
+import { labDir, labReset, labStart, labStop, labUp, nodeNamed } from '../../lab/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { stopDaemon } from '../../lab/processes.ts'
 import { startDnsmasq } from '../../lab/router.ts'
@@ -16,10 +17,12 @@ import { holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups
 import { askConsul, eventually, patiently, playbook, secret } from './cluster.ts'
 import { FULL, HOUR, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
-import { changedNothing, converged, NODES, on, site } from './machines.ts'
+import { changedNothing, converged, NODES, on, planOf, site } from './machines.ts'
 import { openPorts, openPortsOverIpv6 } from './ports.ts'
 
-saySkipped('a domain on new machines, a renewal while a node is off, a scan of all ports, and a restored certificate')
+saySkipped(
+  'a domain on new machines or a worker, a renewal while a node is off, a port scan, and a restored certificate',
+)
 
 const DOMAIN = 'shop.lab'
 const PUBLISH = ['--vars', `haproxy.publish={${DOMAIN}: {service: shop}}`]
@@ -51,12 +54,14 @@ const served = (names: readonly string[] = NODES, former?: string): Promise<stri
 /** The nodes that requested a certificate on their own since they booted. */
 const requesters = async (): Promise<readonly string[]> => {
   const logs = await Promise.all(NODES.map((name) => on(name, 'journalctl -b -o cat -u caravan-certificates')))
-  return NODES.filter((_, index) => logs[index]?.includes(`${DOMAIN}: asking`))
+  return NODES.filter((_, index) => logs[index]?.includes(`${DOMAIN}: requesting`))
 }
 
 const newMachines = (t: ExecutionContext) => labReset({ nodes: NODES.length, log: t.log })
 
 test.after.always('without the job', async () => {
+  // the last slow test leaves new machines
+  if (FULL) return
   await purge('shop')
   for (const name of NODES) await eventually(name, '! docker ps | grep web-', 60)
 })
@@ -113,28 +118,29 @@ const restartDns = async (without?: string): Promise<void> => {
   await startDnsmasq(dnsmasqConfig().replace(`host-record=${DOMAIN},${without}\n`, ''))
 }
 
+/** Sets the program's clock to the last day of the certificate, as long as the node has this one. */
+const late = (domain: string): string => `mkdir -p /run/late /run/systemd/system/caravan-certificates.service.d
+cp ${SERVED}/${domain}.pem /run/late/former
+cat >/run/late/date <<'END'
+#!/bin/sh
+[ "$*" = +%s ] && cmp -s /run/late/former ${SERVED}/${domain}.pem || exec /usr/bin/date "$@"
+exec /usr/bin/date -d "$(openssl x509 -noout -enddate -in /run/late/former | cut -d = -f 2) 1 day ago" +%s
+END
+chmod +x /run/late/date
+printf '[Service]\\nEnvironment=PATH=/run/late:%s\\n' "$PATH" >/run/systemd/system/caravan-certificates.service.d/late.conf
+systemctl daemon-reload`
+
 slow('renews on another node when the node that renewed last is off', async (t) => {
   const former = await served()
   const off = 'node-2'
   const others = NODES.filter((name) => name !== off)
   await labStop(off)
   t.teardown(() => labUp({ log: t.log }))
-  // The program's clock reads the last day of the certificate, as long as the node has this one.
-  const late = `mkdir -p /run/late /run/systemd/system/caravan-certificates.service.d
-cp ${SERVED}/${DOMAIN}.pem /run/late/former
-cat >/run/late/date <<'END'
-#!/bin/sh
-[ "$*" = +%s ] && cmp -s /run/late/former ${SERVED}/${DOMAIN}.pem || exec /usr/bin/date "$@"
-exec /usr/bin/date -d "$(openssl x509 -noout -enddate -in /run/late/former | cut -d = -f 2) 1 day ago" +%s
-END
-chmod +x /run/late/date
-printf '[Service]\\nEnvironment=PATH=/run/late:%s\\n' "$PATH" >/run/systemd/system/caravan-certificates.service.d/late.conf
-systemctl daemon-reload`
-  await Promise.all(others.map((name) => on(name, late)))
+  await Promise.all(others.map((name) => on(name, late(DOMAIN))))
   // the authority may try the node that is off
   const { address } = nodeNamed(off)
   const state = `PATH=/run/late:$PATH ${PROGRAM} state ${DOMAIN}`
-  t.log(await eventually('node-1', `${state} || ${state} | grep -q '${address} is in DNS and does not answer'`, 240))
+  t.log(await eventually('node-1', `${state} || ${state} | grep -q '${address} is in DNS and does not respond'`, 240))
   t.teardown(() => restartDns())
   await restartDns(address)
   const renewed = await served(others, former)
@@ -149,9 +155,6 @@ slow('serves the same certificate on new machines after a restore, without a req
   await provideKey(t)
   await holdTimers()
   await converged(t, ...PUBLISH, '--vars', PLACE)
-  // the program for certificates consults the program for backups
-  await on('node-1', `${PROGRAM} renew ${DOMAIN}`)
-  await sleep(3000)
   const before = await served()
   const name = await takeBackup()
   await newMachines(t)
@@ -169,4 +172,56 @@ test('removes ports, certificates and keys when the domain is removed', async (t
   }
   const keys = await askConsul('node-1', await secret('consul-management-token'), '/v1/kv/caravan/certificates/?keys')
   t.regex(keys, /404$/)
+})
+
+/** A server and a worker, each with a domain of its own. */
+const PAIR = ['node-1', 'node-2'] as const
+const PAIR_INVENTORY = `groups: { servers: [node-1] }
+hosts:
+${PAIR.map((name) => `  ${name}: { vars: { haproxy: { publish: { ${name}.lab: { service: shop } } } } }\n`).join('')}`
+
+/** Waits until each host of the pair serves a trusted certificate with a key that is not in `former`. */
+const keysOfPair = (former: readonly string[] = []): Promise<readonly string[]> => {
+  const keyOf = async (name: string): Promise<string> => {
+    const socket = connect({
+      host: nodeNamed(name).address,
+      port: 443,
+      servername: `${name}.lab`,
+      ca: readFileSync(ISSUER),
+    })
+    await once(socket, 'secureConnect')
+    const key = socket.getPeerCertificate().pubkey?.toString('hex') ?? ''
+    socket.destroy()
+    if (former.includes(key)) throw new Error(`${name} serves its former key`)
+    return key
+  }
+  return patiently(() => Promise.all(PAIR.map(keyOf)), 240)
+}
+
+slow('gets, renews and replaces the certificate of a worker when backups are on', async (t) => {
+  t.timeout(HOUR)
+  await provideKey(t)
+  await labReset({ nodes: PAIR.length, log: t.log })
+  t.teardown(() => newMachines(t))
+  const store = await startStore()
+  t.teardown(store.end)
+  const inventory = join(labDir(), 'pair.yaml')
+  writeFileSync(inventory, PAIR_INVENTORY)
+  const pair = ['--inventory', inventory, '--vars', PLACE]
+  const first = await site(['--lab', '--yes', ...pair])
+  t.is(first.exit, 0, [first.stderr, ...first.errors].join('\n'))
+  const issued = await keysOfPair()
+  changedNothing(t, await site(['--lab', '--yes', ...pair]))
+
+  const otherCa = await site(['--lab', '--check', ...pair, '--vars', 'haproxy.acme.directory=https://ca.lab/dir'])
+  t.true(planOf(otherCa, 'node-2').includes('firm certificates of published domains: node-2.lab'), otherCa.stdout)
+
+  store.become('down')
+  await Promise.all(PAIR.map((name) => on(name, `${late(`${name}.lab`)}\nsystemctl start caravan-certificates`)))
+  const renewed = await keysOfPair(issued)
+  store.become('well')
+
+  await playbook('secrets', 'rotate', 'certificates-key', '--yes', ...pair)
+  await keysOfPair(renewed)
+  t.regex(await on('node-2', `${PROGRAM} state node-2.lab`), /^until [\d-]+$/)
 })

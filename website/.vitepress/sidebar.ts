@@ -18,7 +18,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'troubleshooting',
     'faults',
   ].map((page) => `docs/${page}`),
-  'Your own': ['docs/playbooks', 'CONTRIBUTING', 'docs/nomad-job', 'docs/publish'],
+  'Your own': ['docs/playbooks', 'CONTRIBUTING', 'docs/nomad-job', 'docs/publish', 'docs/certificates'],
   Reference: [
     'docs/commands',
     'docs/resources',

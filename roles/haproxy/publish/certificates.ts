@@ -15,21 +15,20 @@ import {
   type Resource,
   type RoleInput,
   Secret,
-  serversOf,
   service,
   template,
-  varsOf,
 } from '../../../core/index.ts'
-import { BackupVars, place } from '../../backup/vars.ts'
+import { servedCertificates } from '../resource/certificates.ts'
 import type { HaproxyVars } from '../vars.ts'
 import { CERTIFICATES, CERTIFICATES_KEY, DNS_TOKEN, OWN, SERVED } from './config.ts'
 import { accountKeyFrom } from './keys.ts'
+import { PROGRAM, program, SETTINGS } from './program.ts'
 import { domainsOf, type Publish } from './vars.ts'
 
 type Input = RoleInput<HaproxyVars>
 
-const SETTINGS = '/etc/caravan-certificates'
-export const PROGRAM = '/usr/local/lib/caravan/certificates'
+export { PROGRAM }
+
 const UNIT = '/etc/systemd/system/caravan-certificates'
 
 /** HAProxy needs the certificate directory and a self-signed certificate before it can load its configuration. */
@@ -59,11 +58,17 @@ export const certificates = (input: Input): readonly Resource[] => {
   // even if the server itself publishes nothing
   const access = isServer(host) && hosts.some((one) => publishedOn(one).length > 0) ? accessToConsul(input) : []
   if (domainsOf(vars.publish).size === 0) return [...access, ...off(input)]
-  const files = [program(input), ...settings(input)]
+  const files = [file(PROGRAM, { content: program(input), mode: '0755', validate: 'sh -n "$1"' }), ...settings(input)]
   const unit = file(`${UNIT}.service`, { content: template('haproxy/caravan-certificates.service.ejs') })
   const timer = file(`${UNIT}.timer`, { content: template('haproxy/caravan-certificates.timer.ejs') })
   return [
-    ...packages(['lego', 'age', 'curl']),
+    ...packages(['lego', 'age', 'curl', ...(usesDns(input) ? ['jq'] : [])]),
+    servedCertificates({
+      paths: { program: PROGRAM, settings: SETTINGS, served: SERVED },
+      authority: vars.acme.directory,
+      domains: Object.fromEntries(domainsOf(vars.publish)),
+      identity: identityOf(input),
+    }),
     directory('/usr/local/lib/caravan'),
     directory(SETTINGS, { mode: '0700' }),
     ...files,
@@ -79,38 +84,22 @@ export const certificates = (input: Input): readonly Resource[] => {
   ]
 }
 
-/** The script contains no secrets. Source: lego's documentation, "Command Line" */
-const program = ({ host, hosts, vars, secrets }: Input): Resource => {
-  const [first = ''] = [...domainsOf(vars.publish).keys()].map((name) => name.replace(/^\*\./, ''))
-  const { directory: authority, email } = vars.acme
-  return file(PROGRAM, {
-    content: template('haproxy/certificates.sh.ejs', {
-      node: host.name,
-      directory: authority,
-      // Source: RFC 2142, 5
-      email: email ?? `hostmaster@${first}`,
-      thumbprint: accountKeyFrom(secrets.value(CERTIFICATES_KEY)).thumbprint,
-      backup: hasBackups(host) ? '/usr/local/lib/caravan/backup' : '',
-      asks: !hasBackups(host) || isServer(host) || !serversOf(hosts).some((one) => publishedOn(one).length > 0) ? 1 : 0,
-    }),
-    mode: '0755',
-    validate: 'sh -n "$1"',
-  })
-}
+const usesDns = ({ vars }: Input): boolean => [...domainsOf(vars.publish).values()].includes('dns')
 
-/** With backups, a new cluster may soon be restored, including its certificates. Only servers can detect that. */
-const hasBackups = (host: Host): boolean => place(varsOf(host, BackupVars)) !== undefined
+const identityOf = ({ secrets }: Input): Secret =>
+  lineOf(derivedIdentity(secrets.value(CERTIFICATES_KEY), 'certificates in Consul'))
 
-const settings = ({ vars, secrets }: Input): readonly Resource[] => {
+const settings = (input: Input): readonly Resource[] => {
+  const { vars, secrets } = input
   const key = secrets.value(CERTIFICATES_KEY)
   const domains = domainsOf(vars.publish)
   const { ca } = vars.acme
   return [
     file(`${SETTINGS}/domains`, { content: [...domains].map(([name, kind]) => `${kind} ${name}\n`).join('') }),
     file(`${SETTINGS}/account.pem`, { content: accountKeyFrom(key).pem }),
-    file(`${SETTINGS}/identity`, { content: lineOf(derivedIdentity(key, 'certificates in Consul')) }),
+    file(`${SETTINGS}/identity`, { content: identityOf(input) }),
     file(`${SETTINGS}/consul.curl`, { content: curlAccess('X-Consul-Token: ', tokenFrom(key)) }),
-    [...domains.values()].includes('dns')
+    usesDns(input)
       ? file(`${SETTINGS}/dns.curl`, { content: curlAccess('Authorization: Bearer ', secrets.value(DNS_TOKEN)) })
       : absent(`${SETTINGS}/dns.curl`),
     ca === undefined ? absent(`${SETTINGS}/authority.pem`) : file(`${SETTINGS}/authority.pem`, { source: ca }),
