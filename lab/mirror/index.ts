@@ -2,6 +2,7 @@
  * The lab's mirror: release archives under their publishers' names, and container images.
  * For their sources, see docs/decisions/0006-the-lab-mirror.md.
  */
+import { rm } from 'node:fs/promises'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { labPath, MIRROR_PORT, PUBLIC } from '../config.ts'
 import { LabError } from '../errors.ts'
@@ -85,6 +86,8 @@ export const ensureMirror = async (
   if (programs) await bring(catalogue(), programs, await labKey(), log)
   const isNew = chosenSet(setFile()) === undefined
   const isCurrent = (await chooseSet(setFile(), upstream?.fetch, log)) === 'current'
+  // the lock file of an earlier lab would keep its older releases
+  if (isNew && isCurrent) await rm(labPath('versions.lock'), { force: true })
   const { versions } = brought()
   const wanted = PROGRAMS.filter(({ use, product }) =>
     all === true || all === product ? use !== 'spare' : use === 'lab' && !isCurrent && !versions[product],
