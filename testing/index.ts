@@ -6,10 +6,10 @@ import { noProviders, type Releases } from '../core/declare/providers.ts'
 import type { Resource } from '../core/declare/resource.ts'
 import type { Role, RoleInput } from '../core/declare/role.ts'
 import { asCaravanError } from '../core/errors.ts'
-import { asAuthority, makeAuthority } from '../core/secrets/authority.ts'
 import type { Secrets } from '../core/secrets/handles.ts'
 import type { SecretKind } from '../core/secrets/kinds.ts'
 import { Secret } from '../core/secrets/secret.ts'
+import { authority } from './authority.ts'
 import { machines } from './machines.ts'
 
 export { machines } from './machines.ts'
@@ -120,9 +120,6 @@ export const readFor = (roles: readonly Role[], own: Host): Host => {
     })
   return { ...own, vars: { ...own.vars, ...Object.fromEntries(read) } }
 }
-
-const stored = await makeAuthority('Caravan test')
-const authority = { ...asAuthority(stored), trusted: stored.certificate }
 
 /** Test secrets of these kinds. They are the same in every test. */
 export const secretsOf = (kinds: Readonly<Record<string, SecretKind>>): Secrets => {

@@ -12,14 +12,13 @@ import { kernelModule } from '../../core/resources/kernel/kernel-module.ts'
 import { sysctl } from '../../core/resources/kernel/sysctl.ts'
 import { mount } from '../../core/resources/mount/mount.ts'
 import { netplan } from '../../core/resources/network/netplan.ts'
-import { asAuthority, makeAuthority } from '../../core/secrets/authority.ts'
 import { haproxyConfig } from '../../roles/haproxy/resource/haproxy-config.ts'
+import { authority as ca } from '../../testing/authority.ts'
 import { sha256 } from '../artifacts/server.ts'
 
 /** Nobody on the host has this number. */
 export const ATTACKER = 12345
 
-const ca = asAuthority(await makeAuthority('test'))
 const theirs = { owner: `${ATTACKER}`, group: `${ATTACKER}` }
 
 /** Makes a resource that writes at a path, which ends with `x`. `url`: of a server that has the file `x`. */
