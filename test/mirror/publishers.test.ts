@@ -86,22 +86,25 @@ asRoot('what came is signed by the lab, and where nothing came it says why', asy
   t.regex(said[1] ?? '', /^nomad 1\.6\.2: not from its publisher: .*404/)
 })
 
-asRoot('chooses the set current only if the publishers have all of it, and keeps its choice', async (t) => {
-  const { at, fetch, key } = await publisher(t)
-  const choose = (lab: string, from: Fetch | undefined) => chooseSet(at(lab), from, t.log)
-  const offer = async (releases: readonly Published[]) => {
-    for (const release of releases) await publish(catalogue, release, { archive: Buffer.from('x') }, at('site'), key)
-  }
-  await offer(currentReleases().slice(0, -1))
-  t.is(await choose('early', fetch), 'open-source')
-  await offer(currentReleases())
-  t.is(await choose('late', fetch), 'current')
-  const unasked = () => Promise.reject(new Error(`asked again: ${t.fail()}`))
-  t.deepEqual([await choose('early', unasked), await choose('late', unasked)], ['open-source', 'current'])
-  t.is(await choose('ci', undefined), 'open-source')
-  const { accept: _, ...versions } = labVersions(currentReleases(), 'current')
-  t.deepEqual(versions, { set: 'current' })
-})
+asRoot(
+  'chooses the set current only if the publishers have all of it, and keeps its choice',
+  async (t: ExecutionContext) => {
+    const { at, fetch, key } = await publisher(t)
+    const choose = (lab: string, from: Fetch | undefined) => chooseSet(at(lab), from, t.log)
+    const offer = async (releases: readonly Published[]) => {
+      for (const release of releases) await publish(catalogue, release, { archive: Buffer.from('x') }, at('site'), key)
+    }
+    await offer(currentReleases().slice(0, -1))
+    t.is(await choose('early', fetch), 'open-source')
+    await offer(currentReleases())
+    t.is(await choose('late', fetch), 'current')
+    const unasked = () => Promise.reject(new Error(`asked again: ${t.fail()}`))
+    t.deepEqual([await choose('early', unasked), await choose('late', unasked)], ['open-source', 'current'])
+    t.is(await choose('ci', undefined), 'open-source')
+    const { accept: _, ...versions } = labVersions(currentReleases(), 'current')
+    t.deepEqual(versions, { set: 'current' })
+  },
+)
 
 test('recognises archives by the file names of their publishers', (t) => {
   const known = (name: string) => {
