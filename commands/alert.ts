@@ -20,7 +20,7 @@ export const alert = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab, leaveOff: true }, [], async ({ hosts, fleet, options }) => {
     const errors: CaravanError[] = []
     const failed = ({ name }: Readonly<{ name: string }>, error: unknown) =>
-      errors.push(asCaravanError(error, { host: name }))
+      errors.push(asCaravanError(error).with({ host: name }))
     const outcomes = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
       const all = await sendTest(fleet.transport(host))
       for (const { receiver, problem } of all)

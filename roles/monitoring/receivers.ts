@@ -54,8 +54,10 @@ const CHATS = {
   discord: /^https:\/\/discord(app)?\.com\/api\/webhooks\/\d+\/[^/]+$/,
 } as const
 
+type Webhooks = Partial<Record<'webhook' | 'slack' | 'discord', string | Secret | undefined>>
+
 /** A chat service's URL in `webhook` gets that service's format. */
-const webhooksOf = ({ vars, secrets }: Input): Readonly<Record<string, string | Secret | undefined>> => {
+const webhooksOf = ({ vars, secrets }: Input): Webhooks => {
   const [webhook, slack, discord] = (['webhook', 'slack', 'discord'] as const).map((name) =>
     vars[name] === 'secret' ? secrets.value(`alert-${name}`) : vars[name],
   )

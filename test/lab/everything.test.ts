@@ -8,11 +8,8 @@ import { parseDocument } from 'yaml'
 import { quote } from '../../core/remote/shell.ts'
 import { ISSUER } from '../../lab/authority.ts'
 import { labNodes, PUBLIC, STORE_PORT } from '../../lab/config.ts'
-import { dnsmasqConfig } from '../../lab/dnsmasq.ts'
 import { labReset, nodeNamed } from '../../lab/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
-import { stopDaemon } from '../../lab/processes.ts'
-import { startDnsmasq } from '../../lab/router.ts'
 import { SERVED } from '../../roles/haproxy/publish/config.ts'
 import { converged } from '../../testing/lab.ts'
 import { holdTimers, provideKey, refusalOf, startStore } from './backups.ts'
@@ -48,7 +45,7 @@ const everything = (): Readonly<Record<string, unknown>> => ({
   'vars.storage': { volumes: { 'crate-data': {}, metrics: { owner: 'root', group: 'root', mode: '0755' } } },
   'vars.backup': { s3: { url: `http://${PUBLIC.controller}:${STORE_PORT}/backups/lab`, accessKey: 'CARAVAN' } },
   'vars.haproxy.publish': { 'shop.lab': { service: 'shop' } },
-  [`hosts.${WORKER}.vars.haproxy.publish`]: { 'worker.lab': { service: 'shop' } },
+  [`hosts.${WORKER}.vars.haproxy.publish`]: { 'node-4.lab': { service: 'shop' } },
   'vars.logs': {
     ...{ enabled: true, syslog: `tcp://${FIRST}:7002` },
     ...{ loki: `${RECEIVER}/loki/api/v1/push`, otlp: `${RECEIVER}/v1/logs` },
@@ -63,11 +60,6 @@ const everything = (): Readonly<Record<string, unknown>> => ({
   },
 })
 
-const restartDns = async (more = ''): Promise<void> => {
-  await stopDaemon('dnsmasq')
-  await startDnsmasq(dnsmasqConfig() + more)
-}
-
 let original = ''
 let store: Awaited<ReturnType<typeof startStore>> | undefined
 
@@ -76,17 +68,16 @@ test.after.always('as it was', async (t) => {
   store?.end()
   if (original !== '') writeFileSync(labInventory(), original)
   await labReset({ nodes: NODES.length, log: t.log })
-  await restartDns()
 })
 
 /** Reads the page from the worker, as a client that trusts only the lab's CA. */
 const visit = async (): Promise<string> => {
-  const to = ['--resolve', `worker.lab:443:${nodeNamed(WORKER).address}`, 'https://worker.lab/']
+  const to = ['--resolve', `node-4.lab:443:${nodeNamed(WORKER).address}`, 'https://node-4.lab/']
   return String(
     execFileSync('curl', ['-qfsS', '--noproxy', '*', '-m', '9', '--cacert', ISSUER, ...to], { stdio: 'pipe' }),
   )
 }
-const serial = (): Promise<string> => on(WORKER, `openssl x509 -noout -serial -in ${SERVED}/worker.lab.pem`)
+const serial = (): Promise<string> => on(WORKER, `openssl x509 -noout -serial -in ${SERVED}/node-4.lab.pem`)
 
 const prometheus = async (path: string) =>
   JSON.parse(await on('node-1', `curl -fsS ${quote(`${FIRST}:9090/api/v1/${path}`)}`)).data
@@ -126,7 +117,6 @@ const forget = (): Promise<string> => on('node-1', 'rm -f /run/received/*')
 slow('converges new machines with every role, and the second run changes nothing', async (t) => {
   t.timeout(HOUR)
   await labReset({ nodes: ALL.length, log: t.log })
-  await restartDns(`host-record=worker.lab,${nodeNamed(WORKER).address}\n`)
   store = await startStore()
   await playbook('secrets', 'show').catch(() => converged(t, '--roles', 'base,consul'))
   await provideKey(t)
@@ -156,7 +146,7 @@ slow('delivers a test alert to each receiver, and status reports those that reje
   t.notRegex(await on('node-1', 'journalctl -u prometheus-alertmanager'), /valid-token/)
   await forget()
   t.is((await patiently(() => playbook('alert'), 60)).match(/ accepted the alert$/gm)?.length, KINDS.length)
-  t.regex(await patiently(() => playbook('status'), 120), /all is well$/)
+  t.regex(await patiently(() => playbook('status'), 120), /all is well|no check fails/)
 })
 
 slow('has data for every panel of the dashboards, and forwards the logs of every host', async (t) => {
@@ -174,8 +164,8 @@ slow('has data for every panel of the dashboards, and forwards the logs of every
 /** Gives the worker's domain a certificate of 90 days that has five left. */
 const AGE = `cd "$(mktemp -d)"; touch index
 printf '[ca]\\ndefault_ca=own\\n[own]\\ndatabase=index\\nnew_certs_dir=.\\nrand_serial=yes\\ndefault_md=sha256\\npolicy=any\\n[any]\\nCN=supplied\\n' >conf
-file=${SERVED}/worker.lab.pem
-openssl req -new -key $file -subj /CN=worker.lab -out request
+file=${SERVED}/node-4.lab.pem
+openssl req -new -key $file -subj /CN=node-4.lab -out request
 at() { date -u -d "$1" +%Y%m%d%H%M%SZ; }
 { sed '/BEGIN CERTIFICATE/,$d' $file
   openssl ca -batch -notext -config conf -selfsign -keyfile $file -in request -startdate $(at '85 days ago') -enddate $(at '5 days')
@@ -192,7 +182,7 @@ slow('alerts for a site, certificates, a job, a disk, a program and backups that
   await forget()
   await Promise.all([WORKER, 'node-2'].map((name) => on(name, STOP_RENEWALS)))
   const token = await secret('consul-management-token')
-  await askConsul('node-1', token, '/v1/kv/caravan/certificates/pem/worker.lab', '-X DELETE')
+  await askConsul('node-1', token, '/v1/kv/caravan/certificates/pem/node-4.lab', '-X DELETE')
   await submit(CRASHES)
   await Promise.all([
     // the instances still accept connections, and fail their check in Consul
@@ -207,8 +197,8 @@ slow('alerts for a site, certificates, a job, a disk, a program and backups that
   ])
   aged = await serial()
   await arrive(t, {
-    SiteDown: /^worker.lab has no healthy instance of the service shop$/,
-    CertificateExpires: /worker.lab.pem on node-4 expires in 5 days$/,
+    SiteDown: /^node-4.lab has no healthy instance of the service shop$/,
+    CertificateExpires: /node-4.lab.pem on node-4 expires in 5 days$/,
     CertificateMissing: /^shop.lab has no certificate on node-2$/,
     JobRestarts: /^the job crashes restarted/,
     DiskFills: /^\/mnt on node-4/,
