@@ -6,8 +6,10 @@ import { plays } from '../../playbooks/plays.mjs'
 import hetznerFirewall from '../../roles/firewall/hetzner.ts'
 import firewall from '../../roles/firewall/index.ts'
 import haproxy from '../../roles/haproxy/index.ts'
+import { sandbox } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { fragment, type ShOptions } from '../resources/sh.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 import { declared, facts, found, hosts, input, inventoryOf, type More, names, textOf } from './fixtures.ts'
 
 const RULES = '/etc/nftables.d/caravan.nft'
@@ -165,10 +167,10 @@ test('for real: who reaches what, containers too', async (t) => {
 
   t.is(await reached('10.33.0.9'), '22,4200,8080,9999')
   const [check] = firewall.health(input(firewall, own, facts.debian12, {}))
+  const tools = sandbox(t)
+  systemctlIn(tools, { 'caravan-firewall.service': { ActiveState: 'failed' } })
   const filters = () =>
-    run(
-      `set +e; systemctl() { echo failed; }; journalctl() { printf 'Error: syntax error\\n  ^^^\\n'; }; ${check?.ask}`,
-    )
+    run(`set +e; PATH=${tools}:$PATH; journalctl() { printf 'Error: syntax error\\n  ^^^\\n'; }; ${check?.ask}`)
   t.is(await filters(), 'no: its rules are not loaded, caravan-firewall.service is failed: Error: syntax error')
   await run(`/usr/sbin/nft -f - <<'END'\n${rules()}END`)
   t.is(await reached('10.33.0.9'), '22,4200')

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 /** The path of the stand-in. */
 export const SYSTEMCTL = join(import.meta.dirname, 'systemctl')
 
-/** `file` is the text of the unit file. All else is a property, as `systemctl show` prints it. */
+/** `file` is the text of the unit file. A verb such as `reload` is the unit's command for it. All else is a property. */
 type Unit = Readonly<Record<string, string>>
 
 /** Puts the stand-in into a directory for PATH, and adds these units by their full names. */

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava'
 import { ProbeError } from '../../../core/errors.ts'
 import { type NetplanHave, netplan, netplanType } from '../../../core/resources/network/netplan.ts'
 import { KEEP, RESTORE, save } from '../../../core/resources/network/netplan-script.ts'
+import { systemctlIn } from '../../stand-ins/systemctl.ts'
 import { applyOnce, law, observe, sandbox, type World } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
@@ -95,7 +96,6 @@ garbageTable('netplan', (output) => netplanType.parse(output, [netplan('eth0', {
 const TOYS = {
   ip: ':',
   sleep: ':',
-  systemctl: 'networkctl reload',
   networkctl: `
 made=/run/systemd/network/10-netplan-eth0.network
 if [ "$1" != reload ]; then echo "   Network File: $made"
@@ -121,6 +121,7 @@ const withNetplan = async (t: ExecutionContext): Promise<World | undefined> => {
   const directory = sandbox(t)
   for (const [name, text] of Object.entries(TOYS)) writeFileSync(join(directory, name), `#!/bin/sh\n${text}\n`)
   for (const name of Object.keys(TOYS)) chmodSync(join(directory, name), 0o755)
+  systemctlIn(directory, { 'systemd-networkd.service': { ActiveState: 'active', restart: 'networkctl reload' } })
   const options = { ...world.options, env: { PATH: `${directory}:${process.env.PATH}` } }
   const first = `rm -rf /etc/netplan; mkdir -p /etc/netplan; echo 'dhcp4: true' >/etc/netplan/50-cloud-init.yaml; netplan generate; networkctl reload`
   t.is((await fragment(first, options)).code, 0)
