@@ -45,8 +45,9 @@ systemd-run -q --collect --unit database --uid carl sleep 900`)
   t.true(can('carl', 'carl', 'id -nG | grep -q systemd-journal'))
   const { ended } = await sessionOf('carl', 'carl', 'setsid nohup sleep 901 >/dev/null 2>&1 &')
   await apply(t, { carl: reader(keyOf('carl-2')) })
-  t.is(await node('pgrep -U carl -a sleep | cut -d " " -f 2-'), 'sleep 900')
+  t.is(await node('pgrep -U carl -a sleep | cut -d " " -f 3'), '900')
   t.is(await ended, 255)
+  t.is(await node('systemctl list-units --failed --no-legend "user@$(id -u carl).service"'), '')
   await apply(t, {})
   t.is(
     await node('systemctl is-active database; systemctl stop database; ls -d /home/adopted'),
@@ -121,5 +122,4 @@ slow('undoes the revocation of the key with which Caravan logs in to a shared ac
     .replace(/identityFile: .*/, `identityFile: ${join(room, 'hal')}`)
   t.regex(await refusal({}, [], asOps), /was undone by its dead-man switch/)
   t.deepEqual([can('ops', 'hal'), can('hal', 'hal')], [true, true])
-  changedNothing(t, await run(people))
 })

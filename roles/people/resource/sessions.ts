@@ -16,6 +16,8 @@ sign_out() {
     [ -n "$pids" ] || break
     echo "$pids" | kill_each KILL
   done
+  systemctl stop "user@$uid.service" 2>/dev/null || :
+  systemctl reset-failed "user@$uid.service" 2>/dev/null || :
 }`
 
 /**
