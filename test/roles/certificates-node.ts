@@ -14,6 +14,7 @@ import { accountKeyFrom } from '../../roles/haproxy/publish/keys.ts'
 import { readFor } from '../../testing/index.ts'
 import { sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 import { byId, declared, facts, hosts, releasesOf, secretsOf, textOf } from './fixtures.ts'
 import { type RealConsul, realConsul } from './real-consul.ts'
 
@@ -70,7 +71,8 @@ export const node = (t: ExecutionContext, world: World, settings: Settings = {})
   const install = (name: string, script: string): void =>
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   install('lego', `echo x >>"$ROOT/requests"\n${world.lego}`)
-  install('systemctl', 'case "$*" in reload*) echo x >>"$ROOT/reloads" ;; esac')
+  const reload = `echo x >>${root}/reloads; [ ! -e ${root}/broken ]`
+  systemctlIn(join(root, 'bin'), { 'haproxy.service': { ActiveState: 'active', reload } })
   install('getent', world.port === undefined ? 'exit 2' : '[ "$1" != ahostsv4 ] || echo "127.0.0.1 STREAM $2"')
   const here = (script: string): string =>
     script
@@ -87,7 +89,7 @@ export const node = (t: ExecutionContext, world: World, settings: Settings = {})
     const all = resourcesWith({ ...settings, ...changed })
     for (const { id, want } of all)
       if (id.startsWith('/etc/caravan-certificates/') && want.content !== undefined)
-        writeFileSync(here(id), revealed(want.content))
+        writeFileSync(here(id), revealed(want.content) as string)
     if (world.ca !== undefined) writeFileSync(join(root, 'settings/authority.pem'), readFileSync(world.ca))
     writeFileSync(program, here(textOf(all, '/usr/local/lib/caravan/certificates')), { mode: 0o755 })
   }

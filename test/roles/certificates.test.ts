@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { needs } from '../programs/needs.ts'
@@ -224,7 +224,7 @@ needs(
   const consul = await startConsul(t)
   const port = await challenged(t)
   const [one, other] = [node(t, consul, SHOP, port), node(t, consul, SHOP, port)]
-  one.install('systemctl', 'case "$*" in reload*) echo x >>"$ROOT/reloads"; [ -e "$ROOT/fixed" ] ;; esac')
+  writeFileSync(join(one.root, 'broken'), '')
   await one.call('run')
   await other.call('run')
   t.is(other.requests(), 0)
@@ -232,7 +232,7 @@ needs(
   const { code, out } = await one.call('state', 'shop.example.com')
   t.is(code, 1)
   t.regex(out, /HAProxy has not loaded it/)
-  writeFileSync(join(one.root, 'fixed'), '')
+  rmSync(join(one.root, 'broken'))
   await one.call('run')
   t.is((await one.call('state', 'shop.example.com')).code, 0)
   const reloads = one.reloads()
