@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs'
-import test from 'ava'
 import { quote } from '../../core/local/quote.ts'
 import { labUp, nodeNamed } from '../../lab/index.ts'
 import { ssh } from '../../lab/ssh.ts'
 import { SYSTEMCTL } from '../stand-ins/systemctl.ts'
+import { saySkipped, slow } from './full.ts'
+
+saySkipped('the comparison of the stand-in for systemctl with the real one')
 
 const UNIT = '[Service]\nExecStart=/bin/sleep 600\nExecReload=/bin/true\n[Install]\nWantedBy=multi-user.target\n'
 const STATE = 'NeedDaemonReload,UnitFileState,ActiveState,DropInPaths,LoadState,EnvironmentFiles,Environment,Unknown'
@@ -27,7 +29,7 @@ const COMMANDS = [
   ...['disable --now toy', `show -p ${STATE} toy`, 'stop toy'],
 ]
 
-test('the stand-in for systemctl prints and returns what the real one does', async (t) => {
+slow('the stand-in for systemctl prints and returns what the real one does', async (t) => {
   await labUp({ log: t.log })
   const on = async (script: string) => (await ssh(nodeNamed('node-1'), script)).stdout
   t.teardown(() => on('rm -rf /etc/systemd/system/toy.service /root/stand-in; systemctl daemon-reload'))
