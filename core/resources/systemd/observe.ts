@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { Resource } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { words } from '../../remote/shell.ts'
+import { MISSING_LINKS } from './links.ts'
 import { type Neighbours, type Override, overridesOf, parseOverrides, probeOverrides } from './overrides.ts'
 
 /** A unit with the resources whose files it depends on. */
@@ -15,6 +16,8 @@ export type ServiceHave = Readonly<{
   loaded: string
   active: string
   unitFile: string
+  /** Units that its `[Install]` section names, and that have no link to it. */
+  unlinked: readonly string[]
   needReload: boolean
   invocation: string
   /** When the unit last began to start, in seconds since the epoch. Undefined: never. */
@@ -30,7 +33,7 @@ export type ServiceHave = Readonly<{
 export type Inputs = Readonly<{ digest: string; newest: { path: string; ctime: number } | undefined }>
 
 const properties =
-  'LoadState,ActiveState,UnitFileState,NeedDaemonReload,InvocationID,InactiveExitTimestamp,DropInPaths,TriggeredBy,Requires'
+  'Id,FragmentPath,LoadState,ActiveState,UnitFileState,NeedDaemonReload,InvocationID,InactiveExitTimestamp,DropInPaths,TriggeredBy,Requires'
 
 /** The sorted host paths whose content triggers a restart or reload. */
 export const pathsOf = (resources: readonly Resource[] = []): readonly string[] =>
@@ -43,7 +46,9 @@ const allPaths = (all: readonly Pick<Started, 'want'>[]): readonly string[] =>
 export const probeServices = (all: readonly Started[]): string => `
 shown=$(timeout 20 systemctl show --timestamp=us+utc -p ${properties} -- ${words(all.map(({ id }) => id))}) ||
   { echo 'systemctl does not answer' >&2; exit 1; }
-printf '%s\\n=overrides\\n' "$shown"
+${MISSING_LINKS}
+printf '%s\\n' "$shown" | with_missing_links
+printf '=overrides\\n'
 ( ${probeOverrides([...new Set(all.flatMap(({ id, want }) => [id, ...(want.needs ?? [])]))])} )
 printf '=markers\\n'
 for unit in ${words(all.map(({ id }) => id))}; do
@@ -113,6 +118,7 @@ const parseProperties = (block: string): Unit => {
     loaded: get('LoadState'),
     active: get('ActiveState'),
     unitFile: get('UnitFileState'),
+    unlinked: list('Unlinked').filter((name) => name !== ''),
     needReload: get('NeedDaemonReload') === 'yes',
     invocation: get('InvocationID'),
     startedAt: parseTimestamp(get('InactiveExitTimestamp')),

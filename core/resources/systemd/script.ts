@@ -1,4 +1,5 @@
 import { quote, words } from '../../remote/shell.ts'
+import { MISSING_LINKS } from './links.ts'
 import { printDropIns } from './overrides.ts'
 
 /** Reloads first, and restarts only after the reload took effect. */
@@ -34,6 +35,8 @@ export const serviceScript = (work: ServiceWork): string => {
   const parts = [functions(unit, work.within)]
   parts.push('if [ "$(show NeedDaemonReload)" = yes ]; then systemctl daemon-reload; fi')
   if (changes.has('enabled')) parts.push(want.enabled ? ENABLE : 'missing || systemctl disable -- "$unit"')
+  // also without that change: a unit file that this run has replaced may name further links
+  if (want.enabled) parts.push(LINK)
   if (want.running === false) return [...parts, 'missing || bounded stop'].join('\n')
   if (!['running', 'restart', 'reload'].some((property) => changes.has(property))) return parts.join('\n')
   // hash before the start, so that the next run detects any change in between
@@ -42,14 +45,15 @@ export const serviceScript = (work: ServiceWork): string => {
   return parts.join('\n')
 }
 
-// `enable` makes systemd reload all units, so it is skipped if a package has made all the unit's links. `is-enabled`
-// cannot tell: one link satisfies it. Source: deb-systemd-helper, dsh_state_path
+// `enable` makes systemd reload all units, so it is skipped if a package has made all the unit's links.
 const ENABLE = `case $(show LoadState):$(show UnitFileState) in
   *masked*) systemctl unmask -- "$unit"; systemctl unmask --runtime -- "$unit" ;;
 esac
-links=$(cat -- "/var/lib/systemd/deb-systemd-helper-enabled/$unit.dsh-also" 2>/dev/null) || links=
-{ [ -n "$links" ] && [ ! -e "/etc/systemd/system/$unit" ] && ls -L -- $links >/dev/null 2>&1; } ||
-systemctl enable -- "$unit"`
+[ "$(show UnitFileState)" = enabled ] || systemctl enable -- "$unit"`
+
+const LINK = `${MISSING_LINKS}
+if systemctl show -p Id,FragmentPath,DropInPaths -- "$unit" | with_missing_links | grep -q ^Unlinked= &&
+  [ "$(show UnitFileState)" = enabled ]; then systemctl enable -- "$unit"; fi`
 
 const starting = ({ changes, noBlock, reloadFirst, validate, observedRestart }: ServiceWork): readonly string[] => {
   const options = noBlock ? '--no-block ' : ''

@@ -138,13 +138,15 @@ const isActive = ({ active }: Have): boolean => ['active', 'activating', 'reload
 const daemonReload = ({ needReload }: Have): readonly Change[] =>
   needReload ? [{ property: 'definition', from: 'older than its unit file', to: 'loaded again' }] : []
 
-const enablement = ({ enabled }: ServiceOptions, { unitFile, loaded }: Have): readonly Change[] => {
+const enablement = ({ enabled }: ServiceOptions, { unitFile, loaded, unlinked }: Have): readonly Change[] => {
   if (enabled === undefined) return []
   if (enabled && (unitFile === 'masked' || loaded === 'masked'))
     return [{ property: 'enabled', from: 'masked', to: 'yes' }]
   // a unit without an [Install] section, or one that is an alias, has nothing to enable
   const on = ['enabled', 'static', 'alias', 'indirect', 'generated'].includes(unitFile)
   if (enabled && !on) return [{ property: 'enabled', from: 'no', to: 'yes' }]
+  if (enabled && unitFile === 'enabled' && unlinked.length > 0)
+    return [{ property: 'enabled', from: `not for ${unlinked.join(', ')}`, to: 'yes' }]
   const off = unitFile !== 'enabled' && unitFile !== 'enabled-runtime'
   return enabled || off ? [] : [{ property: 'enabled', from: 'yes', to: 'no' }]
 }

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -9,6 +9,7 @@ import { type Resource, Unknown } from '../../../core/declare/resource.ts'
 import { DeclarationError, ProbeError } from '../../../core/errors.ts'
 import { file } from '../../../core/resources/files/file.ts'
 import { ready } from '../../../core/resources/run/ready.ts'
+import { MISSING_LINKS } from '../../../core/resources/systemd/links.ts'
 import { service, serviceType } from '../../../core/resources/systemd/service.ts'
 import { systemctlIn } from '../../stand-ins/systemctl.ts'
 
@@ -32,6 +33,8 @@ type Host = {
   marker?: string
   ctime?: string
   softCtime?: string
+  /** Further properties. */
+  more?: string
 }
 const output = ({
   active = 'active',
@@ -41,7 +44,9 @@ const output = ({
   marker = '-',
   ctime = before,
   softCtime = before,
-}: Host) => `LoadState=${load}
+  more = 'Id=toy.service',
+}: Host) => `${more}
+LoadState=${load}
 ActiveState=${active}
 UnitFileState=${unitFile}
 NeedDaemonReload=${reload}
@@ -249,11 +254,11 @@ const verbs: [title: string, changes: readonly string[], resource: Resource, ...
 ]
 for (const [title, changes, resource, ...lines] of verbs) {
   test(`service: apply, ${title}`, async (t) => {
-    const body = (await script(changes, resource)).split('\n}\n').at(-1) ?? ''
+    const body = (await script(changes, resource)).replace(MISSING_LINKS, '').split('\n}\n').at(-1) ?? ''
     const done = body
       .split('\n')
-      // of a unit that is missing nothing is switched off
-      .map((line) => line.replace(/^missing \|\| /, ''))
+      // a missing unit is not disabled, and an enabled one is not enabled again
+      .map((line) => line.replace(/^(missing|\[ .* = enabled \]) \|\| /, ''))
       .filter((line) => /^(said=|begin|mark|bounded|systemctl (enable|disable|stop|start))/.test(line))
     t.is(done.length, lines.length, done.join('\n'))
     for (const [index, line] of lines.entries()) {
@@ -263,23 +268,43 @@ for (const [title, changes, resource, ...lines] of verbs) {
   })
 }
 
-const enabling: [title: string, listed: readonly string[] | undefined, present: readonly string[], enables: boolean][] =
-  [
-    ['that only another unit wants', undefined, ['docker'], true],
-    ['for which its package made only some links', ['target', 'docker'], ['docker'], true],
-    ['unless its package made all links', ['target'], ['target'], false],
-  ]
-for (const [title, listed, present, enables] of enabling)
-  test(`service: enables a unit ${title}`, async (t) => {
+for (const [state, ...expected] of [['disabled', 'enable toy.service'], ['enabled']] as const)
+  test(`service: ${expected.length > 0 ? 'enables' : 'does not enable'} a unit that its package left ${state}`, async (t) => {
     const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
     t.teardown(() => rmSync(room, { recursive: true }))
-    // systemd calls a unit enabled as soon as one link to it exists
-    const { changes } = systemctlIn(room, { 'toy.service': { UnitFileState: 'enabled' } })
-    for (const name of present) writeFileSync(join(room, name), '')
-    if (listed) writeFileSync(join(room, 'toy.service.dsh-also'), listed.map((name) => `${room}/${name}\n`).join(''))
-    const text = (await script(['enabled'], unit)).replace('/var/lib/systemd/deb-systemd-helper-enabled', room)
-    await promisify(execFile)('sh', ['-ec', text], { env: { PATH: `${room}:${process.env.PATH}` } })
-    t.deepEqual(changes(), enables ? ['enable toy.service'] : [])
+    const { changes } = systemctlIn(room, { 'toy.service': { UnitFileState: state } })
+    await promisify(execFile)('sh', ['-ec', await script(['enabled'])], {
+      env: { PATH: `${room}:${process.env.PATH}` },
+    })
+    t.deepEqual<unknown, unknown>(changes(), expected)
+  })
+
+// Links are relative to /etc/systemd/system, and those that begin with `lib/` to /lib/systemd/system.
+const linking: [title: string, install: string, dropIn: string, links: readonly string[], ...missing: string[]][] = [
+  ['all links', 'WantedBy=a.target b.service', '', ['a.target.wants', 'b.service.wants']],
+  ['one of two links', 'WantedBy=a.target b.service', '', ['b.service.wants'], 'a.target'],
+  ['no link', ' WantedBy = a.target\r\n#WantedBy=c.target\nWantedBy=b.service', '', [], 'a.target', 'b.service'],
+  ['a link of the wrong kind', 'RequiredBy=a.target', '', ['a.target.wants'], 'a.target'],
+  ['a link of its package', 'WantedBy=a.target', '', ['lib/a.target.wants']],
+  ['a drop-in that replaces the list', 'WantedBy=a.target', '[Install]\nWantedBy=\nWantedBy=b.target', [], 'b.target'],
+  ['names that only systemd can expand', 'WantedBy=a-%i.target b@.target', '', []],
+]
+for (const [title, install, dropIn, links, ...missing] of linking)
+  test(`service: compares the links of a unit that has ${title}`, async (t) => {
+    const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
+    t.teardown(() => rmSync(room, { recursive: true }))
+    writeFileSync(join(room, 'unit'), `[Unit]\nWantedBy=wrong.target\n[Install]\n${install}\n`)
+    writeFileSync(join(room, 'drop-in'), dropIn)
+    for (const link of links) {
+      mkdirSync(join(room, link), { recursive: true })
+      symlinkSync('../unit', join(room, link, 'toy.service'))
+    }
+    const filter = MISSING_LINKS.replace('/etc/systemd/system', room).replace('/lib/systemd/system', `${room}/lib`)
+    const shown = `Id=toy.service\nFragmentPath=${room}/unit\nDropInPaths=${room}/drop-in\n\nId=b.service\nFragmentPath=`
+    const { stdout } = await promisify(execFile)('sh', ['-ec', `${filter}\necho "$0" | with_missing_links`, shown])
+    const [own = '', next] = stdout.split('\n\n')
+    t.is(next, 'Id=b.service\nFragmentPath=\n')
+    t.deepEqual(diff(unit, { more: own }), missing.length === 0 ? [] : [`enabled: not for ${missing.join(', ')} → yes`])
   })
 
 test('service: waits for a unit that is still stopping', async (t) => {
