@@ -14,29 +14,55 @@ const secondsOf = ({ within = 60 }: DeadMan): number => within
 /** Saves the present state and starts the timer that restores it. Source: systemd.timer(5), AccuracySec */
 export const arm = (deadMan: DeadMan): string => {
   const own = `${directory}/${deadMan.name}`
-  const script = `cd ${own} || exit 1\n(\n${deadMan.restore}\n)\nstatus=$?\nrm -rf ${own}\nexit $status\n`
+  const script = `cd "\${0%/*}" || exit 1\n(\n${deadMan.restore}\n)\nstatus=$?\n${forget(deadMan)}\nexit $status\n`
   return `
 umask 077
-rm -rf ${own}
+${forget(deadMan)}
 mkdir -p ${own}
 ( cd ${own}; set -e
 ${deadMan.save}
 )
 printf %s ${quote(script)} >${own}/.restore
+${deadMan.atBoot ? armBoot(deadMan) : ''}
 systemd-run --quiet --collect --unit=${unitOf(deadMan)} --on-active=${secondsOf(deadMan)} --timer-property=AccuracySec=1s sh ${own}/.restore`
 }
 
 const unitOf = ({ name }: DeadMan): string => `caravan-dead-man-${name}`
 
+/** The saved state on disk, the unit that restores it at boot, and the link that enables the unit. */
+const bootFilesOf = ({ name }: DeadMan) => {
+  const unit = `caravan-unconfirmed-${name}.service`
+  return {
+    link: `/etc/systemd/system/multi-user.target.wants/${unit}`,
+    file: `/etc/systemd/system/${unit}`,
+    saved: `/var/lib/caravan/unconfirmed-${name}`,
+  }
+}
+
+// The timer does not survive a reboot. Without the sync, a power loss could leave empty files to restore.
+const armBoot = (deadMan: DeadMan): string => {
+  const { link, file, saved } = bootFilesOf(deadMan)
+  return `(umask 022; mkdir -p /var/lib/caravan
+printf '%s\\n' '[Service]' 'Type=oneshot' 'ExecStart=/bin/sh ${saved}/.restore' >${file})
+cp -a ${directory}/${deadMan.name} ${saved}
+find ${saved} ${file} -type f -exec sync {} +
+ln -s ${file} ${link}`
+}
+
+/** Removes everything that `arm` wrote. The directory goes last, because the next run waits for it. */
+const forget = (deadMan: DeadMan): string =>
+  `rm -rf ${deadMan.atBoot ? Object.values(bootFilesOf(deadMan)).join(' ') : ''} ${directory}/${deadMan.name}`
+
 /** Exit status for a change that is active but will not survive a reboot. */
 const NOT_KEPT = 78
 
-const disarm = (deadMan: DeadMan, keep = ':'): string => `
+/** Stops the timer, and runs `last` beside the saved state. */
+const disarm = (deadMan: DeadMan, last = ':'): string => `
 systemctl stop ${unitOf(deadMan)}.timer 2>/dev/null || :
 if [ ! -d ${directory}/${deadMan.name} ] || systemctl is-active -q ${unitOf(deadMan)}.service; then exit 77; fi
-rm -rf ${directory}/${deadMan.name}
-( set -e
-${keep}
+trap '${forget(deadMan)}' EXIT
+( set -e; cd ${directory}/${deadMan.name}
+${last}
 )
 [ $? = 0 ] || exit ${NOT_KEPT}`
 
@@ -63,7 +89,7 @@ export const confirmed = async (
   } finally {
     clearTimeout(timer)
   }
-  const script = disarm(deadMan, failed === undefined ? deadMan.keep : undefined)
+  const script = disarm(deadMan, failed === undefined ? deadMan.keep : deadMan.failed)
   const ended = await poll(deadline, () => transport.run(script, { fresh: true, timeout: 10 }).catch(() => undefined))
   if (failed !== undefined) throw failed
   if (ended?.code === NOT_KEPT)

@@ -11,6 +11,10 @@ export type DeadMan = Readonly<{
   restore: string
   /** A fragment that makes the change survive a reboot. It runs after a new connection confirms it. Default: none. */
   keep?: string
+  /** A fragment that runs in place of `keep` if the change fails and the host is still reachable. Default: none. */
+  failed?: string
+  /** True: the next boot also runs `restore` for an unconfirmed change, because the change is on disk. Default false. */
+  atBoot?: boolean
   /** Seconds until the change is undone unless a new connection confirms it. Default 60. */
   within?: number
 }>

@@ -3,9 +3,23 @@ import { command, type DeadMan, file, precondition, type Resource } from '../../
 
 export const DROP_INS = '/etc/ssh/sshd_config.d'
 
-/** sshd exits on a reload if it cannot bind an address. Open sessions survive a restart. */
-const RESTART = 'systemctl reset-failed ssh.service; systemctl restart ssh.service'
-export const RELOAD = 'systemctl try-reload-or-restart ssh.service'
+/**
+ * On Ubuntu since 22.10, ssh.socket listens in place of sshd. A generator copies Port and ListenAddress into it at each
+ * boot, so they must take effect here too, while the dead-man switch is armed.
+ * Source: /usr/share/doc/openssh-server/README.Debian of Ubuntu 24.04
+ */
+const GENERATOR = '/usr/lib/systemd/system-generators/sshd-socket-generator'
+const HAS_SOCKET = `[ -x ${GENERATOR} ] && systemctl -q is-enabled ssh.socket`
+
+/** Runs `verb` for sshd, unless it would not start. Open sessions survive a restart. */
+const activating = (verb: string): string => `(mkdir -p -m 0755 /run/sshd && /usr/sbin/sshd -t &&
+  if ${HAS_SOCKET}; then
+    systemctl daemon-reload && { systemctl reset-failed ssh.socket ssh.service; systemctl restart ssh.socket ssh.service; }
+  else systemctl reset-failed ssh.service; systemctl ${verb} ssh.service; fi)`
+
+/** sshd exits on a reload if it cannot bind an address. */
+const RESTART = activating('restart')
+export const RELOAD = activating('try-reload-or-restart')
 
 export const readsDropIns = (): Resource =>
   precondition('sshd reads sshd_config.d', {
@@ -35,7 +49,11 @@ export const restoring = (name: string, paths: readonly string[]): DeadMan => ({
   name,
   save: paths.map((path, index) => `[ ! -e ${path} ] || cp -a ${path} ${index}`).join('\n'),
   restore: [
-    ...paths.map((path, index) => `to=${path}; rm -rf $to; [ ! -e ${index} ] || cp -a ${index} $to`),
+    // an equal file is not rewritten, because the change may have failed for a full disk
+    ...paths.map(
+      (path, index) => `to=${path}; cmp -s ${index} $to || { rm -rf $to; [ ! -e ${index} ] || cp -a ${index} $to; }`,
+    ),
     RESTART,
   ].join('\n'),
+  atBoot: true,
 })

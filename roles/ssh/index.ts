@@ -1,6 +1,9 @@
+import { dirname } from 'node:path/posix'
 import {
   type DeadMan,
   defineOptionalRole,
+  directory,
+  file,
   keptFiles,
   leftovers,
   precondition,
@@ -45,12 +48,22 @@ export default defineOptionalRole(
       readsDropIns(),
       notOverridden(lines, vars),
       ...(vars.root === 'never' ? [notAsRoot()] : []),
+      ...(declares(vars, /^ListenAddress$/i) ? retrying() : []),
       ...underDeadMan(deadMan, ...dropIn(NAME, `# Written by Caravan.\n${lines.join('\n')}\n`)),
+      noBootRule(),
+      ...(declares(vars, /^ListenAddress$/i) ? [] : [notRetrying()]),
+      ...(declares(vars, /^(Port|ListenAddress)$/i)
+        ? [ready('sshd listens as configured', { check: LISTENS, within: '2s' })]
+        : []),
       ...(vars.keep.length === 0 ? [ready('sshd accepts only keys', { check: onlyKeys(vars), within: '2s' })] : []),
     ]
   },
   {
-    off: () => underDeadMan(undo, leftovers('of ssh', { marker: PATH, after: `${RELOAD}; sleep 1` })),
+    off: () => [
+      ...underDeadMan(deadMan, leftovers('of ssh', { marker: PATH, after: `${RELOAD}\nsleep 1` })),
+      noBootRule(),
+      notRetrying(),
+    ],
     propose: () => ({ enabled: true }),
   },
 )
@@ -64,15 +77,34 @@ const linesOf = ({ root, settings }: SshVars): readonly string[] =>
   }).map(([key, value]) => `${key} ${value === true ? 'yes' : value === false ? 'no' : value}`)
 
 const undo = restoring('ssh', [PATH])
+// after a failure nothing has tested the new file, and the next boot would load it
+const deadMan: DeadMan = { ...undo, failed: undo.restore }
 
-// The dead man's switch does not survive a reboot, so a boot removes an unconfirmed file. Source: tmpfiles.d(5)
-const AT_BOOT = '/etc/tmpfiles.d/caravan-unconfirmed-ssh.conf'
-const deadMan: DeadMan = {
-  ...undo,
-  save: `${undo.save}\necho 'r! ${PATH}' >${AT_BOOT}`,
-  restore: `${undo.restore}\nrm -f ${AT_BOOT}`,
-  keep: `unlink ${AT_BOOT}`,
-}
+/** A failed change of an earlier release left this rule, which deletes our file at each boot. */
+const noBootRule = (): Resource => leftovers('of a failed change of sshd', { marker: BOOT_RULE })
+const BOOT_RULE = '/etc/tmpfiles.d/caravan-unconfirmed-ssh.conf'
+
+const declares = ({ settings }: SshVars, keywords: RegExp): boolean =>
+  Object.keys(settings).some((key) => keywords.test(key))
+
+// sshd starts before the network has its addresses, and its unit does not retry. Source: systemd.service(5)
+const RETRY = '/etc/systemd/system/ssh.service.d/90-caravan.conf'
+const retrying = (): readonly Resource[] => [
+  directory(dirname(RETRY)),
+  file(RETRY, {
+    content:
+      '# Written by Caravan.\n[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestartPreventExitStatus=\nRestartSec=2\n',
+  }),
+]
+const notRetrying = (): Resource => leftovers('of ListenAddress', { marker: RETRY })
+
+// Debian's optional ssh.socket has its own port, and ignores sshd's. Source: ss(8)
+const LISTENS = `settings=$(/usr/sbin/sshd -T) || exit
+for address in $(printf '%s\\n' "$settings" | sed -n 's/^listenaddress \\([^ ]*\\).*/\\1/p'); do
+  case $address in 0.0.0.0:* | '[::]:'*) address=:\${address##*:} ;; esac
+  ss -Hltn src "$address" | grep -q . ||
+    { echo "sshd is configured for $address, but does not listen there: systemctl cat ssh.socket"; exit 1; }
+done`
 
 /** Foreign drop-ins must not override our file, and our file must not let root in where sshd_config does not. */
 const notOverridden = (lines: readonly string[], { keep, root }: SshVars): Resource =>

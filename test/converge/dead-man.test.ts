@@ -4,7 +4,7 @@ import { ApplyError } from '../../core/errors.ts'
 import { localTransport } from '../../core/remote/local.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 
-const deadMan = { name: 'toy', save: ':', restore: ':', keep: 'echo kept' }
+const deadMan = { name: 'toy', save: ':', restore: ':', keep: 'echo kept', failed: 'echo cleaned' }
 
 /** What the host was told over a new connection, which ends like this there. */
 const told = async (code: number, change: () => Promise<void>) => {
@@ -17,13 +17,13 @@ const told = async (code: number, change: () => Promise<void>) => {
     },
   }
   const error = await confirmed(deadMan, transport, change).catch((thrown) => thrown)
-  return { error, keeps: scripts.map((script) => script.includes('echo kept')) }
+  return { error, ran: scripts.flatMap((script) => script.match(/kept|cleaned/g) ?? []) }
 }
 
-test('persists a confirmed change across a reboot, but not a failed change', async (t) => {
-  t.deepEqual(await told(0, async () => {}), { error: undefined, keeps: [true] })
+test('persists a confirmed change across a reboot, and cleans up after a failed change', async (t) => {
+  t.deepEqual(await told(0, async () => {}), { error: undefined, ran: ['kept'] })
   const failed = new ApplyError('apply failed')
-  t.deepEqual(await told(0, () => Promise.reject(failed)), { error: failed, keeps: [false] })
+  t.deepEqual(await told(0, () => Promise.reject(failed)), { error: failed, ran: ['cleaned'] })
 })
 
 test('reports a working change that cannot be persisted', async (t) => {

@@ -49,6 +49,9 @@ sleep 3
 ip address restore <addresses
 ip route restore <routes`
 
+/** A change that fails after it has reached networkd must not stay in effect until the next boot. */
+export const FAILED = `[ -e ${TRIED} ] || exit 0${RESTORE}`
+
 /** Makes the tested file permanent. If it has no settings, our file is removed. */
 export const KEEP = `
 if grep -q ethernets ${TRIED}; then
@@ -114,6 +117,6 @@ const waitFor = (networkInterface: string, nameservers: readonly string[]): stri
 tries=0
 until case "$(live ${networkInterface}) " in ${quote(`${nameservers.join(' ')} `)}*) ;; *) false ;; esac; do
   tries=$((tries + 1))
-  [ $tries -le 10 ] || { rm -f ${TRIED}; echo "the interface still has the nameservers $(live ${networkInterface})" >&2; exit 1; }
+  [ $tries -le 10 ] || { echo "the interface still has the nameservers $(live ${networkInterface})" >&2; exit 1; }
   sleep 1
 done`

@@ -4,7 +4,7 @@ import { type Change, declare, pathIdentity, type Resource, type ResourceType } 
 import { ProbeError } from '../../errors.ts'
 import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
-import { applyNetplan, FILE, judgeNetplan, KEEP, look, RESTORE, save } from './netplan-script.ts'
+import { applyNetplan, FAILED, FILE, judgeNetplan, KEEP, look, RESTORE, save } from './netplan-script.ts'
 
 /** The netplan settings of an interface. */
 export type NetplanOptions = Readonly<{
@@ -56,7 +56,7 @@ export const netplan = (networkInterface: string, { nameservers }: NetplanOption
     throw declarationError(resource, 'this is not the name of a network interface')
   const wrong = nameservers.find((address) => !isIPv4(address))
   if (wrong !== undefined) throw declarationError(resource, `${JSON.stringify(wrong)} is not an IPv4 address`)
-  const deadMan = { name: 'netplan', save: save(networkInterface), restore: RESTORE, keep: KEEP }
+  const deadMan = { name: 'netplan', save: save(networkInterface), restore: RESTORE, keep: KEEP, failed: FAILED }
   return Object.freeze({
     ...declare(netplanType, networkInterface, { nameservers: [...new Set(nameservers)] }),
     deadMan,
