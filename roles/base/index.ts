@@ -47,6 +47,7 @@ export default defineRole(
       ...kernelSettings(vars.maxMapCount),
       ...namesOfNodes(host, hosts),
       ...clamp(host.facts.privateInterface),
+      ...waitForAddress(host.privateIp),
     ]
   },
   {
@@ -64,6 +65,14 @@ export default defineRole(
     ],
   },
 )
+
+/** At boot, holds back the services that bind the private address. Docker and HAProxy give up after a few seconds. */
+const waitForAddress = (address: string) => {
+  const unit = file('/etc/systemd/system/caravan-private-address.service', {
+    content: template('base/caravan-private-address.service.ejs', { address }),
+  })
+  return [unit, service('caravan-private-address', { enabled: true, running: true, restartOn: [unit] })]
+}
 
 /** Clamps TCP segments to the smaller MTU of the private interface. Source: iptables-extensions(8), TCPMSS. */
 const clamp = (name: string | undefined) => {

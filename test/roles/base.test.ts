@@ -36,6 +36,8 @@ for (const [machine, known] of Object.entries(facts)) {
         'file /etc/systemd/system/caravan-mss-clamp.service',
         'service caravan-mss-clamp.service',
         'command the MSS clamp is in place',
+        'file /etc/systemd/system/caravan-private-address.service',
+        'service caravan-private-address.service',
       ])
       const unit = Buffer.from(resources.find(({ type }) => type.name === 'file')?.want.content).toString()
       t.true(unit.includes(`-A FORWARD -o ${known.privateInterface} -p tcp`), unit)
