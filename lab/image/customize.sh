@@ -14,7 +14,7 @@ for conf in "$root"/usr/lib/sysctl.d/*.conf; do
 done
 
 chroot "$root" sh -eu <<'IN'
-systemctl enable -q lab-hardware systemd-networkd systemd-resolved ssh
+systemctl enable -q lab-hardware lab-private-network systemd-networkd systemd-resolved ssh
 # Background apt runs would make the tests wait for its lock at random times.
 systemctl mask -q apt-daily.timer apt-daily-upgrade.timer console-getty.service
 useradd -m -s /bin/bash -G sudo deploy

@@ -5,6 +5,9 @@ network:
     enp7s0:
       match:
         name: enp7s0
+      # lab-private-network.service brings it up
+      activation-mode: manual
+      optional: true
       dhcp4: true
       dhcp4-overrides:
         use-dns: false
