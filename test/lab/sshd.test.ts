@@ -26,7 +26,7 @@ const run = (settings: object, { within = 30, check = false } = {}) => {
 }
 
 const GOOD = { MaxAuthTries: 4 }
-const LEFT = "find /etc /var/lib/caravan /run/caravan -name '*unconfirmed*' -o -path '*/dead-man/*'"
+const LEFT = "find /etc /var/lib/caravan /run -xdev -name '*unconfirmed*' -o -path '*/dead-man/*'"
 const PORTS = 'ss -Hltnp | awk \'/"sshd"/ { sub(/.*:/, "", $4); print $4 }\' | sort -un | xargs'
 
 const isAsBefore = async (t: ExecutionContext): Promise<void> => {
