@@ -80,6 +80,7 @@ ExecReload=/bin/kill --signal HUP $MAINPID
 KillMode=process
 KillSignal=SIGTERM
 Restart=on-failure
+RestartSec=3
 LimitNOFILE=65536
 
 [Install]

@@ -1,10 +1,10 @@
 import test, { type ExecutionContext } from 'ava'
 import { labReboot } from '../../lab/index.ts'
 import { eventually } from './cluster.ts'
-import { HOUR, saySkipped, slow } from './full.ts'
+import { FULL, HOUR, saySkipped, slow } from './full.ts'
 import { converged, on, planOf, site } from './machines.ts'
 
-saySkipped('ten reboots with a late private address')
+saySkipped('a missing link of a unit, and reboots with a late private address')
 
 const NODE = 'node-1'
 const DELAY = '/etc/default/lab-private-network'
@@ -21,10 +21,12 @@ const comesUp = async (t: ExecutionContext, seconds: number, units: readonly str
   t.is(await on(NODE, running), expected, `${units.join(' ')}, after ${seconds} s`)
 }
 
-test.before((t) => converged(t))
-test.after.always((t) => converged(t))
+if (FULL) {
+  test.before((t) => converged(t))
+  test.after.always((t) => converged(t))
+}
 
-test('links a unit into multi-user.target again, and restarts nothing', async (t) => {
+slow('links a unit into multi-user.target again, and restarts nothing', async (t) => {
   const link = '/etc/systemd/system/multi-user.target.wants/nomad.service'
   t.is(await on(NODE, `rm ${link}; systemctl is-enabled nomad`), 'enabled')
   const ran = await site(['--yes', '--roles', 'nomad'])
@@ -32,7 +34,7 @@ test('links a unit into multi-user.target again, and restarts nothing', async (t
   await on(NODE, `test -L ${link}`)
 })
 
-test('all services come up when the private address is late', (t) => comesUp(t, 3, UNITS))
+slow('all services come up when the private address is late', (t) => comesUp(t, 10, UNITS))
 
 slow('all services come up after each of ten reboots, with monitoring', async (t) => {
   t.timeout(HOUR)
