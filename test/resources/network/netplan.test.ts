@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { ProbeError } from '../../../core/errors.ts'
 import { type NetplanHave, netplan, netplanType } from '../../../core/resources/network/netplan.ts'
-import { KEEP, RESTORE, save } from '../../../core/resources/network/netplan-script.ts'
+import { FAILED, KEEP, RESTORE, save } from '../../../core/resources/network/netplan-script.ts'
 import { systemctlIn } from '../../stand-ins/systemctl.ts'
 import { applyOnce, law, observe, sandbox, type World } from '../law.ts'
 import { privateHost } from '../private-host.ts'
@@ -185,6 +185,8 @@ test('a restore undoes the change, and apply stops on invalid files or unapplied
     const { code, stderr } = await apply()
     t.is(code, 1)
     t.is(stderr.trimEnd().split('\n').at(-1), message)
+    await fragment(`cd /run/kept; ${FAILED}`, options)
     t.is((await fragment('rm -f /etc/netplan/70-x.yaml; ls /run/netplan', options)).stdout, '')
+    t.is((await fragment('grep -h ^DNS=. /run/systemd/network/*', options)).stdout, '', 'networkd has its former file')
   }
 })
