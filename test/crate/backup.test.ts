@@ -34,7 +34,8 @@ test.before('sets up new machines with a bucket and a database', async (t) => {
   await fill('of old')
 })
 
-test.afterEach.always(() => patiently(() => record(query), 60))
+let isStopped = false
+test.afterEach.always(() => (isStopped ? undefined : patiently(() => record(query), 60)))
 
 test.after.always(async () => {
   if (inventory !== undefined) writeFileSync(labInventory(), inventory)
@@ -241,6 +242,7 @@ test('restores with the current admin password after all secrets were rotated', 
 
 test('saves Consul and Nomad while CrateDB is stopped', async (t) => {
   lastWhole = await now()
+  isStopped = true
   await askNomad('node-1', await secret('nomad-management-token'), '/v1/job/crate', '-X DELETE')
   await patiently(() => on('node-1', '! docker ps | grep crate-'), 180)
   const lacks = /is written, but it lacks CrateDB: /
@@ -255,6 +257,7 @@ test('saves Consul and Nomad while CrateDB is stopped', async (t) => {
 test('restores over a cluster whose CrateDB is stopped', async (t) => {
   t.regex(await refusalOf(t, 'restore', lastWhole, '--over', 'lab'), /the current data cannot be backed up/)
   t.regex(await restore(t, lastWhole, '--over', 'lab', '--without-backup'), /cannot be listed while it is down/)
+  isStopped = false
   await converged(t)
   t.deepEqual(unlisted(await dump()), [])
 })
