@@ -98,6 +98,17 @@ export const yaml = literal({
   nothing: 'null',
 })
 
+/** Source: https://toml.io/en/v1.0.0#string */
+export const toml = literal({
+  before: /(^|[=,[{.])\s*$/,
+  after: /^\s*($|[,\]}=#.])/,
+  quotes: '"\'',
+  comment: /^\s*#/,
+  string: quoted,
+  key: quoted,
+  is: ' = ',
+})
+
 const jsonString = (text: string): string => {
   if (!text.isWellFormed()) throw new Refusal('as text: it is not valid Unicode')
   return JSON.stringify(text)

@@ -61,7 +61,8 @@ export const corefile = words({
 /** One line of text for an unknown parser. Rejects characters that are special in common formats. */
 export const plain: Escaper = (value) => {
   const line = text(value)
-  if (/["'`\\#;%$]/.test(line)) throw new Refusal('as plain text: it has a character that may have a meaning there')
+  if (/["'`\\#;%$]/.test(line))
+    throw new Refusal('as plain text: it has a character that may have a meaning there (<%- %> writes it as it is)')
   return line
 }
 

@@ -1,32 +1,29 @@
-import { DeclarationError } from '../errors.ts'
-import { hcl, json, yaml } from './escape-literals.ts'
+import { hcl, json, toml, yaml } from './escape-literals.ts'
+import { env, ini, sql } from './escape-quoted.ts'
 import { unit } from './escape-units.ts'
 import { corefile, haproxy, plain, shell } from './escape-words.ts'
 import type { Escaper } from './syntax.ts'
 
 const ESCAPERS: Readonly<Record<string, Escaper>> = {
   cfg: haproxy,
-  conf: plain,
   Corefile: corefile,
+  env,
   hcl,
-  ini: plain,
+  ini,
   json,
   mount: unit,
   service: unit,
   sh: shell,
   socket: unit,
+  sql,
   timer: unit,
+  toml,
   yaml,
   yml: yaml,
 }
 
-/** Picks the escaper from the extension before `.ejs`. @throws DeclarationError for an unknown extension. */
+/** Picks the escaper from the extension before `.ejs`. Any other extension gets plain text. */
 export const escaperFor = (name: string): Escaper => {
   const extension = /([^./]+)\.ejs$/.exec(name)?.[1] ?? ''
-  const escaper = Object.hasOwn(ESCAPERS, extension) ? ESCAPERS[extension] : undefined
-  if (escaper === undefined)
-    throw new DeclarationError(`template ${name}: Caravan cannot escape values for .${extension}`, {
-      hint: `known are: ${Object.keys(ESCAPERS).join(', ')}`,
-    })
-  return escaper
+  return (Object.hasOwn(ESCAPERS, extension) ? ESCAPERS[extension] : undefined) ?? plain
 }

@@ -11,12 +11,12 @@ import { templatePath } from './template-path.ts'
 /**
  * Renders `templates/<name>` from the project if it has that file, else from Caravan. The extension before `.ejs`
  * decides how `<%= %>` writes a value (`core/secrets/escape.ts`):
- * - `.hcl`, `.yaml`, `.json`: as a whole value, a string with its quotes.
+ * - `.hcl`, `.yaml`, `.json`, `.toml`, `.env`, `.sql`: as a whole value, a string with its quotes.
  * - `.cfg`, `Corefile`: as a word.
  * - `.service`, `.timer`, `.mount`, `.socket`: as the setting requires.
- * - `.conf`, `.ini`: as plain text.
+ * - any other: as plain text.
  *
- * `<%- %>` writes text unescaped. If the data contains a secret, the whole result is a secret.
+ * `<%- %>` writes text or a secret unescaped. If the data contains a secret, the whole result is a secret.
  * Without data, a file that does not end in `.ejs` is returned as it is.
  * @throws DeclarationError if the template is missing, or a value is undefined or cannot be written safely.
  */
@@ -71,6 +71,12 @@ type Compiled = (data: ejs.Data, write: Write) => string
 
 const known = new Map<string, Compiled>()
 
+// ejs has no hook for `<%- %>`, and a secret cannot become text. So its output function hands one to the escape function.
+const RAW_SECRETS =
+  '<% { const add = __append; __append = (value) => add(value?.revealBytes ? escapeFn({ [Symbol.for("raw")]: true, value }) : value) } %>'
+
+const isRaw = (one: unknown): one is Readonly<{ value: Secret }> => Symbol.for('raw') in Object(one)
+
 /** Compiles a template once for all hosts. ejs binds its escape function then, so each call passes its own. */
 const compiled = (filename: string, source: string): Compiled => {
   const key = `${filename}\0${source}`
@@ -78,7 +84,7 @@ const compiled = (filename: string, source: string): Compiled => {
   if (found !== undefined) return found
   const writers: Write[] = []
   const write: Write = (value) => (writers.at(-1) as Write)(value)
-  const run = ejs.compile(source, { filename, escape: write, strict: true, localsName: 'it' })
+  const run = ejs.compile(RAW_SECRETS + source, { filename, escape: write, strict: true, localsName: 'it' })
   const made: Compiled = (data, own) => {
     writers.push(own)
     try {
@@ -142,6 +148,7 @@ const fill = (
 }
 
 const written = (value: unknown, place: Place, write: Escaper, secrets: ReadonlySet<Secret>): string => {
+  if (isRaw(value)) return value.value.reveal()
   try {
     return write(revealed(value), place)
   } catch (error) {

@@ -24,10 +24,8 @@ for (const [title, data, message] of refused) {
   })
 }
 
-test('names the template when it is missing or its syntax is unknown', (t) => {
+test('names the template when it is missing', (t) => {
   t.throws(() => template('base/none.service.ejs'), { message: /template base\/none\.service\.ejs: .*no such file/i })
-  t.throws(() => template('base/x.toml.ejs'), { message: /base\/x\.toml\.ejs/ })
-  t.throws(() => render('base/x.toml.ejs', '', {}), { message: /Caravan cannot escape values for \.toml/ })
 })
 
 test('reports the line of a value that cannot be written, also in a loop', (t) => {
@@ -81,7 +79,7 @@ const failures: readonly [source: string, data?: Record<string, unknown>][] = [
   ['<% throw new Error(it.token.reveal()) %>'],
   ['x = <%= `${it.token}` %>'],
   ['x = <%= it.token + "" %>'],
-  ['x = <%- it.token %>'],
+  ['x = <%- [it.token] %>'],
   ['x = <%= it.token %>', { token: Secret.of('token', Uint8Array.of(0xff, 0xb1, 0x94)) }],
 ]
 for (const [source, data = { token }] of failures)
@@ -90,6 +88,18 @@ for (const [source, data = { token }] of failures)
     t.notRegex(`${error?.stack}${JSON.stringify(error)}`, /b194|2d234|6ac9/)
     t.regex(error?.message ?? '', /^template a\.hcl\.ejs: /)
   })
+
+test('renders a file with any ending, with plain or raw values', (t) => {
+  const data = { retries: 4, line: 'a # b' }
+  t.is(render('common/jail.local.ejs', 'maxretry = <%= it.retries %>\n<%- it.line %>', data), 'maxretry = 4\na # b')
+  t.throws(() => render('common/motd.ejs', '<%= it.line %>', data), { message: /<%- %> writes it as it is/ })
+})
+
+test('writes a secret raw, and the result stays a secret', (t) => {
+  const password = Secret.of('password', 'p#$"w')
+  const whole = render('pgpass.ejs', 'db:<%- it.get() %>\n', { get: () => password })
+  t.deepEqual(isSecret(whole) && [whole.reveal(), whole.parts], ['db:p#$"w\n', [password]])
+})
 
 test('keeps template text that looks like a value unchanged', (t) => {
   t.is(
