@@ -1,4 +1,4 @@
-import { describe, Unknown } from '../declare/resource.ts'
+import { describe, NOT_NEEDED, Unknown } from '../declare/resource.ts'
 import { checkLease } from '../remote/lease.ts'
 import { quote } from '../remote/shell.ts'
 import { prelude } from './frames.ts'
@@ -45,6 +45,9 @@ export const applyScript = (
 /** Exit status for a resource that changed after the plan was approved. */
 export const CHANGED_SINCE = 213
 
+/** The status of a frame whose resource was checked again, and needed no change. */
+export const UNCHANGED = 214
+
 /** Before the first change, checks that a resource is still in the state that the user approved. */
 const approvedCheck = (index: number, { resource: { type, id }, kind, have }: Planned): string =>
   kind !== 'firm' || type.stillIs === undefined || Unknown.is(have)
@@ -80,11 +83,15 @@ const framed = (index: number, text: string, works: readonly Planned[], run: str
     `(\ntrap - PIPE HUP\nset -e\n${text}\n) </dev/null >"$out" 2>&1 9>&-`,
     'status=$?',
     `{ printf '%s\\n' ${quote(`== ${works.map(nameOf).join(', ')}`)}; cat "$out"; } >>"$log"`,
-    `if [ $status != 0 ]; then frame ${index} output; tail -c 4000 "$out"; frame ${index} end $status; finish; fi`,
+    `if [ $status != 0 ]; then frame ${index} output; tail -c 4000 "$out"; frame ${index} end $((status == ${UNCHANGED} ? 1 : status)); finish; fi`,
+    ...(works[0]?.isRecheck ? [`[ "$(cat "$out")" != '${NOT_NEEDED}' ] || status=${UNCHANGED}`] : []),
     ...works
       .filter(isChange)
-      .map((work) => `printf '%s\\n' ${quote(`${run}: changed ${work.role} › ${nameOf(work)}`)} >>"$made"`),
-    `frame ${index} end 0`,
+      .map(
+        (work) =>
+          `[ $status != 0 ] || printf '%s\\n' ${quote(`${run}: changed ${work.role} › ${nameOf(work)}`)} >>"$made"`,
+      ),
+    `frame ${index} end $status`,
   ].join('\n')
 
 // A single line, for the journal and the log.

@@ -4,7 +4,7 @@ import { ApplyError, asCaravanError, ChangedSincePlanError } from '../errors.ts'
 import { leaseLost } from '../remote/lease.ts'
 import type { Transport } from '../remote/transport.ts'
 import { detailsOf, failure } from './apply-failure.ts'
-import { applyScript, CHANGED_SINCE, type Fragment, isChange, UPLOADS } from './apply-script.ts'
+import { applyScript, CHANGED_SINCE, type Fragment, isChange, UNCHANGED, UPLOADS } from './apply-script.ts'
 import type { Entry } from './compile.ts'
 import { arm, confirmed } from './dead-man.ts'
 import { frameReader, newNonce, prelude } from './frames.ts'
@@ -15,7 +15,7 @@ import { onlyRoot } from './root-alone.ts'
 export type Work = Planned
 
 /** Called when a resource begins and when it ends. */
-export type Progress = (work: Work, state: 'begin' | 'done' | 'failed', seconds: number) => void
+export type Progress = (work: Work, state: 'begin' | 'done' | 'unchanged' | 'failed', seconds: number) => void
 
 /** A play's changes on one host, plus every wait that follows a change: the change may have stopped a service. */
 export const workOf = (play: number, entries: readonly Entry[], planned: readonly Planned[]): readonly Work[] => {
@@ -97,7 +97,7 @@ const applySegment = async (
     })
   for (const [index, fragment] of fragments.entries()) {
     const frame = frames.get(index)
-    if (frame?.code === 0) continue
+    if (stateOf(frame?.code) !== 'failed') continue
     const explanation = await explain(fragment, transport).catch(() => undefined)
     throw failure(fragment, frame?.code, explanation ?? frame?.output ?? result.stderr)
   }
@@ -117,13 +117,15 @@ const explain = async ({ works }: Fragment, transport: Transport): Promise<strin
 
 const armedFirst = ({ text, works }: Fragment, armed: string): Fragment => ({ works, text: `(\n${armed}\n)\n${text}` })
 
+const stateOf = (code: number | undefined) => (code === 0 ? 'done' : code === UNCHANGED ? 'unchanged' : 'failed')
+
 const reporter = (fragments: readonly Fragment[], progress: Progress) => {
   const started = new Map<number, number>()
   return (index: number, code: number | undefined): void => {
     const fragment = fragments[index]
     if (code === undefined) started.set(index, Date.now())
     const seconds = (Date.now() - (started.get(index) ?? Date.now())) / 1000
-    const state = code === undefined ? 'begin' : code === 0 ? 'done' : 'failed'
+    const state = code === undefined ? 'begin' : stateOf(code)
     for (const work of fragment?.works ?? []) progress(work, state, seconds / (fragment?.works.length ?? 1))
   }
 }

@@ -1,5 +1,7 @@
-import { Unknown } from '../declare/resource.ts'
-import type { HostRun } from './host-run.ts'
+import { describe, Unknown } from '../declare/resource.ts'
+import { CaravanError } from '../errors.ts'
+import type { Entry } from './compile.ts'
+import { active, type HostRun, leaveRun, type RunInput } from './host-run.ts'
 
 export const hasObserved = ({ haves }: HostRun, identity: string): boolean =>
   haves.has(identity) && !Unknown.is(haves.get(identity))
@@ -19,5 +21,23 @@ export const assignOwners = (hostRuns: readonly HostRun[]): void => {
     hostRun.entries = hostRun.compiled.filter(
       ({ identity, resource }) => !resource.one || owners.get(identity) === hostRun,
     )
+  }
+}
+
+/** Fails each host that declared a cluster resource that its owner left undone, because later plays may depend on it. */
+export const failWithOwner = (
+  owner: HostRun,
+  undone: readonly Entry[],
+  hostRuns: readonly HostRun[],
+  { emit }: RunInput,
+): void => {
+  for (const { identity, role, resource } of undone.filter((entry) => entry.resource.one)) {
+    const error = new CaravanError(`not done, because ${owner.host.name} failed`, {
+      role,
+      resource: describe(resource),
+      hint: `fix the error of ${owner.host.name}, and run again`,
+    })
+    for (const hostRun of active(hostRuns))
+      if (hostRun.compiled.some((entry) => entry.identity === identity)) leaveRun(hostRun, error, emit)
   }
 }

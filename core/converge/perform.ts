@@ -1,8 +1,8 @@
 import type { Play } from '../declare/play.ts'
-import { describe } from '../declare/resource.ts'
+import { describe, type Resource } from '../declare/resource.ts'
 import { CaravanError, ChangedSincePlanError } from '../errors.ts'
 import { apply, type Progress, workOf } from './apply.ts'
-import { assignOwners } from './assign-owners.ts'
+import { assignOwners, failWithOwner } from './assign-owners.ts'
 import { type Gate, gateKeeper } from './cluster/gate-keeper.ts'
 import { playOrder } from './cluster/play-order.ts'
 import { rollOut, waitAtGate } from './cluster/rollout.ts'
@@ -71,12 +71,24 @@ const runPlay = async (play: number, hostRuns: readonly HostRun[], approved: Pla
   }
   const busy = active(taking).filter((hostRun) => (plans.get(hostRun) ?? []).length > 0)
   const own = input.plays[play] as Play
-  if (busy.length === 0) return waitAtGate(own, hostRuns, input)
-  const name = own.role.name
-  input.emit({ event: 'play', play: name, hosts: busy.map(({ host }) => host.name) })
-  const apply = (hostRun: HostRun) => applyPlay(hostRun, play, plans.get(hostRun) ?? [], input)
+  if (busy.length > 0) input.emit({ event: 'play', play: own.role.name, hosts: busy.map(({ host }) => host.name) })
+  const done = new Set<Resource>()
+  const apply = (hostRun: HostRun) => applyPlay(hostRun, play, plans.get(hostRun) ?? [], input, done)
   const disrupts = (hostRun: HostRun) => (plans.get(hostRun) ?? []).some(isDisruptive)
-  return rollOut(own, { busy, apply, disrupts }, hostRuns, input)
+  const gate = await (busy.length === 0
+    ? waitAtGate(own, hostRuns, input)
+    : rollOut(own, { busy, apply, disrupts }, hostRuns, input))
+  for (const owner of taking.filter(({ failures }) => failures.length > 0)) {
+    const planned = plans.get(owner)
+    const due = planned === undefined ? ofPlay(owner.entries, play) : workOf(play, owner.entries, planned)
+    failWithOwner(
+      owner,
+      due.filter(({ resource }) => !done.has(resource)),
+      hostRuns,
+      input,
+    )
+  }
+  return gate
 }
 
 // A provisional change may turn out to be disruptive.
@@ -152,6 +164,7 @@ const applyPlay = async (
   play: number,
   planned: readonly Planned[],
   input: RunInput,
+  done: Set<Resource>,
 ): Promise<void> => {
   const { emit, plays } = input
   const name = plays[play]?.role.name ?? ''
@@ -162,7 +175,7 @@ const applyPlay = async (
     hostRun.begun.add(play)
     hostRun.touched ||= works.some(({ kind }) => kind !== 'wait')
     const progress: Progress = (work, state, seconds) => {
-      const kind = work.kind === 'wait' ? 'wait' : 'change'
+      const kind = work.kind === 'wait' || state === 'unchanged' ? 'wait' : 'change'
       const place = {
         host: hostRun.host.name,
         play: name,
@@ -171,9 +184,11 @@ const applyPlay = async (
         kind,
       } as const
       if (state === 'begin') return emit({ event: 'applying', ...place })
+      if (state !== 'failed') done.add(work.resource)
       if (kind === 'wait') hostRun.seconds.wait += seconds
       else if (state === 'done') hostRun.changed++
-      emit({ event: 'applied', ...place, ok: state === 'done', seconds })
+      if (state === 'unchanged') hostRun.unchanged++
+      emit({ event: 'applied', ...place, ok: state !== 'failed', seconds })
     }
     if (hostRun.api === undefined) await apply(input.id, works, hostRun.transport, progress)
     else await applyApis(works, hostRun.api, progress)

@@ -13,6 +13,8 @@ export type Planned = Entry &
     have: unknown
     /** The resource is absent now, but an earlier package may install it with other content. */
     mayAppear?: true
+    /** The resource is up to date now, but an earlier change of its role may outdate it. */
+    isRecheck?: true
   }>
 
 /** Foreign changes to a resource that are kept. */
@@ -73,12 +75,14 @@ const newProgress = (): Progress => ({
 type Before = Readonly<{ changes: boolean; replaces: boolean }>
 
 const planPlay = (state: HostState, play: number, before: Before, progress: Progress): void => {
+  const atStart = progress.changed.size
   for (const entry of state.entries.filter((candidate) => candidate.play === play)) {
     const earlier = before.changes || progress.changed.size > 0
     const replaced = entry.resource.type.asksProgram === true && (before.replaces || progress.replaces)
     const have = state.haves.get(entry.identity)
     try {
-      const planned = planEntry(entry, have, earlier, replaced, progress)
+      const planned =
+        planEntry(entry, have, earlier, replaced, progress) ?? recheck(entry, have, progress.changed.size > atStart)
       if (planned !== undefined)
         refuseObstacles(planned, placesIn(state.haves, entry.identity), { ...progress, earlier })
       if (planned === undefined) takeRight(entry, have, replaced, progress)
@@ -146,6 +150,13 @@ const planEntry = (
     )
   }
 }
+
+const RECHECK: Change = { property: 'state', from: '(as declared, before the changes above)', to: 'checked again' }
+
+const recheck = (entry: Entry, have: unknown, followsChange: boolean): Planned | undefined =>
+  followsChange && entry.resource.type.rechecks?.(entry.resource.want)
+    ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true }
+    : undefined
 
 const notYet = (entry: Entry, why: string, have: Unknown): Planned => {
   const kind = entry.resource.type.waits ? 'wait' : 'provisional'

@@ -45,6 +45,9 @@ export class Unknown {
   }
 }
 
+/** The output of an `apply` that found nothing to do. See `rechecks`. */
+export const NOT_NEEDED = 'not needed'
+
 /** The observed state of each resource, in the same order. */
 export type Observed<Have> = readonly (Have | Unknown)[]
 
@@ -164,6 +167,8 @@ export type ResourceType<Want, Have> = Readonly<{
   installsFiles?: (changes: readonly Change[]) => boolean
   /** The changes to make if an earlier package installs something that must be absent or off. Default: none. */
   ifInstalled?: (want: Want) => readonly Change[]
+  /** True if any earlier change of its role may outdate it. `apply` then runs, and may print `NOT_NEEDED` alone. */
+  rechecks?: (want: Want) => boolean
   /** True: apply only waits for the resource. It is listed as "waits for" and never counts as a change. */
   waits?: true
   /** Explains a failed wait from the current state. The last line is the reason. Undefined: use the wait's output. */

@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { onOne, type Resource } from '../../core/declare/resource.ts'
@@ -57,6 +57,39 @@ test('another host takes over a cluster resource when its owner leaves the run',
   t.is(result.exit, 1)
   t.deepEqual(result.errors, ['apply failed: no space left (exit 1)'])
   t.is(result.summary.hosts['node-2']?.changed, 1)
+})
+
+for (const [when, failing] of [
+  ['the resource itself fails', () => onOne(broken('migration', 'echo no column; exit 1'))],
+  [
+    'its owner fails earlier in the play',
+    (dir: string, first: string) => [
+      ...(dir === first ? [broken('checkout', 'echo no column; exit 1')] : []),
+      ...onOne(note(`${first}/migrated`, 'v2')),
+    ],
+  ],
+] as const)
+  test(`fails every host that declared a cluster resource when ${when}`, async (t) => {
+    const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2'), toyHost(t, 'node-3')] as const
+    const result = await toyRun(hosts, {
+      release: (dir) => (dir === hosts[2].dir ? [] : failing(dir, hosts[0].dir)),
+      activate: (dir) => [note(`${dir}/current`, 'v2')],
+    })
+    t.deepEqual(result.errors, ['apply failed: no column (exit 1)', 'not done, because node-1 failed'])
+    t.deepEqual(
+      hosts.map(({ dir }) => existsSync(`${dir}/current`)),
+      [false, false, true],
+    )
+  })
+
+test('continues on other hosts when the owner fails after its cluster resource', async (t) => {
+  const hosts = [toyHost(t, 'node-1'), toyHost(t, 'node-2')] as const
+  const { dir: first } = hosts[0]
+  await toyRun(hosts, {
+    release: (dir) => [...onOne(note(`${first}/migrated`, 'v2')), ...(dir === first ? [broken('disk', 'exit 1')] : [])],
+    activate: (dir) => [note(`${dir}/current`, 'v2')],
+  })
+  t.true(existsSync(`${hosts[1].dir}/current`))
 })
 
 /** Two converged hosts whose facts are cached. */
