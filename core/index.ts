@@ -23,9 +23,9 @@ export {
   type RoleOptions,
   type Sizing,
   type Vitals,
-  varsOf,
 } from './declare/role.ts'
 export { isServer, publicNamesOf, serversOf } from './declare/servers.ts'
+export { varsOf } from './declare/vars-of.ts'
 export { atLeast } from './declare/version.ts'
 export { CaravanError } from './errors.ts'
 export { quote } from './remote/shell.ts'

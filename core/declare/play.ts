@@ -1,5 +1,6 @@
 import type { ClusterRole } from './cluster.ts'
 import { type Cluster, CONTROLLER, controllerHost, type Host } from './host.ts'
+import { checkOptions } from './options.ts'
 import type { Port } from './ports.ts'
 import { ownVarsOf, type Role } from './role.ts'
 
@@ -54,8 +55,20 @@ export type PlayOptions = Partial<
 >
 
 /** Declares a play: `play(docker)`, `play(consul, { on: 'servers', cluster: consulCluster })`. */
-export const play = (role: Role, options: PlayOptions = {}): Play =>
-  Object.freeze({
+export const play = (role: Role, options: PlayOptions = {}): Play => {
+  checkOptions(`play ${role?.name}`, options, {
+    on: 'text',
+    except: 'text',
+    serial: 'flag',
+    cluster: 'any',
+    where: 'function',
+    guards: 'flag',
+    needs: 'list',
+    atFirstBootAfter: 'any',
+    packagesWith: 'any',
+    permanent: 'flag',
+  })
+  return Object.freeze({
     on: 'all',
     except: undefined,
     serial: false,
@@ -66,6 +79,7 @@ export const play = (role: Role, options: PlayOptions = {}): Play =>
     ...options,
     role,
   })
+}
 
 type WithHosts = Readonly<{ hosts: readonly Host[] }>
 

@@ -2,11 +2,15 @@ import type { z } from 'zod'
 import { DeclarationError } from '../errors.ts'
 import type { Secrets } from '../secrets/handles.ts'
 import type { SecretKind } from '../secrets/kinds.ts'
+import { callSite } from '../text/call-site.ts'
+import { checkedResources } from './checked-resources.ts'
 import type { HealthCheck, HealthInput } from './health.ts'
 import type { Cluster, Facts, Host, HostWithFacts } from './host.ts'
+import { checkOptions, type Known } from './options.ts'
 import type { Port } from './ports.ts'
 import type { ImageOf, Pins, Releases } from './providers.ts'
 import type { Resource } from './resource.ts'
+import { noteOwner } from './vars-of.ts'
 
 /** The input from which a role declares its resources. */
 export type RoleInput<Vars> = Readonly<{
@@ -138,51 +142,55 @@ export type RoleOptions<Vars> = Partial<
   }
 >
 
+const DEFAULTS: Omit<Role, 'name' | 'vars' | 'resources'> = {
+  preflight: () => [],
+  propose: () => ({}),
+  sizing: undefined,
+  health: () => [],
+  builtOn: [],
+  spares: () => undefined,
+  handsOver: () => undefined,
+  access: () => [],
+  ports: () => [],
+  secrets: {},
+  products: () => ({}),
+  images: () => [],
+  reads: [],
+  yieldsName: false,
+  isOff: undefined,
+}
+
+const OPTIONS: Known<RoleOptions<unknown>> = {
+  ...{ preflight: 'function', propose: 'function', health: 'function', access: 'function', ports: 'function' },
+  ...{ spares: 'function', handsOver: 'function', canStop: 'function', beforeStop: 'function', isOff: 'function' },
+  ...{ products: 'function', images: 'function', builtOn: 'list', reads: 'list' },
+  ...{ sizing: 'any', secrets: 'any', yieldsName: 'flag' },
+}
+
 /** Declares a role from a name, a vars schema (a strict object with a default for every key) and its resources. */
 export const defineRole = <Schema extends z.ZodType>(
   name: string,
   vars: Schema,
   resources: (input: RoleInput<z.infer<Schema>>) => readonly Resource[],
-  {
-    preflight = () => [],
-    propose = () => ({}),
-    sizing,
-    health = () => [],
-    builtOn = [],
-    spares = () => undefined,
-    handsOver = () => undefined,
-    canStop = spares,
-    beforeStop = handsOver,
-    access = () => [],
-    ports = () => [],
-    secrets = {},
-    products = () => ({}),
-    images = () => [],
-    reads = [],
-    yieldsName = false,
-    isOff,
-  }: RoleOptions<z.infer<Schema>> = {},
-): Role<z.infer<Schema>> =>
-  Object.freeze({
+  options: RoleOptions<z.infer<Schema>> = {},
+): Role<z.infer<Schema>> => {
+  checkOptions(`role ${name}`, options, OPTIONS)
+  if (typeof vars?.safeParse !== 'function' || typeof resources !== 'function')
+    throw new DeclarationError('defineRole takes a name, a schema of vars and a function', {
+      at: callSite(),
+      hint: "defineRole('web', z.strictObject({}), () => [ … ])",
+    })
+  noteOwner(vars, name)
+  const { canStop = options.spares, beforeStop = options.handsOver, ...others } = options
+  const given = Object.entries({ ...others, spares: canStop, handsOver: beforeStop })
+  return Object.freeze({
+    ...DEFAULTS,
+    ...Object.fromEntries(given.filter(([, value]) => value !== undefined)),
     name,
     vars: vars as z.ZodType<z.infer<Schema>>,
-    resources,
-    preflight,
-    propose,
-    sizing,
-    health,
-    builtOn,
-    spares: canStop,
-    handsOver: beforeStop,
-    access,
-    ports,
-    secrets,
-    products,
-    images,
-    reads,
-    yieldsName,
-    isOff,
+    resources: checkedResources(name, resources),
   })
+}
 
 /** For each name, the role whose schema checks its vars. */
 export const rolesByName = (roles: readonly Role[]): ReadonlyMap<string, Role> =>
@@ -191,14 +199,3 @@ export const rolesByName = (roles: readonly Role[]): ReadonlyMap<string, Role> =
 /** The vars of a role on a host, checked and with their defaults. */
 export const ownVarsOf = <Vars>({ name, vars }: Role<Vars>, host: Host): Vars =>
   (host.vars[name] as Vars | undefined) ?? vars.parse({})
-
-/** The vars of another role on a host, with defaults. List its schema in `reads`. @throws DeclarationError */
-export const varsOf = <Schema extends z.ZodType>(host: Host, schema: Schema): z.infer<Schema> => {
-  const name = schema.meta()?.title ?? ''
-  const vars = host.vars[name]
-  if (vars === undefined)
-    throw new DeclarationError(`the vars of ${name || 'a role without a title'} were not read`, {
-      hint: 'name their schema in `reads` of the role, and give it the title of its own role: .meta({ title })',
-    })
-  return vars as z.infer<Schema>
-}

@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { type Role, rolesByName } from '../declare/role.ts'
+import { ownerOf } from '../declare/vars-of.ts'
 import { didYouMean } from '../text/nearest.ts'
 import type { PlacedYaml, YamlPath } from './places.ts'
 import type { InventoryFile } from './schema.ts'
@@ -32,7 +33,7 @@ export const layersOf = (host: string, data: InventoryFile, overrides: readonly 
 /** Var schemas by role name, for these roles and for the roles whose vars they read. */
 export const schemasOf = (roles: readonly Role[]): ReadonlyMap<string, z.ZodType> =>
   new Map([
-    ...roles.flatMap(({ reads }) => reads.map((schema): [string, z.ZodType] => [schema.meta()?.title ?? '', schema])),
+    ...roles.flatMap(({ reads }) => reads.map((schema): [string, z.ZodType] => [ownerOf(schema), schema])),
     ...[...rolesByName(roles)].map(([name, { vars }]): [string, z.ZodType] => [name, vars]),
   ])
 

@@ -1,5 +1,6 @@
 import type { ProcessOutput } from 'zx'
 import type { Host } from '../declare/host.ts'
+import { checkOptions } from '../declare/options.ts'
 import { CaravanError, DeclarationError, UsageError } from '../errors.ts'
 import { callSite, placeIn } from '../text/call-site.ts'
 import type { Limit } from './limiter.ts'
@@ -54,10 +55,11 @@ export const hostShell = (
       throw Object.defineProperty(output, AS_SHOWN, { value: failed(output, command, { host: host.name, at }) })
     })
   }
-  return ((first: TemplateStringsArray | HostShellOptions, ...values: unknown[]) =>
-    isTemplate(first)
-      ? start({}, first, values, callSite())
-      : (pieces: TemplateStringsArray, ...inner: unknown[]) => start(first, pieces, inner, callSite())) as HostShell
+  return ((first: TemplateStringsArray | HostShellOptions, ...values: unknown[]) => {
+    if (isTemplate(first)) return start({}, first, values, callSite())
+    checkOptions('host.$', first, { readOnly: 'flag', nothrow: 'flag', timeout: 'number' })
+    return (pieces: TemplateStringsArray, ...inner: unknown[]) => start(first, pieces, inner, callSite())
+  }) as HostShell
 }
 
 // zx's own error lacks the host and the source line.
@@ -114,7 +116,9 @@ const outputOf = async (
   const { ProcessOutput } = await import('zx')
   const text = stdout.toString()
   const message = code === 0 ? '' : ProcessOutput.getExitMessage(code, null, stderr, `\n    in: ${command}`, stderr)
-  return new ProcessOutput(code, null, text, stderr, text + stderr, message, Date.now() - began)
+  const output = new ProcessOutput(code, null, text, stderr, text + stderr, message, Date.now() - began)
+  // zx's own encodes the text again, which corrupts binary data
+  return Object.defineProperty(output, 'buffer', { value: () => Buffer.concat([stdout, Buffer.from(stderr)]) })
 }
 
 const failed = ({ exitCode, stderr, stdout }: ProcessOutput, command: string, place: Origin): CaravanError => {

@@ -1,7 +1,8 @@
 import test from 'ava'
 import { z } from 'zod'
 import type { Host } from '../../core/declare/host.ts'
-import { defineRole, varsOf } from '../../core/declare/role.ts'
+import { defineRole } from '../../core/declare/role.ts'
+import { varsOf } from '../../core/declare/vars-of.ts'
 import { InventoryError } from '../../core/errors.ts'
 import { parseInventory } from '../../core/inventory/read.ts'
 

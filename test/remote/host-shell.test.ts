@@ -37,6 +37,14 @@ test('passes a value: the stdout of another command, without its stderr', async 
   t.deepEqual(await words($({ quiet: true })`echo from here`), ['from here'])
 })
 
+test('keeps binary output whole', async (t) => {
+  t.deepEqual([...(await on`printf '\\377\\000\\303'`).buffer()], [0xff, 0, 0xc3])
+})
+
+test('rejects an option that it would ignore', (t) => {
+  t.throws(() => on({ user: 'app' } as never), { message: /^unknown option "user"/ })
+})
+
 test('passes a value: an empty array adds no argument', async (t) => {
   t.is((await on`set -- ${[]}; echo $#`).stdout, '0\n')
 })

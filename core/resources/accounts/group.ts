@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { checkName, checkNumber, type Entry, getent, ownerOf, parseGetent, refuseTaken } from './accounts.ts'
 
@@ -50,6 +51,7 @@ else groupadd ${system ? '--system' : ''} ${number} ${id}; fi`
 /** A group on the host. It is never removed. `user(name, { groups })` adds members. @throws DeclarationError */
 export const group = (name: string, options: GroupOptions = {}): Resource<GroupWant> => {
   const resource = `group ${name}`
+  checkOptions(resource, options, { system: 'flag', gid: 'number' })
   checkName(resource, name)
   checkNumber(resource, 'gid', options.gid)
   return declare(groupType, name, { ...options, system: options.system ?? false })

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { words } from '../../remote/shell.ts'
 import { need } from '../common/need.ts'
@@ -92,6 +93,14 @@ ${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4
 /** A user on the host. It is never removed, and gets no password. @throws DeclarationError */
 export const user = (name: string, options: UserOptions = {}): Resource<UserWant> => {
   const resource = `user ${name}`
+  checkOptions(resource, options, {
+    system: 'flag',
+    uid: 'number',
+    home: 'text',
+    shell: 'text',
+    group: 'text',
+    groups: 'list',
+  })
   for (const one of [name, options.group ?? [], options.groups ?? []].flat()) checkName(resource, one)
   checkNumber(resource, 'uid', options.uid)
   checkPasswdPath(resource, options.home)

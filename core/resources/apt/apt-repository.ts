@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { checkOptions } from '../../declare/options.ts'
 import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { DeclarationError, ForeignError } from '../../errors.ts'
 import { declarationError } from '../common/declared.ts'
@@ -89,6 +90,13 @@ export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
 /** An apt repository with its own key. It is written only after apt has verified it. @throws DeclarationError */
 export const aptRepository = (name: string, options: RepositoryOptions): Resource<RepositoryWant> => {
   const resource = `aptRepository ${name}`
+  checkOptions(resource, options, {
+    uris: 'list!',
+    suites: 'list!',
+    components: 'list',
+    architectures: 'list',
+    key: 'any!',
+  })
   // apt skips files with other names
   if (!/^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,99}$/.test(name))
     throw declarationError(resource, 'its name must be letters, digits, "-", "_" and "."')

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import {
   type ApplyInput,
   type Change,
@@ -125,8 +126,10 @@ export const asNewest = (resource: Resource): Resource => {
  * @throws DeclarationError
  */
 export const packages = (all: readonly (string | PackageOptions)[]): readonly Resource<PackageWant>[] =>
-  all.map((one) => {
-    const { name, version, hold, minimal } = typeof one === 'string' ? { name: one } : one
+  listOf(all).map((one) => {
+    const options: PackageOptions = typeof one === 'string' ? { name: one } : one
+    checkOptions(`package ${options?.name}`, options, { name: 'text!', version: 'text', hold: 'flag', minimal: 'flag' })
+    const { name, version, hold, minimal } = options
     checkName(name)
     // Source: deb-version(7)
     if (version !== undefined && !/^[0-9][A-Za-z0-9.+:~-]*$/.test(version))
@@ -137,7 +140,12 @@ export const packages = (all: readonly (string | PackageOptions)[]): readonly Re
 
 /** Removes packages and keeps their configuration files. The apply fails if apt would remove other packages. */
 packages.absent = (names: readonly string[]): readonly Resource<PackageWant>[] =>
-  names.map((name) => declare(packageType, checkName(name), { state: 'absent' }))
+  listOf(names).map((name) => declare(packageType, checkName(name), { state: 'absent' }))
+
+const listOf = <Item>(all: readonly Item[]): readonly Item[] => {
+  if (!Array.isArray(all)) throw declarationError('packages', 'it takes a list', "write it as packages(['nginx'])")
+  return all
+}
 
 // Source: Debian policy 5.6.1. apt-get reads a final - as removal.
 const checkName = (name: string): string => {

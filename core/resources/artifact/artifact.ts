@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { checkOptions } from '../../declare/options.ts'
 import { MAX_DOWNLOAD } from '../../declare/products.ts'
 import {
   type Change,
@@ -12,7 +13,7 @@ import type { Upgrades } from '../../declare/upgrades.ts'
 import { compareVersions } from '../../declare/version.ts'
 import { ApplyError } from '../../errors.ts'
 import { nameOf } from '../common/declared.ts'
-import { type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
+import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { checkStep } from '../common/step.ts'
 import { type ArtifactFormat, checkArtifact, formatOf } from './declared.ts'
@@ -68,10 +69,8 @@ export type ArtifactWant = Ownership &
 export const artifactNameOf = (id: string): string => id.slice(0, id.indexOf(' '))
 const pathOf = (id: string): string => id.slice(id.indexOf(' ') + 1)
 
-const OWNERSHIP = ['owner', 'group', 'mode']
-
 const replacesFiles = (changes: readonly Change[]): boolean =>
-  changes.some(({ property }) => !OWNERSHIP.includes(property))
+  changes.some(({ property }) => !Object.hasOwn(OWNERSHIP, property))
 
 export const artifactType: ResourceType<ArtifactWant, Stamp> = {
   name: 'artifact',
@@ -99,6 +98,24 @@ export const artifactType: ResourceType<ArtifactWant, Stamp> = {
   writes: (id) => [{ path: pathOf(id), becomes: 'a file' }],
 }
 
+// `product` comes with a spread release
+const OPTIONS = {
+  ...OWNERSHIP,
+  url: 'text!',
+  sha256: 'text!',
+  to: 'text!',
+  member: 'text',
+  strip: 'number',
+  by: 'text',
+  deadline: 'text',
+  maxSize: 'number',
+  version: 'text',
+  upgrades: 'any',
+  kept: 'flag',
+  paranoid: 'flag',
+  product: 'text',
+} as const
+
 /**
  * A pinned download. It is installed only if its sha256 matches, and a stamp identifies it afterwards.
  * Files that a newer version lacks are not removed.
@@ -106,6 +123,7 @@ export const artifactType: ResourceType<ArtifactWant, Stamp> = {
  */
 export const artifact = (name: string, options: ArtifactOptions): Resource<ArtifactWant> => {
   const resource = `artifact ${name}`
+  checkOptions(resource, options, OPTIONS)
   checkArtifact(resource, name, options)
   const {
     version,

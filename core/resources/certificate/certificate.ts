@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
+import { checkOptions } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -11,7 +12,7 @@ import {
 import type { CertificateAuthority } from '../../secrets/authority.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { lookAt, NO_CONTENT, type PathState, parseLook, unexpectedOutput } from '../common/observe.ts'
-import { type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
+import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
 import { fixOwnership, replaceFile } from '../common/replace.ts'
 import { endOf, issue } from './issue.ts'
 
@@ -129,6 +130,14 @@ const dueAt = (notBefore: number, notAfter: number): number => notAfter - (notAf
  */
 export const certificate = (path: string, options: CertificateOptions): Resource<CertificateWant> => {
   const resource = `certificate ${path}`
+  checkOptions(resource, options, {
+    ...OWNERSHIP,
+    subject: 'text!',
+    names: 'list!',
+    ca: 'any!',
+    days: 'number',
+    serverOnly: 'flag',
+  })
   checkFilePath('certificate', path)
   const { subject, names, ca, days = 365, serverOnly } = options
   // Source: RFC 5280 A.1, ub-common-name

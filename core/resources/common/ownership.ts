@@ -56,3 +56,6 @@ const accountChange = (property: string, want: string, name: string, number: str
  */
 export const setOwnership = ({ owner, group, mode }: Ownership, word: string): string =>
   `chown -h ${quote(`${owner}:${group}`)} -- ${word}\nchmod 0${mode} -- ${word}`
+
+/** The kinds of `OwnershipOptions`, for `checkOptions`. */
+export const OWNERSHIP = { owner: 'any', group: 'any', mode: 'mode' } as const

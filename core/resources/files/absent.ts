@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { escapeField, words } from '../../remote/shell.ts'
@@ -66,10 +67,9 @@ fi`,
 }
 
 /** Removes a path. A directory must have no mounts, and be empty unless `recursive`. @throws DeclarationError */
-export const absent = (
-  path: string,
-  { recursive = false, unlessFull = false }: AbsentOptions = {},
-): Resource<AbsentWant> => {
+export const absent = (path: string, options: AbsentOptions = {}): Resource<AbsentWant> => {
+  checkOptions(`absent ${path}`, options, { recursive: 'flag', unlessFull: 'flag' })
+  const { recursive = false, unlessFull = false } = options
   checkPath('absent', path)
   if (isShared(path)) throw declarationError(`absent ${path}`, 'this is a part of the system and is never removed')
   return declare(absentType, path, { recursive, ...(unlessFull && { unlessFull }) })

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
@@ -60,7 +61,9 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
 }
 
 /** Marked lines in a foreign file, such as /etc/hosts. The rest of the file stays. @throws DeclarationError */
-export const block = (path: string, { name, content: given }: BlockOptions): Resource<BlockWant> => {
+export const block = (path: string, options: BlockOptions): Resource<BlockWant> => {
+  checkOptions(`block ${path}`, options, { name: 'text!', content: 'content!' })
+  const { name, content: given } = options
   checkFilePath('block', path)
   const resource = `block ${path}#${name}`
   if (!/^[A-Za-z0-9._-]+$/.test(name))

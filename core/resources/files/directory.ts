@@ -1,8 +1,10 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { checkPath, parentOf } from '../common/declared.ts'
 import { NO_CONTENT, type PathState } from '../common/observe.ts'
 import {
+  OWNERSHIP,
   type Ownership,
   type OwnershipOptions,
   ownershipChanges,
@@ -64,6 +66,7 @@ ${setOwnership(want, '"$path"')}`,
 /** A directory. Its content stays. The apply fails if anything else is at the path. @throws DeclarationError */
 export const directory = (path: string, options: DirectoryOptions = {}): Resource<DirectoryWant> => {
   checkPath('directory', path)
+  checkOptions(`directory ${path}`, options, { ...OWNERSHIP, parents: 'flag', purge: 'flag', secret: 'flag' })
   const ownership = ownershipOf(`directory ${path}`, options, '0755')
   return declare(directoryType, path, {
     ...{ ...ownership, parents: options.parents ?? false },

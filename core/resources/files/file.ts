@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
+import { checkOptions } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -11,10 +12,16 @@ import {
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { type Absent, type PathState, type Present, sha256Of, stillIs } from '../common/observe.ts'
-import { type Ownership, type OwnershipOptions, ownershipChanges, ownershipOfFile } from '../common/ownership.ts'
+import {
+  OWNERSHIP,
+  type Ownership,
+  type OwnershipOptions,
+  ownershipChanges,
+  ownershipOfFile,
+} from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
 import { fixOwnership, judgeContent, replaceFile, type Validation } from '../common/replace.ts'
-import { checkValidation } from '../common/validation.ts'
+import { checkValidation, VALIDATION } from '../common/validation.ts'
 
 /** Options of `file`. Set exactly one of `content` and `source`. Default mode: `'0644'`, or `'0600'` for a secret. */
 export type FileOptions = OwnershipOptions &
@@ -68,6 +75,13 @@ export const fileType: ResourceType<FileWant, PathState> = {
 /** A regular file with this content. Its directory must exist. @throws DeclarationError */
 export const file = (path: string, options: FileOptions): Resource<FileWant> => {
   const resource = `file ${path}`
+  checkOptions(resource, options, {
+    ...OWNERSHIP,
+    ...VALIDATION,
+    content: 'content',
+    source: 'text',
+    sensitive: 'flag',
+  })
   checkFilePath('file', path)
   const content = contentOf(resource, options)
   return declare(fileType, path, {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { checkOptions } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -12,9 +13,15 @@ import { quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, Secret, secretsIn } from '../../secrets/secret.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { ANY, lookAt, type PathState, type Present, parseLook, sha256Of, stillIs } from '../common/observe.ts'
-import { type Ownership, type OwnershipOptions, ownershipChanges, ownershipOfFile } from '../common/ownership.ts'
+import {
+  OWNERSHIP,
+  type Ownership,
+  type OwnershipOptions,
+  ownershipChanges,
+  ownershipOfFile,
+} from '../common/ownership.ts'
 import { failWith, fixOwnership, judgeContent, replaceFile, type Validation } from '../common/replace.ts'
-import { checkValidation } from '../common/validation.ts'
+import { checkValidation, VALIDATION } from '../common/validation.ts'
 import {
   isObject,
   type Json,
@@ -103,6 +110,7 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
 /** Keys in a JSON file that also has foreign keys, such as Docker's daemon.json. @throws DeclarationError */
 export const json = (path: string, options: JsonOptions): Resource<JsonWant> => {
   const resource = `json ${path}`
+  checkOptions(resource, options, { ...OWNERSHIP, ...VALIDATION, merge: 'any!', belongsTo: 'any', stamp: 'text' })
   checkFilePath('json', path)
   const given = revealed(options.merge)
   const secrets = secretsIn(options.merge)

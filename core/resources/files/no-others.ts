@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { checkOptions } from '../../declare/options.ts'
 import type { Resource } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { checkPath } from '../common/declared.ts'
@@ -23,10 +24,9 @@ export type NoOthersOptions = Readonly<{
 }>
 
 /** Rejects foreign files in a directory that a program reads as a whole: they may override ours. */
-export const noOthersIn = (
-  directory: string,
-  { role, endings, except }: NoOthersOptions,
-): Resource<PreconditionOptions> => {
+export const noOthersIn = (directory: string, options: NoOthersOptions): Resource<PreconditionOptions> => {
+  checkOptions(`noOthersIn ${directory}`, options, { role: 'text!', endings: 'list!', except: 'list!' })
+  const { role, endings, except } = options
   checkPath('precondition', directory)
   const read = endings.map((ending) => `-name ${quote(`*${ending}`)}`).join(' -o ')
   const known = except.map((path) => `! -path ${quote(path)}`).join(' ')

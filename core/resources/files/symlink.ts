@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { checkAccount, checkFilePath, checkText, declarationError } from '../common/declared.ts'
@@ -56,6 +57,7 @@ ${endReplace}`,
 /** A symbolic link. The target need not exist; the link's directory must. @throws DeclarationError */
 export const symlink = (path: string, target: string, options: SymlinkOptions = {}): Resource<SymlinkWant> => {
   const resource = `symlink ${path}`
+  checkOptions(resource, options, { owner: 'any', group: 'any' })
   checkFilePath('symlink', path)
   checkText(resource, 'the target', target)
   if (target === '') throw declarationError(resource, 'the target is empty')

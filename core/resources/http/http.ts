@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { checkOptions } from '../../declare/options.ts'
 import { type Change, declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -94,6 +95,20 @@ case $code in 2??${request.method === 'DELETE' ? ' | 404' : ''}) ;; *) refused >
  */
 export const http = (name: string, options: HttpOptions): Resource<HttpWant> => {
   const resource = `http ${name}`
+  checkOptions(resource, options, {
+    url: 'text!',
+    token: 'any',
+    tokenFile: 'text',
+    tokenHeader: 'text',
+    user: 'text',
+    ca: 'text',
+    observe: 'any!',
+    find: 'function',
+    want: 'any',
+    absent: 'list',
+    apply: 'any!',
+    within: 'text',
+  })
   const { observe, absent = [404], within = '60s', ...rest } = options
   checkText(resource, 'its name', name)
   checkAccess(resource, options)

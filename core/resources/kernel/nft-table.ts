@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
@@ -60,7 +61,9 @@ ${printBytes(Buffer.from(want.content))}} | timeout 30 ${NFT} -f -`,
  * `delete table inet web`, then the table. The change is atomic. A rule added or removed by hand is drift.
  * @throws DeclarationError
  */
-export const nftTable = (id: string, { content }: NftTableWant): Resource<NftTableWant> => {
+export const nftTable = (id: string, options: NftTableWant): Resource<NftTableWant> => {
+  checkOptions(`nftTable ${id}`, options, { content: 'text!' })
+  const { content } = options
   const resource = `nftTable ${id}`
   if (!/^(inet|ip|ip6|arp|bridge|netdev) [A-Za-z][\w/.-]*$/.test(id))
     throw declarationError(resource, 'this is not a family and a name', "write it as 'inet web'")

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -83,6 +84,7 @@ later=$(${readLater(
  */
 export const sysctl = (key: string, value: string | number, options: SysctlOptions = {}): Resource<SysctlWant> => {
   const resource = `sysctl ${key}`
+  checkOptions(resource, options, { atLeast: 'flag' })
   if (!/^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)+$/.test(key))
     throw declarationError(resource, 'this is not a key of sysctl', 'write it with dots, such as net.ipv4.ip_forward')
   const text = normal(`${value}`)

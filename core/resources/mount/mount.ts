@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { checkOptions } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -102,6 +103,13 @@ ${all.map(lookAtMount).join('\n')}`,
 /** A file system, mounted now and at each boot. It never formats, unmounts or covers files. @throws DeclarationError */
 export const mount = (path: string, options: MountOptions): Resource<MountWant> => {
   const resource = `mount ${path}`
+  checkOptions(resource, options, {
+    source: 'text!',
+    fsType: 'text!',
+    options: 'list!',
+    dump: 'number',
+    pass: 'number',
+  })
   checkPath('mount', path)
   if (path === '/') throw declarationError(resource, 'the root file system cannot be managed as a mount')
   const { source, fsType } = options

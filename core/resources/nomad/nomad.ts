@@ -12,6 +12,9 @@ export type NomadAccess = Readonly<{
   token?: Secret
 }>
 
+/** The kinds of `NomadAccess`, for `checkOptions`. `tokenHeader` comes with a spread `HttpAccess`. */
+export const NOMAD_ACCESS = { url: 'text', ca: 'text', token: 'any', tokenHeader: 'text' } as const
+
 export const nomadAccess = (resource: string, { url = 'https://127.0.0.1:4646', ca, token }: NomadAccess) => {
   const access: HttpAccess = {
     url,

@@ -1,4 +1,5 @@
-import { declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
+import { checkOptions } from '../../declare/options.ts'
+import { declare, NOT_NEEDED, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { requestsOf } from '../../remote/requests.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import { answersOf } from '../common/answers.ts'
@@ -17,7 +18,7 @@ export type CommandOptions = Readonly<{
   within?: `${number}s`
   /** Directories that `run` deletes with their content. They are reported before confirmation. Default: none. */
   loses?: readonly string[]
-  /** Earlier resources that the guard reads. If one changes, the guard is checked again after it. Default: none. */
+  /** The resources that the guard reads. It is checked again after one changes. Default: all before it in its role. */
   after?: readonly Resource[]
 }>
 
@@ -47,10 +48,11 @@ export const commandType: ResourceType<CommandWant, boolean> = {
       ? []
       : [{ property: 'guard', from: 'does not hold', to: 'holds, once it was run' }],
   asksProgram: true,
+  rechecks: ({ after }) => after === undefined,
   apply: ({ want: { run, unless, within } }) => `
 guard() { ${limited('-k 1 10', unless)}
 }
-if guard >/dev/null 2>&1; then exit 0; fi
+if guard >/dev/null 2>&1; then echo '${NOT_NEEDED}'; exit 0; fi
 status=0
 run() { ${limited(`-k 10 ${within}`, run)}
 }
@@ -62,10 +64,15 @@ exit $status`,
 }
 
 /** Runs a command when its guard fails. Afterwards the guard must succeed. @throws DeclarationError */
-export const command = (
-  name: string,
-  { run, unless, within = '600s', loses, after }: CommandOptions,
-): Resource<CommandWant> => {
+export const command = (name: string, options: CommandOptions): Resource<CommandWant> => {
+  checkOptions(`command ${name}`, options, {
+    run: 'content!',
+    unless: 'content!',
+    within: 'text',
+    loses: 'list',
+    after: 'list',
+  })
+  const { run, unless, within = '600s', loses, after } = options
   const resource = `command ${name}`
   checkText(resource, 'its name', name)
   if (checkText(resource, 'run', revealed(run) as string).trim() === '')

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { answersOf } from '../common/answers.ts'
@@ -41,6 +42,7 @@ ${want.after ?? ''}`,
 
 /** Removes the units and files of a feature that was turned off. Its probe starts no program. @throws DeclarationError */
 export const leftovers = (name: string, options: LeftoversOptions): Resource<LeftoversOptions> => {
+  checkOptions(`leftovers ${name}`, options, { marker: 'text!', units: 'list', files: 'list', after: 'text' })
   for (const path of filesOf(options)) checkPath('leftovers', path)
   return declare(leftoversType, name, { ...options })
 }

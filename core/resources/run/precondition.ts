@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -58,6 +59,7 @@ exit 1`,
 /** Stops a change on a problem that only the user can fix, such as a foreign file. @throws DeclarationError */
 export const precondition = (name: string, options: PreconditionOptions): Resource<PreconditionOptions> => {
   const resource = `precondition ${name}`
+  checkOptions(resource, options, { check: 'text!', hint: 'text', mendable: 'any' })
   checkText(resource, 'its name', name)
   if (/^(|true|:)$/.test(checkText(resource, 'check', options.check).trim()))
     throw declarationError(resource, 'its check always succeeds')

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { requestsOf } from '../../remote/requests.ts'
 import { quote } from '../../remote/shell.ts'
@@ -41,7 +42,9 @@ export const readyType: ResourceType<ReadyWant, boolean> = {
 }
 
 /** Waits for a condition on the host. The check must be able to fail, unlike `dig +short`. @throws DeclarationError */
-export const ready = (name: string, { check, within, unit }: ReadyOptions): Resource<ReadyWant> => {
+export const ready = (name: string, options: ReadyOptions): Resource<ReadyWant> => {
+  checkOptions(`ready ${name}`, options, { check: 'content!', within: 'text!', unit: 'text' })
+  const { check, within, unit } = options
   const resource = `ready ${name}`
   checkText(resource, 'its name', name)
   if (checkText(resource, 'check', revealed(check) as string).trim() === '')

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../../core/declare/options.ts'
 import { declare, type Resource, type ResourceType, Unknown } from '../../../core/declare/resource.ts'
 import { quote } from '../../../core/remote/shell.ts'
 import { declarationError } from '../../../core/resources/common/declared.ts'
@@ -5,7 +6,7 @@ import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
 import { type HttpAccess, noAnswer } from '../../../core/resources/http/access.ts'
 import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../../../core/resources/http/client.ts'
 import { insideTask } from '../../../core/resources/nomad/container.ts'
-import { checkNomadName, type NomadAccess, nomadAccess } from '../../../core/resources/nomad/nomad.ts'
+import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from '../../../core/resources/nomad/nomad.ts'
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
 import { ROLE, statement } from './statements.ts'
 
@@ -58,8 +59,14 @@ export const crateUserType: ResourceType<CrateUserWant, CrateUserHave> = {
  * @throws DeclarationError
  */
 export const crateUser = (name: string, options: CrateUserOptions): Resource<CrateUserWant> => {
-  const { job, task, password } = options
   const resource = `crateUser ${name}`
+  checkOptions(resource, options, {
+    ...NOMAD_ACCESS,
+    job: 'text!',
+    task: 'text!',
+    password: 'any!',
+  })
+  const { job, task, password } = options
   if (!/^[a-z_][a-z0-9_]{0,62}$/.test(name) || name === 'crate')
     throw declarationError(
       resource,
