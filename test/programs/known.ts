@@ -20,15 +20,16 @@ type Known = Readonly<{
 
 const SSH = ['ssh-add', 'ssh-agent', 'ssh-keygen', 'ssh-keyscan']
 
-const labConsul = (): string => {
-  const program = PROGRAMS.find(({ product, use }) => product === 'consul' && use === 'lab')
-  return program === undefined ? '' : join(binariesOf(program), 'consul')
+const ofLab = (name: string) => (): string => {
+  const program = PROGRAMS.find(({ product, use }) => product === name && use === 'lab')
+  return program === undefined ? '' : join(binariesOf(program), name)
 }
 
 const TABLE = {
   age: { apt: ['age'], fetch: true, also: ['age-keygen'] },
   bsdtar: { apt: ['libarchive-tools'] },
-  consul: { install: 'npx zx playbooks/lab.mjs up', path: labConsul },
+  consul: { install: 'npx zx playbooks/lab.mjs up', path: ofLab('consul') },
+  nomad: { install: 'npx zx playbooks/lab.mjs up', path: ofLab('nomad') },
   curl: { apt: ['curl'] },
   dig: { apt: ['bind9-dnsutils'] },
   dnsmasq: { apt: ['dnsmasq-base'] },

@@ -2,25 +2,27 @@ import type { Answer } from '../http/client.ts'
 
 /**
  * The shell function `evidence JOB DEPLOYMENT TASKS` prints diagnostics for a stuck job: its evaluations, and up to two
- * unhealthy allocations of the deployment with the end of their tasks' logs.
+ * unhealthy allocations of the deployment, or else of `$unwell`, with the end of their tasks' logs.
  * Source: https://developer.hashicorp.com/nomad/api-docs/deployments, /allocations and /client ("Stream Logs")
  */
 export const EVIDENCE = `
 evidence() {
-  ask "/v1/job/$1/evaluations"
+  ask_job "/v1/job/$1/evaluations"
   report
-  [ -n "$2" ] || return 0
-  ask "/v1/deployment/allocations/$2"
+  if [ -n "$2" ]; then
+    ask_job "/v1/deployment/allocations/$2"
+    unwell=$(field ID 99 | sort -u)
+  fi
   shown=0
-  for id in $(field ID 99 | sort -u); do
-    ask "/v1/allocation/$id"
+  for id in $unwell; do
+    ask_job "/v1/allocation/$id"
     case $answer in *'"Healthy":true'*) continue ;; esac
     [ $shown -lt 2 ] || break
     shown=$((shown + 1))
     report
     for task in $3; do
       for stream in stderr stdout; do
-        ask "/v1/client/fs/logs/$id?task=$task&type=$stream&plain=true&origin=end&offset=20000"
+        ask_job "/v1/client/fs/logs/$id?task=$task&type=$stream&plain=true&origin=end&offset=20000"
         report
       done
     done

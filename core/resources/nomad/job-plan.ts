@@ -3,6 +3,7 @@ import { quote } from '../../remote/shell.ts'
 import { noAnswer } from '../http/access.ts'
 import type { Answer } from '../http/client.ts'
 import { declaredDiff } from './added-by-nomad.ts'
+import { parseJob } from './namespace.ts'
 import { type JobDiff, jobChanges } from './nomad-diff.ts'
 
 /** A job, as Nomad returns it. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Read Job" */
@@ -30,14 +31,14 @@ export type JobPlan =
 
 /**
  * Requests a plan from Nomad. Sets `$answer` to the response and `$job` to the job as JSON.
- * Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Parse Job" and "Create Job Plan": both are read-only.
+ * Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Create Job Plan", which is read-only
  */
 export const planJob = (id: string, hcl: string): string => `
 step=parse
-ask /v1/jobs/parse POST ${quote(JSON.stringify({ JobHCL: hcl, Canonicalize: true }))}
+${parseJob(hcl)}
 if [ "$code" = 200 ]; then
   step=plan job=$answer
-  ask ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
+  ask_job ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
 fi`
 
 /** The number of responses that `askJob` reports. */
@@ -51,12 +52,12 @@ export const ANSWERS = 4
  * declared or not. Newer releases would treat that block as declared.
  * Source: the same, "Read Job Submission", since 1.6; hashicorp/nomad, api/tasks.go, TaskGroup.Canonicalize, up to 1.9
  */
-export const askJob = (id: string, hcl: string): string => `ask ${quote(`/v1/job/${id}`)}
+export const askJob = (id: string, hcl: string): string => `ask_job ${quote(`/v1/job/${id}`)}
 report
 same=
 if [ "$code" = 200 ]; then
   job=$answer version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+')
-  ask ${quote(`/v1/job/${id}/submission?version=`)}"\${version##*:}"
+  ask_job ${quote(`/v1/job/${id}/submission?version=`)}"\${version##*:}"
   report
   case $code:$answer in
     200:*${quote(`"Source":${JSON.stringify(hcl)}`)}*) same=yes ;;
@@ -67,7 +68,7 @@ if [ "$code" = 200 ]; then
         ask /v1/jobs/parse POST "{\\"Canonicalize\\":true,\\"JobHCL\\":\${source#*:}}"
         [ "$code" != 200 ] || job=$answer
       fi
-      ask ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
+      ask_job ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
       report
       ;;
   esac

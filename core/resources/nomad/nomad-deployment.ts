@@ -3,34 +3,40 @@ import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { type HttpAccess, noAnswer } from '../http/access.ts'
-import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../http/client.ts'
-import { EVIDENCE, type Explanation, explained, FINAL } from './explain.ts'
+import { type Answer, answersIn, requestsTo } from '../http/client.ts'
+import { awaitJob } from './await-job.ts'
+import { EVIDENCE, type Explanation, explained } from './explain.ts'
+import { ASK_JOB, accessTo } from './namespace.ts'
+import { OUTCOME } from './outcome.ts'
 
 export type NomadDeploymentWant = Readonly<{
   access: HttpAccess
-  job: Resource
+  job: Resource<Readonly<{ hcl: string }>>
   tasks: readonly string[]
   /** Seconds. */
   within: number
   again: string
 }>
 
-/** The latest deployment of the job's current version. Status `none`: no such deployment or job. */
-export type NomadDeploymentHave = Explanation & Readonly<{ status: string; progress: string }>
+/** The deployment of the declared job, or else the state of its allocations. Status `none`: there is nothing to judge. */
+export type NomadDeploymentHave = Explanation & Readonly<{ status: string; progress: string; isRolledBack?: true }>
 
 type Deployment = Readonly<{
+  ID: string
+  Namespace: string
+  JobVersion: number
   JobSpecModifyIndex: number
   Status: string
   StatusDescription: string
   TaskGroups: Readonly<Record<string, Readonly<{ HealthyAllocs: number; DesiredTotal: number }>>> | null
 }>
 
-/** Values of `Status`. Source: nomad/structs/structs.go, DeploymentStatus… */
-const UNDER_WAY = ['running', 'pending', 'initializing', 'blocked', 'unblocking', 'paused']
+/** Values of `Status`, and `unhealthy` for a system job. Source: nomad/structs/structs.go, DeploymentStatus… */
+const UNDER_WAY = ['running', 'pending', 'initializing', 'blocked', 'unblocking', 'paused', 'unhealthy']
 
 export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploymentHave> = {
   name: 'nomadDeployment',
-  probe: (all) => `${ASK}${EVIDENCE}\n${all.map(({ want }) => look(want)).join('\n')}`,
+  probe: (all) => `${ASK_JOB}${OUTCOME}${EVIDENCE}\n${all.map(({ want }) => look(want)).join('\n')}`,
   requests: (_, { access, job: { id } }) => requestsTo(access, [`/v1/job/${id}`, `/v1/job/${id}/deployment`]),
   parse: (output, all) => {
     const answers = answersIn('nomadDeployment', output)
@@ -38,7 +44,7 @@ export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploym
   },
   diff: ({ job, within, again }, have, plan) => {
     // the deployment belongs to the version that is about to be replaced
-    if (plan.triggersRestart(job)) return []
+    if (plan.triggersRestart(job) && !have.isRolledBack) return []
     if (have.status === 'failed')
       throw new ProbeError(failureOf(job, have), {
         detail: have.lines.join('\n'),
@@ -46,16 +52,16 @@ export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploym
       })
     return UNDER_WAY.includes(have.status) ? [settles(have, within)] : []
   },
-  apply: ({ want }) => waitFor(want),
+  apply: ({ want: { job, access, within } }) => awaitJob(job.id, job.want.hcl, access, within),
   waits: true,
   asksProgram: true,
   explain: ({ job, within }, have) => {
-    if (have.status === 'none' && have.reason === '') return undefined
+    if (['none', 'successful'].includes(have.status) && have.reason === '') return undefined
     const progress = have.progress === '' ? '' : ` (${have.progress})`
     const late = have.isFinal
       ? `${job.id} cannot run: ${have.reason.replace(/^; /, '')}`
       : `${job.id} was not deployed within ${within} s${progress}${have.reason}`
-    return [...have.lines, have.status === 'failed' ? failureOf(job, have) : late].join('\n')
+    return [...have.lines, ['failed', 'unhealthy'].includes(have.status) ? failureOf(job, have) : late].join('\n')
   },
 }
 
@@ -71,35 +77,66 @@ const settles = ({ status, progress }: NomadDeploymentHave, within: number): Cha
   to: `successful, within ${within} s`,
 })
 
-// A successful deployment needs no diagnostics.
+// A successful job needs no diagnostics.
 const look = ({
   access,
-  job: { id },
+  job: { id, want },
   tasks,
-}: NomadDeploymentWant): string => `${accessOf(access)}ask ${quote(`/v1/job/${id}`)}
+}: NomadDeploymentWant): string => `${accessTo(access, want.hcl)}ask_job ${quote(`/v1/job/${id}`)}
 report
-ask ${quote(`/v1/job/${id}/deployment`)}
+version=$(field JobModifyIndex) number=$(printf %s "$answer" | grep -oE '"Version":[0-9]+' | tail -n 1)
+outcome ${quote(id)}
+asked=${quote(`OUTCOME ${id}`)} code=200 answer="$kind,$state,$progress"
 report
-[ "$(field Status)" = successful ] || evidence ${quote(id)} "$(field ID)" ${quote(tasks.join(' '))}`
+ask_job ${quote(`/v1/job/${id}/deployment`)}
+report
+deployment=
+[ "$(field JobSpecModifyIndex)" != "$version" ] || { state=$(field Status) deployment=$(field ID); }
+${/\bauto_revert\b/.test(want.hcl) ? rolledBack(id, want.hcl) : ''}
+[ "$state" = successful ] || evidence ${quote(id)} "$deployment" ${quote(tasks.join(' '))}`
+
+/** Reports the deployments if the version before the current one is the declared job, and finds a failed one's ID. */
+const rolledBack = (id: string, hcl: string): string => `number=\${number#*:}
+ask_job ${quote(`/v1/job/${id}/submission?version=`)}$((\${number:-0} - 1))
+case $code:$answer in
+  200:*${quote(`"Source":${JSON.stringify(hcl)}`)}*)
+    ask_job ${quote(`/v1/job/${id}/deployments`)}
+    report
+    failed=$(printf %s "$answer" | grep -oE '"(ID|JobVersion|Status)":("[^"]*"|[0-9]+)' | paste - - - |
+      grep '"Status":"failed"' | grep -w '"JobVersion":'$((number - 1)) | grep -oE '[0-9a-f-]{36}' | head -n 1)
+    [ -z "$failed" ] || { state=failed deployment=$failed; } ;;
+esac`
 
 const haveOf = ({ job: { id } }: NomadDeploymentWant, answers: readonly Answer[]): NomadDeploymentHave | Unknown => {
-  const to = (path: string): Answer =>
-    answers.find(({ asked }) => asked === `GET ${path}`) ??
-    unexpectedOutput('nomadDeployment', `no answer about ${path}`)
-  const [job, latest] = [to(`/v1/job/${id}`), to(`/v1/job/${id}/deployment`)]
-  const none = { status: 'none', progress: '', reason: '', lines: [] }
-  if (job.status === 404) return none
+  const find = (request: string) => answers.find(({ asked }) => asked === request)
+  const to = (request: string): Answer =>
+    find(request) ?? unexpectedOutput('nomadDeployment', `no answer to ${request}`)
+  const [job, latest] = [to(`GET /v1/job/${id}`), to(`GET /v1/job/${id}/deployment`)]
+  if (job.status === 404) return { status: 'none', progress: '', reason: '', lines: [] }
   const refused = [job, latest].find(({ status }) => status !== 200)
   if (refused !== undefined) return noAnswer(refused.status, refused.text)
-  const deployment: Deployment | null = JSON.parse(latest.text)
+  const { JobModifyIndex, Version } = JSON.parse(job.text)
   const explanation = explained(answers, id)
-  if (deployment?.JobSpecModifyIndex !== JSON.parse(job.text).JobModifyIndex) return { ...none, ...explanation }
-  const { Status: status, StatusDescription } = deployment as Deployment
-  return {
-    status,
-    progress: status === 'failed' ? StatusDescription : progressOf(deployment as Deployment),
-    ...explanation,
-  }
+  const all = find(`GET /v1/job/${id}/deployments`)
+  const reverted = (JSON.parse(all?.status === 200 ? all.text : '[]') as readonly Deployment[]).find(
+    ({ JobVersion, Status, StatusDescription }) =>
+      JobVersion === Version - 1 && Status === 'failed' && StatusDescription.includes('rolling back'),
+  )
+  if (reverted) return { status: 'failed', progress: reverted.StatusDescription, isRolledBack: true, ...explanation }
+  const deployment: Deployment | null = JSON.parse(latest.text)
+  if (deployment !== null && deployment.JobSpecModifyIndex === JobModifyIndex)
+    return { ...stateOf(deployment), ...explanation }
+  const [kind, status = 'none', progress = ''] = to(`OUTCOME ${id}`).text.split(',')
+  // a system job may recover, and a run must still be able to repair its node
+  return { status: kind === 'system' && status === 'failed' ? 'unhealthy' : status, progress, ...explanation }
+}
+
+const stateOf = (deployment: Deployment): Pick<NomadDeploymentHave, 'status' | 'progress'> => {
+  const { ID, Namespace, Status: status, StatusDescription } = deployment
+  if (status === 'failed') return { status, progress: StatusDescription }
+  const promote = `nomad deployment promote${Namespace === 'default' ? '' : ` -namespace ${Namespace}`} ${ID.slice(0, 8)}`
+  const canaries = StatusDescription.includes('manual promotion') ? `, and its canaries wait for: ${promote}` : ''
+  return { status, progress: `${progressOf(deployment)}${canaries}` }
 }
 
 const progressOf = ({ TaskGroups }: Deployment): string => {
@@ -107,40 +144,3 @@ const progressOf = ({ TaskGroups }: Deployment): string => {
   const sum = (key: 'HealthyAllocs' | 'DesiredTotal') => groups.reduce((all, group) => all + group[key], 0)
   return `${sum('HealthyAllocs')} of ${sum('DesiredTotal')} healthy`
 }
-
-// Uses /proc/uptime, so that a clock change does not end the wait. Nomad creates a deployment shortly after it accepts
-// the job, and creates none if nothing needs placing. `version` equals JobSpecModifyIndex when the latest deployment
-// belongs to the current job.
-const waitFor = ({ job: { id }, access, within }: NomadDeploymentWant): string => `${ASK}${accessOf(access)}
-uptime() { read -r now _ </proc/uptime; now=\${now%.*}; }
-give_up() { echo "$1" >&2; exit 1; }
-uptime
-end=$((now + ${within})) soon=$((now + 60))
-[ $soon -le $end ] || soon=$end
-while :; do
-  down=
-  ask ${quote(`/v1/job/${id}`)}
-  [ $code != 404 ] || give_up ${quote(`the job ${id} is gone`)}
-  version=$(field JobModifyIndex)
-  ask ${quote(`/v1/job/${id}/deployment`)}
-  uptime
-  if [ -n "$version" ] && [ "$(field JobSpecModifyIndex)" = "$version" ]; then
-    state=$(field Status)
-    case $state in
-      successful) exit 0 ;;
-      failed | cancelled) give_up "the deployment of ${id} $state" ;;
-      running)
-        # one may have been on a node that lacks something
-        ask "/v1/deployment/allocations/$(field ID)"
-        [ "$(printf %s "$answer" | grep -o '"DisplayMessage":"${FINAL}"' | wc -l)" -lt 2 ] || give_up '${id} cannot run' ;;
-    esac
-  elif [ $code = 200 ] && [ $now -ge $soon ]; then
-    ask ${quote(`/v1/job/${id}/evaluations`)}
-    case $answer in
-      *'"Status":"blocked"'* | *'"Status":"pending"'*) ;;
-      *'"Status":"complete"'*) exit 0 ;;
-    esac
-  fi
-  [ $now -lt $end ] || give_up ${quote(`${id} was not deployed within ${within} s`)}
-  sleep "\${CARAVAN_PAUSE:-0.5}"
-done`

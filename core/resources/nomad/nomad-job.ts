@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ForeignError, ProbeError } from '../../errors.ts'
 import { isSecret, type Secret } from '../../secrets/secret.ts'
@@ -6,15 +7,16 @@ import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { checkStep, type Wanted } from '../common/step.ts'
 import type { HttpAccess } from '../http/access.ts'
-import { ASK, accessOf, answersIn, requestsTo } from '../http/client.ts'
+import { answersIn, requestsTo } from '../http/client.ts'
 import { ANSWERS, askJob, type JobPlan, jobPlanIn, runningIn, type SubmittedJob } from './job-plan.ts'
-import { checkNomadName, type NomadAccess, nomadAccess } from './nomad.ts'
+import { ASK_JOB, accessTo } from './namespace.ts'
+import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from './nomad.ts'
 import { nomadDeployment } from './nomad-deployment.ts'
 import { registerJob } from './register-job.ts'
 
 export type { SubmittedJob }
 
-/** A Nomad service job. */
+/** A Nomad job. */
 export type NomadJobOptions = NomadAccess &
   Readonly<{
     /** The job in HCL, as `nomad job run` accepts it. It must not contain secrets. */
@@ -52,7 +54,8 @@ const OUTAGE = { property: 'outage', from: 'running', to: 'stopped on all hosts,
 
 export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
   name: 'nomadJob',
-  probe: (all) => `${ASK}${all.map(({ id, want }) => `${accessOf(want.access)}${askJob(id, want.hcl)}`).join('')}`,
+  probe: (all) =>
+    `${ASK_JOB}${all.map(({ id, want }) => `${accessTo(want.access, want.hcl)}${askJob(id, want.hcl)}`).join('')}`,
   requests: (id, { access }) => requestsTo(access, [`/v1/job/${id}`]),
   parse: (output, all) => {
     const answers = answersIn('nomadJob', output)
@@ -89,12 +92,24 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
 }
 
 /**
- * A Nomad service job and its deployment: two resources for `onOne`. The diff comes from Nomad's own plan.
+ * A Nomad job and its outcome: two resources for `onOne`. The diff comes from Nomad's own plan.
  * A failed deployment is an error until the job changes.
  * @throws DeclarationError
  */
 export const nomadJob = (name: string, options: NomadJobOptions): readonly Resource[] => {
   const resource = `nomadJob ${name}`
+  checkOptions(resource, options, {
+    ...NOMAD_ACCESS,
+    hcl: 'content!',
+    tasks: 'list!',
+    within: 'text!',
+    again: 'text',
+    mayReplace: 'content',
+    isOurs: 'function',
+    release: 'any',
+    notWorthRestart: 'list',
+    stopsFor: 'text',
+  })
   checkNomadName(resource, name)
   if (isSecret(options.hcl))
     throw declarationError(resource, 'the job contains a secret, which Nomad would show to every reader of jobs')

@@ -1,8 +1,8 @@
 import { quote } from '../../remote/shell.ts'
 import { revealed, type Secret } from '../../secrets/secret.ts'
 import type { HttpAccess } from '../http/access.ts'
-import { ASK, accessOf } from '../http/client.ts'
 import { planJob } from './job-plan.ts'
+import { ASK_JOB, accessTo } from './namespace.ts'
 
 type Submission = Readonly<{ access: HttpAccess; hcl: string; mayReplace?: string | Secret }>
 
@@ -18,7 +18,7 @@ export const registerJob = (
   { access, hcl, mayReplace }: Submission,
   index?: number,
   mustStop = false,
-): string => `${ASK}${accessOf(access)}
+): string => `${ASK_JOB}${accessTo(access, hcl)}
 changed() {
   printf 'the job changed after the plan, so it was not submitted: run again\\n' >&2
   exit 1
@@ -26,16 +26,17 @@ changed() {
 may_replace() {
 ${revealed(mayReplace ?? ':')}
 }
-# whether a deployment of it ever succeeded; where Nomad does not say, one did
+# whether a deployment of it ever succeeded; where Nomad does not say, one did. Only a service always has deployments.
 worked() {
-  ask ${quote(`/v1/job/${id}/versions`)}
+  case $job in *'"Type":"batch"'* | *'"Type":"sys'*) return 0 ;; esac
+  ask_job ${quote(`/v1/job/${id}/versions`)}
   [ "$code" != 200 ] || printf %s "$answer" | grep -q '"Stable":true'
 }
 # Nomad would replace allocations that still run one at a time. After the timeout the job is submitted anyway.
 all_ended() {
   for _ in $(seq 900); do
     down=
-    ask ${quote(`/v1/job/${id}/allocations`)}
+    ask_job ${quote(`/v1/job/${id}/allocations`)}
     [ "$code" != 200 ] || printf %s "$answer" | grep -qE '"ClientStatus":"(running|pending)"' || break
     sleep "\${CARAVAN_PAUSE:-1}"
   done
@@ -55,10 +56,10 @@ ${planJob(id, hcl)}
   elif planned=$(field JobModifyIndex) && { [ -n "$stop" ] || ! worked; }; then
     # replaced one after the other, the first one would wait for the others
     [ "\${index:=$planned}" = "$planned" ] || changed
-    ask ${quote(`/v1/job/${id}`)} DELETE
+    ask_job ${quote(`/v1/job/${id}`)} DELETE
     [ "$code" = 200 ] || { printf 'Nomad did not stop the job (%s): %s\\n' "$code" "$(said)" >&2; exit 1; }
     [ -z "$stop" ] || all_ended
-    ask ${quote(`/v1/job/${id}`)}
+    ask_job ${quote(`/v1/job/${id}`)}
     index=$(field JobModifyIndex)
     break
   elif why=$(may_replace 2>&1); then
@@ -71,7 +72,7 @@ ${planJob(id, hcl)}
   sleep "\${CARAVAN_PAUSE:-2}"
 done
 submission=${quote(JSON.stringify({ Source: hcl, Format: 'hcl2' }))}
-ask /v1/jobs POST "{\\"Job\\":$job,\\"Submission\\":$submission\${index:+,\\"EnforceIndex\\":true,\\"JobModifyIndex\\":$index}}"
+ask_job /v1/jobs POST "{\\"Job\\":$job,\\"Submission\\":$submission\${index:+,\\"EnforceIndex\\":true,\\"JobModifyIndex\\":$index}}"
 case $code:$answer in
   200:*) ;;
   *'modify index'*) changed ;;
