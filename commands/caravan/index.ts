@@ -57,13 +57,14 @@ const unknown = (name: string, known: readonly string[]): UsageError =>
       })
     : new UsageError(`${projectRoot} has no playbooks`, { hint: 'npx caravan init begins a project here' })
 
-/** Lists the project's playbooks. The first comment line of each is its summary. */
+/** Lists the project's playbooks, without the modules beside them. A comment at the top is the summary. */
 const playbooks = (): readonly Readonly<{ name: string; summary: string }>[] =>
   globSync('playbooks/*.mjs', { cwd: projectRoot })
     .sort()
     .flatMap((path) => {
-      const [, summary] = /^(?:#!.*\n)\/\/ (.*)/.exec(readFileSync(join(projectRoot, path), 'utf8')) ?? []
-      return summary === undefined ? [] : [{ name: basename(path, '.mjs'), summary }]
+      const text = readFileSync(join(projectRoot, path), 'utf8').trimStart()
+      const [, summary = ''] = /^(?:#!.*\s+)?\/\/ ?(.*)/.exec(text) ?? []
+      return /^#!|['"]caravan\/start['"]/.test(text) ? [{ name: basename(path, '.mjs'), summary }] : []
     })
 
 const helpText = (): string => {

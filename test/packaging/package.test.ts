@@ -87,6 +87,13 @@ test('all exports can be imported, and the commands print their help', async (t)
   t.regex((await caravan('--version')).stdout, /^caravan \d+\.\d+\.\d+\n$/)
 })
 
+test('runs a playbook without a comment, also one that Windows saved', async (t) => {
+  const path = join(project, 'playbooks/bare.mjs')
+  writeFileSync(path, "\ufeffimport 'caravan/start'\r\nconsole.log('ran')\r\n")
+  t.teardown(() => rmSync(path))
+  t.is((await caravan('bare')).stdout, 'ran\n')
+})
+
 test('prints an error as one line with a hint', async (t) => {
   const table: readonly [words: readonly string[], message: RegExp][] = [
     [['stie'], /^there is no playbooks\/stie\.mjs in .* \(did you mean "site"\?\)\n {2}try: /],
