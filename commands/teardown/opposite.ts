@@ -62,7 +62,11 @@ const OPPOSITES: Readonly<
     stamp === undefined ? [] : [json(id, { merge: {}, stamp, owner, group, mode })],
   netplan: ({ id }) => [netplan(id, { nameservers: [] })],
   nftTable: ({ id }) => [
-    command(`the table ${id} is gone`, { unless: `! ${NFT} list table ${id}`, run: `${NFT} delete table ${id}` }),
+    command(`the table ${id} is gone`, {
+      after: [],
+      unless: `! ${NFT} list table ${id}`,
+      run: `${NFT} delete table ${id}`,
+    }),
   ],
   package: ({ id, want: { hold } }) =>
     hold
@@ -70,6 +74,7 @@ const OPPOSITES: Readonly<
           command(`${id} is not held`, {
             unless: `! apt-mark showhold ${id} | grep -q .`,
             run: `apt-mark unhold ${id}`,
+            after: [],
           }),
         ]
       : [],
@@ -92,6 +97,7 @@ const forgotten = (id: string): Resource =>
   command(`systemd has forgotten ${id}`, {
     unless: `[ ! -e ${quote(unitFile(id))} ] && [ "$(systemctl show -p NeedDaemonReload --value ${quote(id)})" != yes ]`,
     run: `systemctl daemon-reload && { systemctl reset-failed ${quote(id)} 2>/dev/null || :; }`,
+    after: [],
   })
 
 const goingOn = (
@@ -112,6 +118,7 @@ const withoutArtifact = (name: string): Resource => {
     unless: `[ ! -e ${stamp} ] && [ ! -e ${prefetched} ]`,
     run: `${FILES_OF_STAMP} ${stamp} | while IFS= read -r path; do rm -f -- "$path"; done
 rm -rf ${stamp} ${prefetched}`,
+    after: [],
   })
 }
 
@@ -122,5 +129,6 @@ const withoutBlock = (id: string): Resource => {
   return command(`${id} is gone`, {
     unless: `! grep -qxsF '${begin}' ${path}`,
     run: `grep -qxF '${end}' ${path} && sed -i --follow-symlinks '${line(begin)},${line(end)}d' ${path}`,
+    after: [],
   })
 }

@@ -88,6 +88,7 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
       unless: `[ -e ${tried} ]`,
       run: `${PROGRAM} try && touch ${tried}`,
       within: '60s',
+      after: [],
     }),
   ]
 }

@@ -88,6 +88,7 @@ const clamp = (name: string | undefined) => {
     command('the MSS clamp is in place', {
       unless: `iptables -w -t mangle -C FORWARD ${rule}`,
       run: 'systemctl restart caravan-mss-clamp.service',
+      after: [],
     }),
   ]
 }

@@ -21,6 +21,7 @@ const knowsItself = ({ name, privateIp }: Host, files: readonly string[]): Resou
   return command(`${name} is ${privateIp} for itself, and not 127.0.1.1`, {
     unless: `! grep -qsE '${line}' ${files.join(' ')}`,
     run: `sed -i --follow-symlinks -E '/${line}/s/^127\\.0\\.1\\.1/${privateIp}/' ${files.join(' ')}`,
+    after: [],
   })
 }
 

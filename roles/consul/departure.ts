@@ -100,6 +100,7 @@ export const noServerOfConsul: Role = defineRole('consul', ConsulVars, () => [
   { echo 'the servers have no leader, and may need this data'; exit 1; }
 runuser -u consul -- rm -rf --one-file-system ${RAFT}`,
     loses: [RAFT],
+    after: [],
   }),
   absent(markPath('consul')),
 ])
@@ -110,5 +111,6 @@ export const namelessConsul: Role = defineRole('consul', ConsulVars, () => [
     unless: `[ ! -e ${CONFIG}/consul.hcl ]`,
     run: `systemctl stop consul && rm -rf ${DATA}/* && rm -f ${CONFIG}/consul.hcl`,
     loses: [DATA],
+    after: [],
   }),
 ])

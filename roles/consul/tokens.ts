@@ -95,6 +95,7 @@ journalctl -q -n 10 -u consul.service
 echo 'it did not take consul-tokens.hcl'
 exit 1`,
     within: '120s',
+    after: [],
   })
 }
 

@@ -189,6 +189,7 @@ const noTasks = () =>
     unless: `! systemctl -q is-active nomad && ! findmnt -rno TARGET | grep -q ^${DATA}/ &&
   { ! systemctl -q is-active docker || [ -z "$(docker ps -aq ${TASKS})" ]; }`,
     run: END,
+    after: [],
   })
 
 /** Stops all Nomad tasks on a host, and the agent that would restart them. */
@@ -208,6 +209,7 @@ export const noServerOfNomad: Role = defineRole('nomad', NomadVars, () => [
   { echo 'the servers have no leader, and may need this data'; exit 1; }
 rm -rf --one-file-system ${SERVER}`,
     loses: [SERVER],
+    after: [],
   }),
   absent(markPath('nomad')),
 ])
@@ -218,6 +220,7 @@ export const namelessNomad: Role = defineRole('nomad', NomadVars, () => [
     unless: `[ ! -e ${CONFIG} ]`,
     run: `systemctl stop nomad && rm -rf ${DATA}/server && rm -f ${CONFIG}`,
     loses: [`${DATA}/server`],
+    after: [],
   }),
 ])
 
@@ -239,6 +242,7 @@ export const clearedFromNomad = ({ name }: Host): Role =>
 case $answer in *'"Name":"${name}.'*) exit 1 ;; esac`,
         ),
         run: 'systemctl restart nomad',
+        after: [],
       }),
     ],
     { secrets: nomadSecrets },

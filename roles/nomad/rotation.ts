@@ -35,6 +35,7 @@ export const gossipKeys = (secrets: Secrets, servers: number): readonly Resource
         `api /v1/agent/keyring/use PUT '${JSON.stringify({ Key: inUse.reveal() })}'`,
       ),
       within: '30s',
+      after: [],
     }),
   ]
 }
@@ -56,6 +57,7 @@ export const managementTokens = (secrets: Secrets): readonly Resource[] => {
         unless: script('whether it is refused', `${ASK_SELF}exit 1`),
         run: script('the end of the token', `${ASK_SELF}api "/v1/acl/token/$(field AccessorID)" DELETE`),
         within: '30s',
+        after: [],
       }),
     )
   return [
@@ -63,6 +65,7 @@ export const managementTokens = (secrets: Secrets): readonly Resource[] => {
       unless: script('whether it does', 'api /v1/acl/token/self'),
       run: script('another bootstrap', bootstrapAgain(other.secret)),
       within: '60s',
+      after: [],
     }),
   ]
 }
@@ -119,6 +122,7 @@ systemctl kill -s HUP --kill-who=main consul.service && rm -f ${mark}`,
         [from, to],
       ),
       within: '60s',
+      after: [],
     }),
   ]
 }

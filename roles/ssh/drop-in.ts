@@ -40,6 +40,7 @@ export const dropIn = (name: string, content: string): readonly Resource[] => {
       // the reload only sends a signal, and the next connection must get the new settings
       run: `${RELOAD} && sleep 1 && mkdir -p /var/lib/caravan && ${state} >${stamp}`,
       within: '20s',
+      after: [],
     }),
   ]
 }

@@ -107,8 +107,8 @@ const prepared = (volume: Volume): readonly Resource[] => {
   const place = placeOf(volume)
   return [
     ...packages(fsType === 'xfs' ? ['xfsprogs'] : []),
-    command(`file system of ${device}`, blankOnly(device, fsType)),
-    command(`${place} takes no data while nothing is mounted`, bareIsSealed(place)),
+    command(`file system of ${device}`, { ...blankOnly(device, fsType), after: [] }),
+    command(`${place} takes no data while nothing is mounted`, { ...bareIsSealed(place), after: [] }),
     mount(place, {
       source: device,
       fsType,
@@ -116,7 +116,7 @@ const prepared = (volume: Volume): readonly Resource[] => {
       options: ['discard', 'nofail', 'x-systemd.before=nomad.service'],
       pass: fsType === 'ext4' ? 2 : 0,
     }),
-    command(`the file system of ${place} fills its device`, fillsDevice(device, fsType, place)),
+    command(`the file system of ${place} fills its device`, { ...fillsDevice(device, fsType, place), after: [] }),
     data,
   ]
 }

@@ -49,6 +49,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 
 status=$?
 rm -rf "$new"
 exit $status`,
+          after: [],
         }),
       ]
 
@@ -76,6 +77,7 @@ export const certificates = (input: Input): readonly Resource[] => {
     command('no certificate of a former domain', {
       unless: `[ -z "$(${PROGRAM} former ${publishedNames(input)})" ]`,
       run: `${PROGRAM} forget ${publishedNames(input)}`,
+      after: [],
     }),
     unit,
     timer,
@@ -167,5 +169,6 @@ rm -rf ${CERTIFICATES}
 systemctl daemon-reload
 rm -rf ${SETTINGS}`,
     loses: [CERTIFICATES, SETTINGS],
+    after: [],
   }),
 ]
