@@ -75,6 +75,11 @@ nomad_nodes() {
   field '.[].ID'
 }
 
+live_allocations() {
+  must nomad '/v1/allocations?namespace=*&task_states=false'
+  field '.[] | select(.DesiredStatus == "run" and (.ClientStatus == "running" or .ClientStatus == "pending")) | .ID'
+}
+
 # The agents must restart afterwards, because the restored servers reject nodes that they do not know.
 # Key files are also read at that start, and the other servers fetch them from this one.
 restore_nomad() {
@@ -82,10 +87,17 @@ restore_nomad() {
     [ ! -e "$key" ] || [ -e "$keystore/${key##*/}" ] || { mkdir -p "$keystore" && cp "$key" "$keystore/"; }
   done
   nomad_nodes '' >"$work/living"
+  live_allocations >"$work/running"
+  # A client reports an allocation's end only once, so it must forget that. A node that is down cannot answer.
+  while read -r node; do attempt must nomad "/v1/client/gc?node_id=$node"; done <"$work/living"
   must nomad /v1/operator/snapshot -T "$work/state/nomad.snap"
   nomad_nodes '' >"$work/restored"
   grep -vxFf "$work/living" "$work/restored" >"$work/gone" || :
   while read -r node; do must nomad "/v1/node/$node/purge" -X POST; done <"$work/gone"
+  # The restored servers list allocations as running that have ended since. No client starts those again, so replace them.
+  live_allocations >"$work/restored"
+  grep -vxFf "$work/running" "$work/restored" >"$work/ended" || :
+  while read -r allocation; do must nomad "/v1/allocation/$allocation/stop" -X POST; done <"$work/ended"
 }
 
 is_whole() { must nomad /v1/operator/autopilot/health; }
