@@ -84,15 +84,21 @@ const framed = (index: number, text: string, works: readonly Planned[], run: str
     'status=$?',
     `{ printf '%s\\n' ${quote(`== ${works.map(nameOf).join(', ')}`)}; cat "$out"; } >>"$log"`,
     `if [ $status != 0 ]; then frame ${index} output; tail -c 4000 "$out"; frame ${index} end $((status == ${UNCHANGED} ? 1 : status)); finish; fi`,
-    ...(works[0]?.isRecheck ? [`[ "$(cat "$out")" != '${NOT_NEEDED}' ] || status=${UNCHANGED}`] : []),
-    ...works
-      .filter(isChange)
-      .map(
-        (work) =>
-          `[ $status != 0 ] || printf '%s\\n' ${quote(`${run}: changed ${work.role} › ${nameOf(work)}`)} >>"$made"`,
-      ),
-    `frame ${index} end $status`,
+    ...(works[0]?.isRecheck
+      ? [
+          `if [ "$(cat "$out")" = '${NOT_NEEDED}' ]; then frame ${index} end ${UNCHANGED}; else`,
+          ...made(index, works, run),
+          'fi',
+        ]
+      : made(index, works, run)),
   ].join('\n')
+
+const made = (index: number, works: readonly Planned[], run: string): readonly string[] => [
+  ...works
+    .filter(isChange)
+    .map((work) => `printf '%s\\n' ${quote(`${run}: changed ${work.role} › ${nameOf(work)}`)} >>"$made"`),
+  `frame ${index} end 0`,
+]
 
 // A single line, for the journal and the log.
 const nameOf = ({ resource }: Planned): string => describe(resource).replaceAll(/[\n\r]/g, ' ')

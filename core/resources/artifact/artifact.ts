@@ -205,5 +205,5 @@ const refuseOlder = ({ kept, version }: ArtifactWant, installed: string | undefi
 
 const ownerChanges = (want: ArtifactWant, { files }: Stamp): readonly Change[] => {
   const all = files.flatMap(({ state }) => (state === undefined ? [] : ownershipChanges(want, state)))
-  return OWNERSHIP.flatMap((property) => all.find((change) => change.property === property) ?? [])
+  return Object.keys(OWNERSHIP).flatMap((property) => all.find((change) => change.property === property) ?? [])
 }

@@ -11,7 +11,7 @@ import { OUTCOME } from './outcome.ts'
 
 export type NomadDeploymentWant = Readonly<{
   access: HttpAccess
-  job: Resource<Readonly<{ hcl: string }>>
+  job: Resource
   tasks: readonly string[]
   /** Seconds. */
   within: number
