@@ -134,7 +134,9 @@ done
 must
 case $answer in
 *'"rows":[[0]]'*) ${sql(statement('createUser', { user: id }), want.password.reveal())};;
-*) ${sql(statement('setPassword', { user: id }), want.password.reveal())};;
+*) code=409 ;;
 esac
+# CrateDB also answers 409 to a statement that it has repeated itself
+if [ $code = 409 ]; then ${sql(statement('setPassword', { user: id }), want.password.reveal())}fi
 must
 ${sql(statement('grantAll', { user: id }))}must`
