@@ -29,11 +29,21 @@ export type ServiceWork = Readonly<{
   want: Readonly<{ enabled?: boolean; running?: boolean }>
 }>
 
+// systemd caches which directories exist, so NeedDaemonReload misses the first drop-in of a running unit.
+// Source: systemd, src/core/unit.c, unit_need_daemon_reload
+const LOAD = `is_outdated() {
+  [ "$(show NeedDaemonReload)" != yes ] || return 0
+  for drop_in in "/etc/systemd/system/$unit.d/"*.conf; do
+    [ ! -f "$drop_in" ] || show DropInPaths | grep -qF -- "$drop_in" || return 0
+  done
+  return 1
+}
+if is_outdated; then systemctl daemon-reload; fi`
+
 /** A fragment that applies the planned changes, and writes the unit's marker from the files on disk. */
 export const serviceScript = (work: ServiceWork): string => {
   const { unit, changes, want } = work
-  const parts = [functions(unit, work.within)]
-  parts.push('if [ "$(show NeedDaemonReload)" = yes ]; then systemctl daemon-reload; fi')
+  const parts = [functions(unit, work.within), LOAD]
   if (changes.has('enabled')) parts.push(want.enabled ? ENABLE : 'missing || systemctl disable -- "$unit"')
   // also without that change: a unit file that this run has replaced may name further links
   if (want.enabled) parts.push(LINK)
