@@ -39,7 +39,7 @@ for (const [message, mistake] of mistakes)
 
 const FACTORIES =
   `absent aptRepository artifact block certificate command directory file group http json leftovers mount
-nftTable noOthersIn nomadJob precondition ready user`.split(/\s/)
+netplan nftTable noOthersIn nomadJob precondition ready service user`.split(/\s/)
 
 test('every factory rejects an unknown option', (t) => {
   const calls = [

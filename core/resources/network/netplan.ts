@@ -1,5 +1,6 @@
 import { isIPv4 } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
+import { checkOptions } from '../../declare/options.ts'
 import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { declarationError } from '../common/declared.ts'
@@ -50,8 +51,10 @@ export const netplanType: ResourceType<NetplanOptions, NetplanHave> = {
 }
 
 /** An interface's name servers, set through netplan. Undone if it cuts off the host. @throws DeclarationError */
-export const netplan = (networkInterface: string, { nameservers }: NetplanOptions): Resource<NetplanOptions> => {
+export const netplan = (networkInterface: string, options: NetplanOptions): Resource<NetplanOptions> => {
   const resource = `netplan ${networkInterface}`
+  checkOptions(resource, options, { nameservers: 'list!' })
+  const { nameservers } = options
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,14}$/.test(networkInterface))
     throw declarationError(resource, 'this is not the name of a network interface')
   const wrong = nameservers.find((address) => !isIPv4(address))

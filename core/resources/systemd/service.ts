@@ -1,3 +1,4 @@
+import { checkOptions } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -8,7 +9,7 @@ import {
   Unknown,
 } from '../../declare/resource.ts'
 import { DeclarationError, ProbeError } from '../../errors.ts'
-import { nameOf } from '../common/declared.ts'
+import { declarationError, nameOf } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeServices } from './observe.ts'
@@ -90,9 +91,19 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
  * A name without a suffix means `.service`. @throws DeclarationError. Source: systemctl(1), systemd.unit(5).
  */
 export const service = (name: string, options: ServiceOptions): Resource<ServiceOptions> => {
+  checkOptions(`service ${name}`, options, {
+    ...{ enabled: 'flag', running: 'flag', restartOn: 'list', reloadOn: 'list', noBlock: 'flag' },
+    ...{ within: 'text', reloadBeforeRestart: 'any', validate: 'text', keep: 'list', needs: 'list' },
+  })
   if (!/^[A-Za-z0-9:_.\\@-]{1,200}$/.test(name))
     throw new DeclarationError(`service ${JSON.stringify(name)}: not a unit name`)
   for (const input of [...(options.restartOn ?? []), ...(options.reloadOn ?? [])]) {
+    if (input?.type === undefined)
+      throw declarationError(
+        `service ${name}`,
+        'restartOn and reloadOn take resources',
+        'spread a list, as in ...packages([…])',
+      )
     if (input.type.inputs !== undefined) continue
     throw new DeclarationError(`service ${name}: ${describe(input)} has no content that a service could restart on`)
   }
