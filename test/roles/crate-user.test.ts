@@ -59,14 +59,14 @@ const FOREIGN = 'ffffffff-0000-0000-0000-000000000000'
 const crate = async (t: ExecutionContext, { runs = true } = {}) => {
   const state = { user: '', password: '', privileges: 0 }
   // questions that find CrateDB without a master
-  const electing = { for: 0 }
+  const electing = { for: 0, listsUsers: true }
   const answer = (stmt: string, args: readonly string[], basic: string | undefined): readonly [number, unknown] => {
     if (electing.for > 0) return [503, { error: `MasterNotDiscoveredException, ${electing.for--} times` }]
     if (basic !== undefined && basic !== `${state.user}:${state.password}`)
       return [401, { error: 'password authentication failed' }]
     const count = (number: number) => [200, { cols: ['count(*)'], rows: [[number]], rowcount: 1 }] as const
     if (stmt === 'SELECT 1') return count(1)
-    if (stmt.includes('sys.users')) return count(args[0] === state.user ? 1 : 0)
+    if (stmt.includes('sys.users')) return count(electing.listsUsers && args[0] === state.user ? 1 : 0)
     if (stmt.includes('sys.privileges')) return count(state.privileges)
     const [, verb, user = ''] = /^(CREATE|ALTER) USER (\w+) (?:WITH|SET) \(password = \?\)$/.exec(stmt) ?? []
     if (verb === 'CREATE' && state.user === user) return [409, { error: 'UserAlreadyExistsException' }]
@@ -134,6 +134,14 @@ needs('curl')('waits for CrateDB to elect a master, then creates the user', asyn
   electing.for = 4
   const { env } = world.options
   t.is((await applyOnce(own, { env: { ...env, CARAVAN_PAUSE: '0' } })).code, 0)
+  t.deepEqual(state, { user: 'admin', password: 'Right1', privileges: 4 })
+})
+
+needs('curl')('sets the password of a user that CrateDB has, but does not list yet', async (t) => {
+  const { url, state, electing, world } = await crate(t)
+  Object.assign(state, { user: 'admin', password: 'Former1' })
+  electing.listsUsers = false
+  t.is((await applyOnce(declaredAt(url), world.options)).code, 0)
   t.deepEqual(state, { user: 'admin', password: 'Right1', privileges: 4 })
 })
 
