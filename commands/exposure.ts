@@ -87,7 +87,7 @@ const OF_ROLES: readonly (readonly [role: string, ...Task])[] = [
   ['nomad', 'Nomad tokens that Caravan did not create still work', 'nomad acl token list shows them'],
   ['nomad', "secrets in jobs, Nomad's variables and Consul's keys did not change", 'replace them'],
   ['nomad', "Nomad's key for variables and workload identities did not change", 'nomad operator root keyring rotate'],
-  ['crate', "the passwords of CrateDB's other users did not change", 'ALTER USER sets new ones'],
+  ['crate', "the passwords of CrateDB's other users did not change", 'set new ones'],
 ]
 
 const ALWAYS: readonly Task[] = [

@@ -51,7 +51,7 @@ ln -s ${file} ${link}`
 
 /** Removes everything that `arm` wrote. The directory goes last, because the next run waits for it. */
 const forget = (deadMan: DeadMan): string =>
-  `rm -rf ${deadMan.atBoot ? Object.values(bootFilesOf(deadMan)).join(' ') : ''} ${directory}/${deadMan.name}`
+  ['rm -rf', ...(deadMan.atBoot ? Object.values(bootFilesOf(deadMan)) : []), `${directory}/${deadMan.name}`].join(' ')
 
 /** Exit status for a change that is active but will not survive a reboot. */
 const NOT_KEPT = 78

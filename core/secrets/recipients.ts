@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CaravanError } from '../errors.ts'
+import { quote } from '../local/quote.ts'
 import { recipientsOf } from './identity.ts'
 import { without } from './rotation.ts'
 import type { FileKey, Store } from './store.ts'
@@ -57,7 +58,7 @@ const refuseRevoked = ({ revoked = {}, recipients }: Store, people: Recipients, 
   for (const [name, one] of Object.entries(people))
     if (Object.hasOwn(revoked, one) && !recipients.includes(one) && !readmit.includes(name))
       throw new CaravanError(`the age recipient ${one} of ${name} was revoked, and the inventory has it`, {
-        hint: `git pull, or delete it. To accept it again, run once with --vars 'people.readmit=[${name}]'`,
+        hint: `git pull, or delete it. To accept it again, run once with --vars ${quote(`people.readmit=[${name}]`)}`,
       })
 }
 

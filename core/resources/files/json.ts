@@ -110,7 +110,7 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
 /** Keys in a JSON file that also has foreign keys, such as Docker's daemon.json. @throws DeclarationError */
 export const json = (path: string, options: JsonOptions): Resource<JsonWant> => {
   const resource = `json ${path}`
-  checkOptions(resource, options, { ...OWNERSHIP, ...VALIDATION, merge: 'any!', belongsTo: 'any', stamp: 'text' })
+  checkOptions(resource, options, { ...OWNERSHIP, ...VALIDATION, merge: 'any', belongsTo: 'any', stamp: 'text' })
   checkFilePath('json', path)
   const given = revealed(options.merge)
   const secrets = secretsIn(options.merge)

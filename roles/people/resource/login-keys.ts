@@ -70,7 +70,7 @@ const refuseRevoked = ({ people, readmit }: Want, { revoked }: Have): void => {
   const back = listed(people).find(({ name, key }) => revoked.includes(key) && !readmit.includes(name))
   if (back === undefined) return
   throw new ForeignError(`the key ${fingerprintOf(back.key)} of ${back.name} was revoked, and the inventory has it`, {
-    hint: `git pull, or delete the key. To accept it again, run once with --vars 'people.readmit=[${back.name}]'`,
+    hint: `git pull, or delete the key. To accept it again, run once with --vars ${quote(`people.readmit=[${back.name}]`)}`,
   })
 }
 
