@@ -112,6 +112,8 @@ both('only the last 64 KiB of stderr are kept', async (t, local) => {
 })
 
 both('kills a run and its children when it times out', async (t, local) => {
+  // the launcher's own start must not count against the timeout
+  await local.run(':')
   const pieces: string[] = []
   const run = local.run('sleep 100 & echo $!; wait', { timeout: 3, onOutput: (piece) => pieces.push(String(piece)) })
   const error = await t.throwsAsync(run, { instanceOf: UnfinishedError })
