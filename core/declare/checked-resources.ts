@@ -6,12 +6,16 @@ import type { Resource } from './resource.ts'
 export const checkedResources = <Input>(role: string, resources: (input: Input) => readonly Resource[]) => {
   const defined = callSiteLater()
   return (input: Input): readonly Resource[] => {
-    const all = run(role, () => resources(input))
+    const all = run(role, () => listed(resources(input)))
     const [message, hint] = problemOf(all) ?? []
     if (message !== undefined) throw new DeclarationError(message, { role, at: defined(), hint })
     return all
   }
 }
+
+/** A role in JavaScript may be a generator. */
+const listed = (all: readonly Resource[]): readonly Resource[] =>
+  typeof all === 'object' && Symbol.iterator in Object(all) ? [...all] : all
 
 const run = <Result>(role: string, work: () => Result): Result => {
   try {

@@ -56,7 +56,9 @@ export type PlayOptions = Partial<
 
 /** Declares a play: `play(docker)`, `play(consul, { on: 'servers', cluster: consulCluster })`. */
 export const play = (role: Role, options: PlayOptions = {}): Play => {
-  checkOptions(`play ${role?.name}`, options, {
+  checkOptions<Partial<Play>>(`play ${role?.name}`, options, {
+    // a play that changes another one may pass that play as its options
+    role: 'any',
     on: 'text',
     except: 'text',
     serial: 'flag',

@@ -160,7 +160,9 @@ const DEFAULTS: Omit<Role, 'name' | 'vars' | 'resources'> = {
   isOff: undefined,
 }
 
-const OPTIONS: Known<RoleOptions<unknown>> = {
+const OPTIONS: Known<RoleOptions<unknown> & Role> = {
+  // a role that extends another one may pass that role as its options
+  ...{ name: 'any', vars: 'any', resources: 'any' },
   ...{ preflight: 'function', propose: 'function', health: 'function', access: 'function', ports: 'function' },
   ...{ spares: 'function', handsOver: 'function', canStop: 'function', beforeStop: 'function', isOff: 'function' },
   ...{ products: 'function', images: 'function', builtOn: 'list', reads: 'list' },

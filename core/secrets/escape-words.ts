@@ -66,6 +66,13 @@ export const plain: Escaper = (value) => {
   return line
 }
 
+/** Like `plain`, for a file that may also be markup or a script. */
+export const unknown: Escaper = (value, place) => {
+  const line = plain(value, place)
+  if (/[<>&|]/.test(line)) throw new Refusal('as plain text: it has <, >, & or | (<%- %> writes it as it is)')
+  return line
+}
+
 /** One POSIX shell word, possibly empty. It must stand alone or be the whole value of a variable. */
 export const shell: Escaper = (value, { before, after }) => {
   const word = typeof value === 'number' ? decimal(value) : value

@@ -50,6 +50,16 @@ test('every factory rejects an unknown option', (t) => {
   for (const call of calls) t.throws(() => call({ notify: 'x' }), { message: /^unknown option "notify"/ })
 })
 
+test('accepts a generator as a role, and another role or play as options', (t) => {
+  const first = defineRole('web', None, Array, { builtOn: ['base'] })
+  const generator = function* () {
+    yield file('/a', { content: '' })
+  }
+  const second = play(defineRole('api', None, generator, first), play(first, { on: 'web' }))
+  t.like(second, { on: 'web', role: { name: 'api', builtOn: ['base'] } })
+  t.is(second.role.resources({})[0].id, '/a')
+})
+
 const refSeenBy = (schema: core.z.ZodType<{ ref: string }>): string => {
   const reader = core.defineRole('activate', None, () => [], { reads: [schema] })
   const layers = [{ path: undefined, vars: { app: { ref: 'v2' } } }]

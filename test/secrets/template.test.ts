@@ -93,6 +93,7 @@ test('renders a file with any ending, with plain or raw values', (t) => {
   const data = { retries: 4, line: 'a # b' }
   t.is(render('common/jail.local.ejs', 'maxretry = <%= it.retries %>\n<%- it.line %>', data), 'maxretry = 4\na # b')
   t.throws(() => render('common/motd.ejs', '<%= it.line %>', data), { message: /<%- %> writes it as it is/ })
+  t.throws(() => render('index.html.ejs', '<%= it.line %>', { line: '<b>' }), { message: /it has <, >, & or/ })
 })
 
 test('writes a secret raw, and the result stays a secret', (t) => {
