@@ -135,7 +135,7 @@ test('rolls out a change without a failed request', async (t) => {
   t.log(`${asked} requests, ${inserted} rows, ${failed.length} failed, RED ${red} times, the slowest took ${slowest} s`)
   t.not(await on('node-1', CONTAINER), container)
   t.deepEqual({ failed, red }, { failed: [], red: 0 })
-  t.true(inserted > 50, 'hardly anything was inserted')
+  t.true(inserted > 200, 'hardly anything was inserted')
   await sql('REFRESH TABLE used')
   t.true(Number(await sql('SELECT count(*) FROM used')) >= inserted)
 })
