@@ -40,7 +40,7 @@ const SETTING = /^(command|environment|expiry-time|from|permitlisten|permitopen|
 const isOption = (text: string): boolean => FLAG.test(text) || SETTING.test(text)
 const optionsIn = (text: string): readonly string[] => text.match(/(?:"(?:\\"|[^"])*"|[^,])+/g) ?? []
 
-/** Reads a line of a `.pub` file or of `authorized_keys`, or PuTTY's export. A string is the reason why it is no key. */
+/** Reads a line of a `.pub` file or of `authorized_keys`, or PuTTY's export. Returns the reason as a string if it is invalid. */
 export const readKey = (pasted: string): LoginKey | string => {
   const text = unwrapped(pasted)
   const [, before, type, rest] = /^(.*?)(?:(?<!\S)((?:ssh|ecdsa|sk)-\S+)\s+)?(?<!\S)(AAAA.*)$/s.exec(text) ?? []

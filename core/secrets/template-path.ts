@@ -25,7 +25,7 @@ export const ownTemplates = (project = projectRoot, caravan = caravanRoot): read
       isBehind: digest === undefined ? undefined : digest !== digestOf(readFileSync(original, 'utf8')),
     }))
 
-/** The project's copies of templates that Caravan no longer has. They have no effect. */
+/** The project's copies of templates that were removed from Caravan. Runs ignore them. */
 export const unusedTemplates = (project = projectRoot, caravan = caravanRoot): readonly string[] =>
   copiesIn(project, caravan)
     .filter(({ original, digest }) => digest !== undefined && !existsSync(original))

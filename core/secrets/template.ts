@@ -71,7 +71,7 @@ type Compiled = (data: ejs.Data, write: Write) => string
 
 const known = new Map<string, Compiled>()
 
-// ejs has no hook for `<%- %>`, and a secret cannot become text. So its output function hands one to the escape function.
+// A secret cannot become text, and ejs lacks a hook for `<%- %>`. This prelude passes raw secrets to the escape function.
 const RAW_SECRETS =
   '<% { const add = __append; __append = (value) => add(value?.revealBytes ? escapeFn({ [Symbol.for("raw")]: true, value }) : value) } %>'
 

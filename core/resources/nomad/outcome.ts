@@ -1,5 +1,5 @@
 /**
- * The shell function `outcome JOB` judges a job that has no deployment by the allocations of its current version. It
+ * The shell function `outcome JOB` judges the allocations of a job's current version, for jobs without a deployment. It
  * requires the job in `$answer`, and sets:
  *
  * - `kind`: `service`, `system`, `batch`, or `template` for a periodic or parameterized job, which runs nothing itself.

@@ -16,7 +16,7 @@ export type ServiceHave = Readonly<{
   loaded: string
   active: string
   unitFile: string
-  /** Units that its `[Install]` section names, and that have no link to it. */
+  /** The units in its `[Install]` section whose link to this unit is missing. */
   unlinked: readonly string[]
   needReload: boolean
   invocation: string
