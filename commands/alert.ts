@@ -3,7 +3,7 @@ import { openHosts } from '../core/remote/open-hosts.ts'
 import type { Transport } from '../core/remote/transport.ts'
 import { commandOf } from '../core/terminal/cli.ts'
 import { safeLine } from '../core/text/safe.ts'
-import { type BootLab, runPlaybook } from './runner.ts'
+import { type BootLab, runPlaybook } from './shared/runner.ts'
 
 const usage = {
   playbook: 'alert',

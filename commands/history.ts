@@ -5,7 +5,7 @@ import { writeWhole } from '../core/local/write-whole.ts'
 import { commandOf, type Options } from '../core/terminal/cli.ts'
 import { changeLines, runLines } from '../core/terminal/history-view.ts'
 import { safeJson } from '../core/text/safe.ts'
-import { type FindLab, inventoryPaths, runCommand } from './runner.ts'
+import { type FindLab, inventoryPaths, runCommand } from './shared/runner.ts'
 
 const usage = {
   playbook: 'history',
@@ -40,7 +40,7 @@ export const history = (lab: FindLab): Promise<void> =>
   })
 
 const writePage = async (file: string, runs: readonly RecordedRun[]): Promise<void> => {
-  const { pageOfHistory } = await import('./page/history-page.ts')
+  const { pageOfHistory } = await import('./shared/page/history-page.ts')
   await writeWhole(file, pageOfHistory(runs, Date.now()), 0o644)
 }
 

@@ -3,8 +3,8 @@ import { UsageError } from '../core/errors.ts'
 import { quote } from '../core/local/quote.ts'
 import { commandOf } from '../core/terminal/cli.ts'
 import { commonFlags } from '../core/terminal/flags.ts'
-import { type BootLab, runPlaybook, selectHosts } from './runner.ts'
-import { runSite } from './site.ts'
+import { type BootLab, runPlaybook, selectHosts } from './shared/runner.ts'
+import { runSite } from './site/index.ts'
 
 const usage = {
   playbook: 'role',

@@ -7,7 +7,7 @@ import { inventoryJsonSchema } from '../core/inventory/json-schema.ts'
 import { projectRoot } from '../core/local/project.ts'
 import { writeWhole } from '../core/local/write-whole.ts'
 import { commandOf } from '../core/terminal/cli.ts'
-import { runCommand } from './runner.ts'
+import { runCommand } from './shared/runner.ts'
 
 const usage = {
   playbook: 'schema',

@@ -10,7 +10,7 @@ import { openHosts } from '../core/remote/open-hosts.ts'
 import type { Transport } from '../core/remote/transport.ts'
 import { type CommonOptions, commandOf, shortCommandOf } from '../core/terminal/cli.ts'
 import { printError } from '../core/terminal/errors.ts'
-import { type Playbook, type PlaybookInput, runPlaybook } from './runner.ts'
+import { type Playbook, type PlaybookInput, runPlaybook } from './shared/runner.ts'
 
 /** A web UI that a program serves on its host. */
 export type Page = Readonly<{

@@ -3,9 +3,9 @@ import { aboutRelease, publishedVersions } from '../core/artifacts/outdated.ts'
 import { openReleases, programsIn, type ReleasesInput } from '../core/artifacts/releases.ts'
 import type { Play } from '../core/declare/play.ts'
 import { unknownCommand } from '../core/terminal/unknown-command.ts'
-import { withKept } from './kept-releases.ts'
-import { releasesInput } from './releases.ts'
-import { type Playbook, runPlaybook } from './runner.ts'
+import { withKept } from './shared/kept-releases.ts'
+import { releasesInput } from './shared/releases.ts'
+import { type Playbook, runPlaybook } from './shared/runner.ts'
 
 const COMMANDS = 'outdated | lock'
 

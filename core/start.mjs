@@ -29,7 +29,7 @@ module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.c
 // For each import, Node looks up the real path and the nearest package.json. That takes a quarter of the start-up time.
 // Relative imports in these folders need neither. The package is bundled and has few imports.
 const root = new URL('../', import.meta.url).href
-const FOLDERS = /^(core|commands|hetzner|lab|roles|node_modules\/(zod|age-encryption|@noble))\//
+const FOLDERS = /^(core|commands|hashicorp|hetzner|lab|roles|node_modules\/(zod|age-encryption|@noble))\//
 if (hasSources)
   module.registerHooks({
     resolve: (specifier, context, next) => {

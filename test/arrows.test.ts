@@ -9,6 +9,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'core/text': ['core/local'],
   'core/events': ['core/text'],
   'core/secrets': ['core/local', 'core/text', 'core/events'],
+  'core/templates': ['core/local', 'core/secrets'],
   'core/declare': ['core/text', 'core/secrets'],
   'core/inventory': ['core/text', 'core/local', 'core/secrets', 'core/declare'],
   'core/artifacts': ['core/text', 'core/local', 'core/declare', 'core/inventory'],
@@ -25,11 +26,13 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'core/terminal': ['core/text', 'core/local', 'core/events'],
   hetzner: ['core/text', 'core/local', 'core/secrets', 'core/declare', 'core/remote', 'core/resources'],
+  hashicorp: ['core/secrets', 'core/declare', 'core/remote', 'core/resources'],
   commands: [
     'core/text',
     'core/local',
     'core/events',
     'core/secrets',
+    'core/templates',
     'core/declare',
     'core/inventory',
     'core/artifacts',
@@ -38,6 +41,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'core/converge',
     'core/terminal',
     'hetzner',
+    'hashicorp',
   ],
 }
 
@@ -52,7 +56,7 @@ const arrowsOf = (file: string): readonly Arrow[] =>
   )
 
 const arrowsIn = (pattern: string): readonly Arrow[] => sourcesIn(pattern).flatMap(arrowsOf)
-const product = arrowsIn('{core,hetzner,commands}/**/*.ts')
+const product = arrowsIn('{core,hashicorp,hetzner,commands}/**/*.ts')
 
 /** `core/declare/host.ts` → `core/declare`; `commands/setup/index.ts` → `commands`. */
 const folderOf = (file: string): string =>

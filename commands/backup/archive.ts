@@ -3,9 +3,9 @@ import { CaravanError, UsageError } from '../../core/errors.ts'
 import { age } from '../../core/secrets/encryption.ts'
 import { readIdentities } from '../../core/secrets/identity.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
-import { secretsPlace } from '../opening-secrets.ts'
-import { openFile } from '../secrets-file.ts'
-import { backupIdentities } from './key.ts'
+import { backupIdentities } from '../shared/backup-key.ts'
+import { secretsPlace } from '../shared/opening-secrets.ts'
+import { openFile } from '../shared/secrets-file.ts'
 import type { Input, Keeper } from './program.ts'
 
 /** The first line of an archive. */

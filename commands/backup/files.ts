@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { secretsPlace } from '../opening-secrets.ts'
+import { secretsPlace } from '../shared/opening-secrets.ts'
 import { type Input, type Keeper, UnsupportedVerb } from './program.ts'
 
 /** Saves the inventory, `secrets.age` and `versions.lock` beside the backups, because a restore needs them first. */

@@ -4,7 +4,7 @@ import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import { quote } from '../../core/remote/shell.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
-import type { PlaybookInput } from '../runner.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
 
 export const common = ['inventory', 'limit', 'lab', 'acceptNewHostKeys'] as const
 

@@ -1,5 +1,5 @@
 import type { Options } from '../../core/terminal/cli.ts'
-import type { PlaybookInput } from '../runner.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
 import { common } from './program.ts'
 
 export const usage = {

@@ -1,5 +1,5 @@
 import { UsageError } from '../../core/errors.ts'
-import { runCommand } from '../runner.ts'
+import { runCommand } from '../shared/runner.ts'
 
 // Each script calls the program to complete flags, hosts, roles and secrets.
 // Source: bash(1) "Programmable Completion", zshcompsys(1), fish's complete(1)

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { UsageError } from '../../core/errors.ts'
 import { caravanRoot } from '../../core/local/project.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
-import { runCommand } from '../runner.ts'
+import { runCommand } from '../shared/runner.ts'
 
 const CHANGELOG = 'changelog'
 

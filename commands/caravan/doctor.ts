@@ -7,8 +7,8 @@ import { sshVersion } from '../../core/remote/ssh-settings.ts'
 import { identityPath, readIdentities } from '../../core/secrets/identity.ts'
 import { secretsPath } from '../../core/secrets/path.ts'
 import { keyKindOf, readEncrypted, unlock } from '../../core/secrets/store.ts'
-import { ownTemplates } from '../../core/secrets/template-path.ts'
-import { inventoryPaths, runCommand, version } from '../runner.ts'
+import { ownTemplates } from '../../core/templates/template-path.ts'
+import { inventoryPaths, runCommand, version } from '../shared/runner.ts'
 import { nodePackages } from './init.ts'
 
 const usage = {

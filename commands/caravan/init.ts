@@ -4,7 +4,7 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { CaravanError, UsageError } from '../../core/errors.ts'
 import { caravanRoot } from '../../core/local/project.ts'
 import { quote } from '../../core/local/quote.ts'
-import { runCommand, version } from '../runner.ts'
+import { runCommand, version } from '../shared/runner.ts'
 
 const usage = {
   playbook: 'init',

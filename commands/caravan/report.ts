@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { CaravanError } from '../../core/errors.ts'
 import { writeWhole } from '../../core/local/write-whole.ts'
-import { inventoryPaths, runCommand } from '../runner.ts'
+import { inventoryPaths, runCommand } from '../shared/runner.ts'
 
 const usage = {
   playbook: 'report',
@@ -22,8 +22,8 @@ export const report = {
       // imported lazily, because every `caravan` command loads this file
       const [{ readEvents, readRuns }, { pageOfRun }, { timed }] = await Promise.all([
         import('../../core/events/history.ts'),
-        import('../page/page.ts'),
-        import('../page/run-model.ts'),
+        import('../shared/page/page.ts'),
+        import('../shared/page/run-model.ts'),
       ])
       const dir = lab ? (await usage.lab()).labDir() : inventoryPaths(inventory).dir
       const runs = join(dir, 'runs')

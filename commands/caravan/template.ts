@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path'
 import { createTwoFilesPatch } from 'diff'
 import { UsageError } from '../../core/errors.ts'
 import { caravanRoot, projectRoot } from '../../core/local/project.ts'
-import { madeFrom } from '../../core/secrets/template-path.ts'
+import { madeFrom } from '../../core/templates/template-path.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
-import { runCommand } from '../runner.ts'
+import { runCommand } from '../shared/runner.ts'
 
 const names = (): readonly string[] => globSync('**/*.ejs', { cwd: join(caravanRoot, 'templates') }).sort()
 

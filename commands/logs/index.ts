@@ -6,7 +6,7 @@ import { commandOf, type Options } from '../../core/terminal/cli.ts'
 import { printError } from '../../core/terminal/errors.ts'
 import { parseNumber } from '../../core/terminal/flags.ts'
 import { safeJson, safeLine, safeText } from '../../core/text/safe.ts'
-import { type BootLab, type PlaybookInput, runPlaybook } from '../runner.ts'
+import { type BootLab, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
 import { type LogLine, logScript, parseLog } from './read.ts'
 
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, min: 60, h: 3600, d: 86_400 }

@@ -3,7 +3,7 @@ import { editHosts } from '../../core/inventory/edit.ts'
 import { readMachines } from '../../core/inventory/machines.ts'
 import { pathIn } from '../../core/inventory/read.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
-import { inventoryPaths, runCommand } from '../runner.ts'
+import { inventoryPaths, runCommand } from '../shared/runner.ts'
 import { adminKeys, makeHostKey } from './keys.ts'
 import { userData } from './user-data.ts'
 

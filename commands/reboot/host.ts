@@ -10,7 +10,7 @@ import { BOOT } from '../../core/remote/lease.ts'
 import { unseenShell } from '../../core/remote/shell.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 import { revealed, type Secret } from '../../core/secrets/secret.ts'
-import { questionsFor } from '../status-look.ts'
+import { questionsFor } from '../status/look.ts'
 
 /** Seconds to wait until the cluster can lose the host, until the host is back, and until it is healthy again. */
 export type Timeouts = Readonly<{ spared: number; back: number; whole: number }>

@@ -15,8 +15,9 @@ import { EVENTS_VERSION } from '../../core/events/version.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
-import { type Playbook, type PlaybookInput, runPlaybook, selectHosts } from '../runner.ts'
-import { approval, runId, secretsInputOf, stopOnInterrupt } from '../site.ts'
+import { secretsInputOf } from '../shared/opening-secrets.ts'
+import { type Playbook, type PlaybookInput, runPlaybook, selectHosts } from '../shared/runner.ts'
+import { approval, runId, stopOnInterrupt } from '../site/index.ts'
 import { type How, prepareReboot, type Timeouts } from './host.ts'
 
 const usage = {

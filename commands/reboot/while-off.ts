@@ -4,7 +4,7 @@ import { takeLeases } from '../../core/converge/leases.ts'
 import type { Host } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
-import type { PlaybookInput } from '../runner.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
 import { prepareReboot } from './host.ts'
 import { runInput, TIMEOUTS } from './index.ts'
 

@@ -6,7 +6,7 @@ import { type Inventory, parseInventory, readInventory } from '../../core/invent
 import type { RoleVars } from '../../core/inventory/vars.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
 import { parseYaml } from '../../core/text/yaml.ts'
-import { type BootLab, findInventory, type InventoryPaths, roleNames } from '../runner.ts'
+import { type BootLab, findInventory, type InventoryPaths, roleNames } from '../shared/runner.ts'
 import type { Texts } from './given-answers.ts'
 import { standingWork } from './inventory-file.ts'
 import type { KnownMachine } from './known-machine.ts'

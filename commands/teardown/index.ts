@@ -3,11 +3,11 @@ import { CONTROLLER } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import { UsageError } from '../../core/errors.ts'
-import { lockFile } from '../releases.ts'
-import { type BootLab, runPlaybook } from '../runner.ts'
-import { runSite } from '../site.ts'
-import { endedServices, oppositesOf, withoutData, withoutDirectories } from './opposite.ts'
-import { withoutIt } from './without.ts'
+import { endedServices, oppositesOf, withoutData, withoutDirectories } from '../shared/opposite.ts'
+import { lockFile } from '../shared/releases.ts'
+import { type BootLab, runPlaybook } from '../shared/runner.ts'
+import { withoutIt } from '../shared/without.ts'
+import { runSite } from '../site/index.ts'
 
 const usage = {
   playbook: 'teardown',

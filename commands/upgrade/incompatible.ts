@@ -1,8 +1,8 @@
 import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
 import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
-import type { PlaybookInput } from '../runner.ts'
-import { secretsInputOf } from '../site.ts'
+import { secretsInputOf } from '../shared/opening-secrets.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
 import type { Stage } from './stages.ts'
 
 /** Warns before the upgrade about workloads that one of these stages would break. */

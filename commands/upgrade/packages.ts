@@ -7,8 +7,8 @@ import { REFRESH } from '../../core/resources/apt/apt.ts'
 import { asNewest } from '../../core/resources/apt/packages.ts'
 import { securityUpdates } from '../../core/resources/apt/security-updates.ts'
 import { rebootHosts } from '../reboot/index.ts'
-import type { PlaybookInput } from '../runner.ts'
-import { runSite } from '../site.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
+import { runSite } from '../site/index.ts'
 
 /** Roles upgrade their held packages themselves and handle the restarts. This play upgrades the rest afterwards. */
 const others = play(defineRole('updates', z.strictObject({}), () => [securityUpdates()]))

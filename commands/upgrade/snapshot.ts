@@ -7,7 +7,7 @@ import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { writeWhole } from '../../core/local/write-whole.ts'
 import type { SecretsFile } from '../../core/secrets/file.ts'
 import type { SecretsOf } from '../../core/secrets/handles.ts'
-import type { PlaybookInput } from '../runner.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
 
 /** Retention per cluster: this many newest snapshots, plus the first snapshot of this many days. */
 const KEPT = 10

@@ -5,11 +5,11 @@ import type { Play } from '../../core/declare/play.ts'
 import { KEPT, type Program } from '../../core/declare/products.ts'
 import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
-import { withKept } from '../kept-releases.ts'
-import { releasesInput } from '../releases.ts'
-import type { PlaybookInput } from '../runner.ts'
+import { withKept } from '../shared/kept-releases.ts'
+import { releasesInput } from '../shared/releases.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
+import { type Installed, type Step, stepsTo } from '../shared/steps.ts'
 import type { Goal } from './goal.ts'
-import { type Installed, type Step, stepsTo } from './steps.ts'
 
 export type Stage = Readonly<{
   /** Undefined if every host is already upgraded. */

@@ -50,9 +50,9 @@ export const UNCHANGED = 214
 
 /** Before the first change, checks that a resource is still in the state that the user approved. */
 const approvedCheck = (index: number, { resource: { type, id }, kind, have }: Planned): string =>
-  kind !== 'firm' || type.stillIs === undefined || Unknown.is(have)
+  kind !== 'firm' || type.guards?.stillIs === undefined || Unknown.is(have)
     ? ''
-    : `( ${type.stillIs(id, have)} ) </dev/null >/dev/null 2>&1 9>&- || { frame ${index} begin; frame ${index} end ${CHANGED_SINCE}; finish; }\n`
+    : `( ${type.guards?.stillIs(id, have)} ) </dev/null >/dev/null 2>&1 9>&- || { frame ${index} begin; frame ${index} end ${CHANGED_SINCE}; finish; }\n`
 
 const hasChange = ({ works }: Fragment): boolean => works.some(isChange)
 

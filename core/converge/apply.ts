@@ -106,13 +106,13 @@ const applySegment = async (
 /** Probes a failed wait again, so that its type can explain the failure. */
 const explain = async ({ works }: Fragment, transport: Transport): Promise<string | undefined> => {
   const resource = works[0]?.resource
-  if (resource?.type.explain === undefined) return undefined
+  if (resource?.type.waits?.explain === undefined) return undefined
   const nonce = newNonce()
   const reader = frameReader(nonce, 1)
   const script = [prelude(nonce), 'frame 0 begin', `(\n${resource.type.probe([resource])}\n) </dev/null`]
   await transport.run(script.join('\n'), { onOutput: reader.push })
   const [have] = resource.type.parse(reader.frames().get(0)?.output ?? '', [resource])
-  return Unknown.is(have) ? undefined : resource.type.explain(resource.want, have)
+  return Unknown.is(have) ? undefined : resource.type.waits.explain(resource.want, have)
 }
 
 const armedFirst = ({ text, works }: Fragment, armed: string): Fragment => ({ works, text: `(\n${armed}\n)\n${text}` })
@@ -139,9 +139,9 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
     const inputs = group.map(({ resource: { id, want }, have, changes }) => ({ id, want, have, changes, upload }))
     try {
       const [first] = inputs
-      const many = type.applyAll !== undefined && inputs.length > 1
+      const many = type.batches?.applyAll !== undefined && inputs.length > 1
       if (first === undefined) continue
-      const text = (await (many ? type.applyAll?.(inputs) : type.apply(first))) ?? ''
+      const text = (await (many ? type.batches?.applyAll?.(inputs) : type.apply(first))) ?? ''
       fragments.push({ works: group, text: `${group.map(({ resource }) => onlyRoot(resource)).join('')}${text}` })
     } catch (error) {
       throw asCaravanError(error).with(detailsOf({ works: group, text: '' }))
@@ -155,7 +155,7 @@ const groupsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
   for (const work of works) {
     const last = groups.at(-1)
     const type = work.resource.type
-    if (last !== undefined && type.applyAll !== undefined && last[0]?.resource.type === type) last.push(work)
+    if (last !== undefined && type.batches?.applyAll !== undefined && last[0]?.resource.type === type) last.push(work)
     else groups.push([work])
   }
   return groups

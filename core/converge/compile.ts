@@ -64,7 +64,7 @@ export const compile = (
       if (!isOffHere || (resource.one && !isOff(play, inventory.hosts, inventory))) wanted.add(entry.identity)
       const known = merged.get(entry.identity)
       const union = known === undefined ? resource : mergeResources(known.resource, resource)
-      const whole = resource.type.partOf?.(resource.id)
+      const whole = resource.type.owners?.partOf?.(resource.id)
       const rival = union === undefined ? known : (parts.get(entry.identity) ?? (whole && merged.get(whole)))
       if (rival) conflicts.push(conflict(host.name, rival, entry))
       else merged.set(entry.identity, { ...(known ?? entry), resource: union as Resource })
@@ -92,7 +92,7 @@ const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readon
 const mergeResources = (one: Resource, other: Resource): Resource | undefined => {
   if (one.type !== other.type || one.id !== other.id) return undefined
   if (sameWant(one.want, other.want)) return one
-  const want = one.type.merge?.(one.want, other.want)
+  const want = one.type.owners?.merge?.(one.want, other.want)
   return want === undefined ? undefined : amended(one, { want })
 }
 

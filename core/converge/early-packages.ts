@@ -4,7 +4,7 @@ import type { HostRun, RunInput } from './host-run.ts'
 import type { Planned } from './plan.ts'
 
 const keyOf = ({ kind, resource: { type, want }, changes }: Planned): string | undefined => {
-  const key = kind === 'firm' ? type.transaction?.(want, changes) : undefined
+  const key = kind === 'firm' ? type.batches?.transaction?.(want, changes) : undefined
   return key && `${type.name} ${key}`
 }
 
@@ -15,7 +15,7 @@ export const withEarlyPackages = (
   hostRun: HostRun,
   { plays }: RunInput,
 ): readonly Planned[] => {
-  const own = works.filter(({ resource }) => resource.type.transaction !== undefined)
+  const own = works.filter(({ resource }) => resource.type.batches?.transaction !== undefined)
   const [key, ...otherKeys] = new Set(own.map(keyOf))
   // Later plays were observed only for the plan, and any change outdates that.
   if (key === undefined || otherKeys.length > 0 || hostRun.touched || hostRun.stale) return works
@@ -38,6 +38,6 @@ export const withEarlyPackages = (
  */
 export const asApproved = (planned: Planned, { early, approved }: HostRun): Planned => {
   const { changes, kind } = approved.get(planned.identity) ?? {}
-  const isService = planned.resource.type.reasons !== undefined
+  const isService = planned.resource.type.restarts?.reasons !== undefined
   return early.has(planned.play) && isService && kind === 'firm' && changes ? { ...planned, changes } : planned
 }

@@ -48,14 +48,9 @@ const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
       ? dirname(identity.slice(pathIdentity('').length))
       : identity
     const script =
-      kind === 'firm' && !directories.has(directory) ? type.judge?.({ id, want, have, changes }) : undefined
+      kind === 'firm' && !directories.has(directory) ? type.guards?.judge?.({ id, want, have, changes }) : undefined
     if (script !== undefined) questions.push({ planned, script })
-    if (
-      type.replacesProgram?.(changes) ||
-      type.installsFiles?.(changes) ||
-      changes.some(({ from }) => from === 'absent')
-    )
-      break
+    if (type.order?.installs?.(changes) || changes.some(({ from }) => from === 'absent')) break
     directories.add(directory)
   }
   return questions

@@ -52,7 +52,9 @@ export const beforeLoss = async ({ losses, agree, safety = [] }: Precautions, em
 export const reportPlannedLosses = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<void> => {
   const pathsOf = ({ host }: HostRun): readonly string[] => [
     ...new Set(
-      (plan.get(host.name)?.planned ?? []).flatMap(({ resource: { type, id, want } }) => type.loses?.(id, want) ?? []),
+      (plan.get(host.name)?.planned ?? []).flatMap(
+        ({ resource: { type, id, want } }) => type.paths?.loses?.(id, want) ?? [],
+      ),
     ),
   ]
   const losses: Loss[] = []

@@ -93,7 +93,7 @@ const runPlay = async (play: number, hostRuns: readonly HostRun[], approved: Pla
 
 // A provisional change may turn out to be disruptive.
 const isDisruptive = ({ kind, resource, changes }: Planned): boolean =>
-  kind !== 'wait' && (kind === 'provisional' || !resource.type.nonDisruptive?.(changes))
+  kind !== 'wait' && (kind === 'provisional' || !resource.type.restarts?.nonDisruptive?.(changes))
 
 const ofPlay = (entries: readonly Entry[], play: number): readonly Entry[] =>
   entries.filter((entry) => entry.play === play)
@@ -142,7 +142,7 @@ const covers = (approved: Planned | undefined, { kind, changes, resource }: Plan
         ({ property, from, to }) =>
           property === change.property &&
           to === change.to &&
-          (from === change.from || resource.type.reasons?.includes(property)),
+          (from === change.from || resource.type.restarts?.reasons?.includes(property)),
       ),
     ))
 

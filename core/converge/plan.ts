@@ -78,7 +78,7 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
   const atStart = progress.changed.size
   for (const entry of state.entries.filter((candidate) => candidate.play === play)) {
     const earlier = before.changes || progress.changed.size > 0
-    const replaced = entry.resource.type.asksProgram === true && (before.replaces || progress.replaces)
+    const replaced = entry.resource.type.order?.asksProgram === true && (before.replaces || progress.replaces)
     const have = state.haves.get(entry.identity)
     try {
       const planned =
@@ -103,14 +103,15 @@ const takePlanned = (planned: Planned, progress: Progress): void => {
   if (planned.kind === 'wait') return
   const { identity, changes, resource } = planned
   progress.changed.set(identity, changes)
-  progress.replaces ||= resource.type.replacesProgram?.(changes) === true
-  progress.installs ||= resource.type.installsFiles?.(changes) === true
+  const installs = resource.type.order?.installs?.(changes)
+  progress.replaces ||= installs !== undefined
+  progress.installs ||= installs === 'package'
 }
 
 /** An up-to-date resource may need changes after an earlier install. This alone restarts no service. */
 const takeRight = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
   const { type, want } = entry.resource
-  const changes = progress.installs && !entry.off ? (type.ifInstalled?.(want) ?? []) : []
+  const changes = progress.installs && !entry.off ? (type.order?.ifInstalled?.(want) ?? []) : []
   if (changes.length > 0) progress.planned.push({ ...entry, kind: 'provisional', changes, have })
   else progress.unchanged++
   if (replaced) progress.unconfirmed.push(entry)
@@ -133,7 +134,9 @@ const planEntry = (
     return notYet(entry, `cannot be observed yet: ${have.why}`, have)
   }
   const triggersRestart = (resource: Resource): boolean =>
-    (changed.get(identityOf(resource)) ?? []).some(({ property }) => !resource.type.restartIgnores?.includes(property))
+    (changed.get(identityOf(resource)) ?? []).some(
+      ({ property }) => !resource.type.restarts?.ignores?.includes(property),
+    )
   try {
     const changes = type.diff(want, have, { triggersRestart, nothingBefore: !earlier })
     if (changes.length === 0) return undefined
@@ -154,7 +157,7 @@ const planEntry = (
 const RECHECK: Change = { property: 'state', from: '(as declared, before the changes above)', to: 'checked again' }
 
 const recheck = (entry: Entry, have: unknown, followsChange: boolean): Planned | undefined =>
-  followsChange && entry.resource.type.rechecks?.(entry.resource.want)
+  followsChange && entry.resource.type.order?.rechecks?.(entry.resource.want)
     ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true }
     : undefined
 
@@ -164,7 +167,7 @@ const notYet = (entry: Entry, why: string, have: Unknown): Planned => {
 }
 
 const foreignTo = ({ resource: { type, want } }: Entry, have: unknown): readonly Change[] =>
-  Unknown.is(have) ? [] : (type.foreign?.(want, have) ?? [])
+  Unknown.is(have) ? [] : (type.owners?.foreign?.(want, have) ?? [])
 
 const cannotObserve = ({ resource }: Entry, { why, directory }: Unknown): ProbeError =>
   directory === undefined

@@ -22,7 +22,7 @@ export const startPrefetch = (
   const fetchAll = async (hostRun: HostRun): Promise<void> => {
     const byPlay = Map.groupBy(plan.get(hostRun.host.name)?.planned ?? [], ({ play }) => play)
     for (const { kind, play, resource, changes } of order.flatMap((index) => byPlay.get(index) ?? [])) {
-      const script = kind === 'firm' ? resource.type.prefetch?.({ ...resource, changes }) : undefined
+      const script = kind === 'firm' ? resource.type.batches?.prefetch?.({ ...resource, changes }) : undefined
       if (script === undefined) continue
       await limit(async () => {
         if (hostRun.failures.length > 0 || hostRun.begun.has(play) || stop.aborted) return

@@ -29,7 +29,7 @@ export const frameNames = (batches: readonly Batch[]): readonly string[] => [
 ]
 
 const laneOf = (type: Batch['type'] | undefined): number =>
-  type?.asksProgram ? 2 : type?.waits || type?.requests ? 1 : 0
+  type?.order?.asksProgram ? 2 : type?.waits || type?.batches?.requests ? 1 : 0
 
 /** Runs both in parallel, and prints the output of `earlier` first. */
 const beside = (earlier: string, later: string): string =>
@@ -52,7 +52,7 @@ caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} o
     timed(index, `frame ${index} begin\n(\n${fragment}\n) </dev/null\nframe ${index} end $?`),
   )
   const lane = (number: number) => framed.filter((_, index) => laneOf(batches[index - 1]?.type) === number).join('')
-  const fetching = fetchAll(all.flatMap(({ type, id, want }) => type.requests?.(id, want) ?? []))
+  const fetching = fetchAll(all.flatMap(({ type, id, want }) => type.batches?.requests?.(id, want) ?? []))
   const asking = `${fetching && timed(fragments.length, fetching)}${beside(lane(1), lane(2))}`
   return [prelude(nonce), waitForApply, waitForDeadMen, timers, beside(lane(0), asking)].join('\n')
 }

@@ -69,7 +69,9 @@ export const misplaced = (
   host: string,
   entries: readonly Readonly<{ resource: Resource }>[],
 ): readonly ConflictError[] => {
-  const opened = new Map(entries.map(({ resource }) => [resource.type.opens?.(resource.id, resource.want), resource]))
+  const opened = new Map(
+    entries.map(({ resource }) => [resource.type.paths?.opens?.(resource.id, resource.want), resource]),
+  )
   return entries.flatMap(({ resource }) => {
     const above = directoriesOf(resource).flatMap(upwards)
     const opener = above.map((directory) => opened.get(directory)).find((found) => found !== undefined)

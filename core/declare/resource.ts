@@ -26,7 +26,7 @@ export type Resource<Want = any> = Readonly<{
   deadMan?: DeadMan
 }>
 
-/** A state that cannot be observed, for example without `docker` or with an API down. Absence is *not* unknown. */
+/** A state that cannot be observed, for example without its program or with an API down. Absence is *not* unknown. */
 export class Unknown {
   /** The reason, printed after `cannot be observed: `. It may contain host output. */
   readonly why: string
@@ -53,7 +53,7 @@ export type Observed<Have> = readonly (Have | Unknown)[]
 
 /** The host's plan up to the resource that is being compared. */
 export type PlanSoFar = Readonly<{
-  /** Whether the resource changes in this or an earlier play, ignoring its type's `restartIgnores`. */
+  /** Whether the resource changes in this or an earlier play, ignoring its type's `restarts.ignores`. */
   triggersRestart: (resource: Resource) => boolean
   /** True if the run has no earlier change, so anything missing now will still be missing at apply. */
   nothingBefore?: boolean
@@ -100,7 +100,7 @@ export type ApiAccess<Want, Have> = Readonly<{
 }>
 
 /**
- * How things of one kind are observed, compared and changed.
+ * How things of one kind are observed, compared and changed. Every type has a name and four functions.
  *
  * A fragment is text for POSIX `sh` (dash): it runs in a subshell of its own with stdin from /dev/null. Every value in
  * it is quoted by `quote` of core/remote/shell.ts. Ids may hold spaces, quotes, newlines and `$()`.
@@ -108,41 +108,41 @@ export type ApiAccess<Want, Have> = Readonly<{
 export type ResourceType<Want, Have> = Readonly<{
   /** The name shown to users, such as `file`. */
   name: string
-  /** A key that is unique per host. Default: `name:id`. Resources at a path use `path:<path>`. */
-  identity?: (id: string) => string
-  /** The identity of the whole that contains this part. Parts may share it, but conflict with an owner of the whole. */
-  partOf?: (id: string) => string
   /** One read-only fragment for all these resources. It must not hang: run slow programs under `timeout`. */
   probe: (all: readonly Resource<Want>[]) => string
-  /** The requests that the fragment always sends. A probe sends those of all types at once, each only once. */
-  requests?: (id: string, want: Want) => readonly ApiRequest[]
   /** Parses the fragment's stdout. @throws ProbeError for unexpected output */
   parse: (output: string, all: readonly Resource<Want>[]) => Observed<Have>
   /** The differences, in the order in which they are changed. Empty: nothing to do. */
   diff: (want: Want, have: Have, plan: PlanSoFar) => readonly Change[]
-  /**
-   * A fragment that validates the planned content with the program that reads it. It runs after planning, before any
-   * change. It may write only below `$CARAVAN_RUN_DIRECTORY`. On failure, its last line is the reason. Undefined: no
-   * validation.
-   */
-  judge?: (input: Omit<ApplyInput<Want, Have>, 'upload'>) => string | undefined
-  /**
-   * A fragment that fills a cache for `apply`, such as a download. After approval it runs in parallel with earlier
-   * plays, so it must change nothing else. `apply` must work without it. Undefined: nothing to fetch.
-   */
-  prefetch?: (input: Pick<ApplyInput<Want, Have>, 'id' | 'want' | 'changes'>) => string | undefined
-  /** Foreign changes that are kept: `from` is declared, `to` is actual. They are shown but do not count as changes. */
-  foreign?: (want: Want, have: Have) => readonly Change[]
   /** A convergent fragment under `set -e`, safe to run if nothing differs. Its output is shown on failure. */
   apply: (input: ApplyInput<Want, Have>) => string | Promise<string>
-  /** A read-only fragment that fails if the resource changed after the probe. Default: `apply` may overwrite it. */
-  stillIs?: (id: string, have: Have) => string
-  /** One fragment for several consecutive resources, if that is faster. Default: `apply` for each. */
-  applyAll?: (inputs: readonly ApplyInput<Want, Have>[]) => string | Promise<string>
-  /** For `packagesWith`: changes with the same key can share one `applyAll`. Undefined: they wait for their play. */
-  transaction?: (want: Want, changes: readonly Change[]) => string | undefined
+  /** True if `want` holds a secret. Contents and values are then never shown. */
+  sensitive?: (want: Want) => boolean
+  /** For resources behind a vendor's API. They are declared in a play on `controller` and have no fragments. */
+  api?: ApiAccess<Want, Have>
+  owners?: Owners<Want, Have>
+  paths?: Paths<Want>
+  guards?: Guards<Want, Have>
+  restarts?: Restarts<Want>
+  order?: Order<Want>
+  batches?: Batches<Want, Have>
+  waits?: Waits<Want, Have>
+}>
+
+/** Who owns a thing when several roles declare it, or when others change it too. */
+type Owners<Want, Have> = Readonly<{
+  /** A key that is unique per host. Default: `name:id`. Resources at a path use `path:<path>`. */
+  identity?: (id: string) => string
+  /** The identity of the whole that contains this part. Parts may share it, but conflict with an owner of the whole. */
+  partOf?: (id: string) => string
   /** Merges two wants, or returns undefined if they conflict. Default: only equal wants merge. */
   merge?: (one: Want, other: Want) => Want | undefined
+  /** Foreign changes that are kept: `from` is declared, `to` is actual. They are shown but do not count as changes. */
+  foreign?: (want: Want, have: Have) => readonly Change[]
+}>
+
+/** What `apply` does to the host's paths. */
+type Paths<Want> = Readonly<{
   /**
    * The paths that `apply` writes as root. Other users must not control them. Default: a file at the identity's path.
    */
@@ -151,44 +151,81 @@ export type ResourceType<Want, Have> = Readonly<{
   opens?: (id: string, want: Want) => string | undefined
   /** The paths that are deleted recursively. A run reports their size and age before it asks for approval. */
   loses?: (id: string, want: Want) => readonly string[]
+}>
+
+/** Checks that stop a change before it is made. */
+type Guards<Want, Have> = Readonly<{
+  /**
+   * A fragment that validates the planned content with the program that reads it. It runs after planning, before any
+   * change. It may write only below `$CARAVAN_RUN_DIRECTORY`. On failure, its last line is the reason. Undefined: no
+   * validation.
+   */
+  judge?: (input: Omit<ApplyInput<Want, Have>, 'upload'>) => string | undefined
+  /** A read-only fragment that fails if the resource changed after the probe. Default: `apply` may overwrite it. */
+  stillIs?: (id: string, have: Have) => string
+}>
+
+/** What a change means for running programs. */
+type Restarts<Want> = Readonly<{
   /** The host paths whose content triggers a service's restart or reload. Default: not usable in `restartOn`. */
   inputs?: (id: string, want: Want) => readonly string[]
   /** Properties whose changes never trigger a restart, even through `restartOn`. Default: none. */
-  restartIgnores?: readonly string[]
+  ignores?: readonly string[]
   /** Properties whose `from` is a reason rather than a state. The text may differ after earlier changes. */
   reasons?: readonly string[]
   /** Whether these changes stop no program, so that the server stays in its cluster. Default: false. */
   nonDisruptive?: (changes: readonly Change[]) => boolean
-  /** Whether these changes replace a program that probes query, as a Nomad upgrade does. Default: false. */
-  replacesProgram?: (changes: readonly Change[]) => boolean
-  /** True: the probe queries a program such as Nomad. If a change replaces that program, the result is provisional. */
+}>
+
+/** How earlier changes of a run outdate what was observed. */
+type Order<Want> = Readonly<{
+  /** A `program` that probes query, or a `package`, which also brings files and units that no role declares. */
+  installs?: (changes: readonly Change[]) => 'program' | 'package' | undefined
+  /** True: the probe queries a program. If an earlier change installs one, the result is provisional. */
   asksProgram?: true
-  /** Whether these changes install files and units that no role declares, as a package does. Default: false. */
-  installsFiles?: (changes: readonly Change[]) => boolean
   /** The changes to make if an earlier package installs something that must be absent or off. Default: none. */
   ifInstalled?: (want: Want) => readonly Change[]
   /** True if any earlier change of its role may outdate it. `apply` then runs, and may print `NOT_NEEDED` alone. */
   rechecks?: (want: Want) => boolean
-  /** True: apply only waits for the resource. It is listed as "waits for" and never counts as a change. */
-  waits?: true
-  /** Explains a failed wait from the current state. The last line is the reason. Undefined: use the wait's output. */
-  explain?: (want: Want, have: Have) => string | undefined
-  /** For resources behind a vendor's API. They are declared in a play on `controller` and have no fragments. */
-  api?: ApiAccess<Want, Have>
-  /** True if `want` holds a secret. Contents and values are then never shown. */
-  sensitive?: (want: Want) => boolean
 }>
 
+/** Work that is faster when it is done together or early. */
+type Batches<Want, Have> = Readonly<{
+  /** The requests that the fragment always sends. A probe sends those of all types at once, each only once. */
+  requests?: (id: string, want: Want) => readonly ApiRequest[]
+  /**
+   * A fragment that fills a cache for `apply`, such as a download. After approval it runs in parallel with earlier
+   * plays, so it must change nothing else. `apply` must work without it. Undefined: nothing to fetch.
+   */
+  prefetch?: (input: Pick<ApplyInput<Want, Have>, 'id' | 'want' | 'changes'>) => string | undefined
+  /** One fragment for several consecutive resources, if that is faster. Default: `apply` for each. */
+  applyAll?: (inputs: readonly ApplyInput<Want, Have>[]) => string | Promise<string>
+  /** For `packagesWith`: changes with the same key can share one `applyAll`. Undefined: they wait for their play. */
+  transaction?: (want: Want, changes: readonly Change[]) => string | undefined
+}>
+
+/**
+ * Marks a type whose `apply` only waits. It is listed as "waits for" and never counts as a change. `explain` gives the
+ * reason of a failed wait from the current state, in its last line. Undefined: use the wait's output.
+ */
+type Waits<Want, Have> = Readonly<{ explain?: (want: Want, have: Have) => string | undefined }>
+
 /** Defines a resource type behind a vendor's API. @throws DeclarationError if such a resource is declared for a host */
-export const apiType = <Want, Have>(
-  type: Pick<ResourceType<Want, Have>, 'name' | 'diff' | 'foreign' | 'merge' | 'sensitive' | 'waits'> & {
-    api: ApiAccess<Want, Have>
-  },
-): ResourceType<Want, Have> => {
+export const apiType = <Want, Have>({
+  foreign,
+  merge,
+  waits,
+  ...type
+}: Pick<ResourceType<Want, Have>, 'name' | 'diff' | 'sensitive'> &
+  Pick<Owners<Want, Have>, 'foreign' | 'merge'> & { api: ApiAccess<Want, Have>; waits?: true }): ResourceType<
+  Want,
+  Have
+> => {
   const misplaced = (): never => {
     throw new DeclarationError(`${type.name} is behind an API: declare it in a play on controller`)
   }
-  return { ...type, probe: misplaced, parse: misplaced, apply: misplaced }
+  const owners = { ...(foreign && { foreign }), ...(merge && { merge }) }
+  return { ...type, owners, ...(waits && { waits: {} }), probe: misplaced, parse: misplaced, apply: misplaced }
 }
 
 /** Declares one resource of a type. Use it in the factory function that a resource file exports. */
@@ -204,12 +241,12 @@ export const declare = <Want, Have>(type: ResourceType<Want, Have>, id: string, 
   })
 }
 
-/** Marks resources as cluster-wide, such as a Nomad job. The first host that can observe them owns them. */
+/** Marks resources as cluster-wide, such as a job of a scheduler. The first host that can observe them owns them. */
 export const onOne = (...resources: readonly Resource[]): readonly Resource[] =>
   resources.map((resource) => amended(resource, { one: true }))
 
 /** A resource's unique key on its host. */
-export const identityOf = ({ type, id }: Resource): string => type.identity?.(id) ?? `${type.name}:${id}`
+export const identityOf = ({ type, id }: Resource): string => type.owners?.identity?.(id) ?? `${type.name}:${id}`
 
 /** `type id`, for display. Escape it before printing it to a terminal. */
 export const describe = ({ type, id }: Resource): string => `${type.name} ${id}`
@@ -219,8 +256,8 @@ export const pathIdentity = (path: string): string => `path:${path}`
 
 export const writtenBy = (resource: Resource): readonly Written[] => {
   const { type, id, want } = resource
-  if (type.writes !== undefined) return type.writes(id, want)
-  const identities = [identityOf(resource), type.partOf?.(id) ?? '']
+  if (type.paths?.writes !== undefined) return type.paths.writes(id, want)
+  const identities = [identityOf(resource), type.owners?.partOf?.(id) ?? '']
   const own = identities.find((identity) => identity.startsWith(pathIdentity('')))
   return own === undefined ? [] : [{ path: own.slice(pathIdentity('').length), becomes: 'a file' }]
 }

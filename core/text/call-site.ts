@@ -40,7 +40,8 @@ const readMap = (path: string): SourceMap | undefined =>
 
 /** A resource type that only one role uses lives in that role's directory. */
 const isOwn = (path: string): boolean =>
-  path.startsWith(caravanRoot) && /^(core|hetzner|roles\/[^/]+\/resource)\//.test(path.slice(caravanRoot.length))
+  path.startsWith(caravanRoot) &&
+  /^(core|hashicorp|hetzner|roles\/[^/]+\/resource)\//.test(path.slice(caravanRoot.length))
 
 /** `roles/web/index.ts` in the project, or `caravan/roles/consul/index.ts` in the package. */
 const shortPath = (path: string): string => {

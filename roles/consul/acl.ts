@@ -1,4 +1,5 @@
-import { consulPolicy, consulTokens, defineRole, onOne } from '../../core/index.ts'
+import { defineRole, onOne } from '../../core/index.ts'
+import { consulPolicy, consulTokens } from '../../hashicorp/index.ts'
 import { isMonitored, METRICS_SERVICE } from '../monitoring/vars.ts'
 import { managed } from './cluster.ts'
 import { gossipKeys, managementTokens } from './rotation.ts'

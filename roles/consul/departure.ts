@@ -6,11 +6,11 @@ import {
   type HttpHave,
   http,
   markPath,
-  noticedGone,
   onOne,
   type Role,
   service,
 } from '../../core/index.ts'
+import { noticedGone } from '../../hashicorp/index.ts'
 import { managed, PORT } from './cluster.ts'
 import { CONFIG, DATA } from './files.ts'
 import { ConsulVars, consulSecrets } from './vars.ts'

@@ -1,6 +1,5 @@
 import {
   certificateLasts,
-  consulApi,
   type HealthCheck,
   type HealthInput,
   type Host,
@@ -9,6 +8,7 @@ import {
   serversOf,
   withApi,
 } from '../../core/index.ts'
+import { consulApi } from '../../hashicorp/index.ts'
 import { managed } from './cluster.ts'
 import { CERTIFICATE } from './files.ts'
 import { type ConsulVars, httpsPort } from './vars.ts'

@@ -1,13 +1,5 @@
-import {
-  agent,
-  consulApi,
-  named,
-  nameOfMember,
-  type Resource,
-  type RoleInput,
-  serversOf,
-  withApi,
-} from '../../core/index.ts'
+import { type Resource, type RoleInput, serversOf, withApi } from '../../core/index.ts'
+import { agent, consulApi, named, nameOfMember } from '../../hashicorp/index.ts'
 import { PORT } from './cluster.ts'
 import { CONFIG, DATA, JOIN } from './files.ts'
 import type { ConsulVars } from './vars.ts'

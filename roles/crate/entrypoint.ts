@@ -1,4 +1,5 @@
-import { insideTask, template } from '../../core/index.ts'
+import { template } from '../../core/index.ts'
+import { insideTask } from '../../hashicorp/index.ts'
 import { ROLE } from './resource/statements.ts'
 
 /** The script that runs as the container's first process. */

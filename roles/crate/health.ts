@@ -1,4 +1,5 @@
-import { type HealthCheck, insideTask, type Secrets, withApi } from '../../core/index.ts'
+import { type HealthCheck, type Secrets, withApi } from '../../core/index.ts'
+import { insideTask } from '../../hashicorp/index.ts'
 import { apiOf } from './api.ts'
 import { ROLE } from './resource/statements.ts'
 

@@ -1,4 +1,5 @@
-import { CaravanError, defineRole, type Host, nomadJob, onOne } from '../../core/index.ts'
+import { CaravanError, defineRole, type Host, onOne } from '../../core/index.ts'
+import { nomadJob } from '../../hashicorp/index.ts'
 import { NomadVars } from '../nomad/vars.ts'
 import { apiOf } from './api.ts'
 import { mayLeave, mayReplace } from './copies.ts'

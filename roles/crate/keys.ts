@@ -9,11 +9,11 @@ import {
   file,
   type HealthCheck,
   type Host,
-  insideTask,
   quote,
   type Resource,
   varsOf,
 } from '../../core/index.ts'
+import { insideTask } from '../../hashicorp/index.ts'
 import { NomadVars } from '../nomad/vars.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
 import { CA, HTTPS, namesOf, POLL, STORE_PASSWORD, STORES, TLS_ARGUMENT, usesTls } from './tls.ts'

@@ -1,7 +1,6 @@
 import {
   directory,
   file,
-  insideTask,
   isServer,
   leftovers,
   type Resource,
@@ -10,6 +9,7 @@ import {
   service,
   template,
 } from '../../core/index.ts'
+import { insideTask } from '../../hashicorp/index.ts'
 import { OWN } from '../backup/access.ts'
 import { ROLE } from '../crate/resource/statements.ts'
 import { HTTPS_CERTIFICATE } from '../haproxy/https.ts'

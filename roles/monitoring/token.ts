@@ -1,12 +1,5 @@
-import {
-  consulPolicy,
-  consulTokens,
-  isServer,
-  noConsulToken,
-  onOne,
-  type Resource,
-  type RoleInput,
-} from '../../core/index.ts'
+import { isServer, onOne, type Resource, type RoleInput } from '../../core/index.ts'
+import { consulPolicy, consulTokens, noConsulToken } from '../../hashicorp/index.ts'
 import { managed } from '../consul/cluster.ts'
 import { isMonitored } from './vars.ts'
 

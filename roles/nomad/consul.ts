@@ -1,13 +1,5 @@
-import {
-  atLeast,
-  consulApi,
-  consulPolicy,
-  consulTokens,
-  defineRole,
-  onOne,
-  type Resource,
-  type Secrets,
-} from '../../core/index.ts'
+import { atLeast, defineRole, onOne, type Resource, type Secrets } from '../../core/index.ts'
+import { consulApi, consulPolicy, consulTokens } from '../../hashicorp/index.ts'
 import { nomadSecrets } from './secrets.ts'
 import { NomadVars } from './vars.ts'
 

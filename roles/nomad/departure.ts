@@ -6,13 +6,13 @@ import {
   type HttpHave,
   http,
   markPath,
-  noticedGone,
   onOne,
   type Role,
   ready,
   service,
   withApi,
 } from '../../core/index.ts'
+import { noticedGone } from '../../hashicorp/index.ts'
 import { asManager } from './api.ts'
 import { PORT } from './cluster.ts'
 import { CA_FILE, CONFIG, DATA } from './files.ts'

@@ -1,13 +1,5 @@
-import {
-  agent,
-  isServer,
-  named,
-  nameOfMember,
-  type Resource,
-  type RoleInput,
-  serversOf,
-  withApi,
-} from '../../core/index.ts'
+import { isServer, type Resource, type RoleInput, serversOf, withApi } from '../../core/index.ts'
+import { agent, named, nameOfMember } from '../../hashicorp/index.ts'
 import { ASK_NODE, asManager, asOwnNode } from './api.ts'
 import { PORT } from './cluster.ts'
 import { CONFIG, DATA, JOIN } from './files.ts'

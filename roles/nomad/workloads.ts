@@ -1,4 +1,5 @@
-import { consulApi, consulPolicy, consulPut, http, type Resource, type Secrets } from '../../core/index.ts'
+import { http, type Resource, type Secrets } from '../../core/index.ts'
+import { consulApi, consulPolicy, consulPut } from '../../hashicorp/index.ts'
 import { API, asManager } from './api.ts'
 import { keyRules } from './consul.ts'
 

@@ -1,4 +1,5 @@
-import { consulPolicy, defineRole, http, onOne, type Resource, type Secrets } from '../../core/index.ts'
+import { defineRole, http, onOne, type Resource, type Secrets } from '../../core/index.ts'
+import { consulPolicy } from '../../hashicorp/index.ts'
 import { managed } from '../consul/cluster.ts'
 import { asManager } from '../nomad/api.ts'
 import { optional, PeopleVars } from './index.ts'

@@ -15,18 +15,18 @@ const playsOf = async () => {
 
 // each loads what it needs alone, because loading takes most of the time
 const kinds = {
-  exec: async () => (await import('../../commands/exec.ts')).exec(lab),
+  exec: async () => (await import('../../commands/exec/index.ts')).exec(lab),
   history: async () => (await import('../../commands/history.ts')).history(lab),
   role: async () => (await import('../../commands/role.ts')).role({ plays: await playsOf(), lab }),
   setup: async () => (await import('../../commands/setup/index.ts')).setup({ plays: await playsOf(), lab }),
-  site: async () => (await import('../../commands/site.ts')).site({ ...asked, plays: await playsOf() }),
-  status: async () => (await import('../../commands/status.ts')).status({ ...asked, plays: await playsOf() }),
+  site: async () => (await import('../../commands/site/index.ts')).site({ ...asked, plays: await playsOf() }),
+  status: async () => (await import('../../commands/status/index.ts')).status({ ...asked, plays: await playsOf() }),
   tunnel: async () => {
     const { tunnel } = await import('../../commands/tunnel.ts')
     await tunnel(asked, [{ name: 'Page', port: Number(port), path: '/', token: 'key' }])
   },
   onHosts: async () => {
-    const { onHosts } = await import('../../commands/on-hosts.ts')
+    const { onHosts } = await import('../../commands/exec/on-hosts.ts')
     await onHosts(asked, async ({ hosts }) => {
       for (const { $ } of hosts) console.log((await $`echo it runs`).stdout)
     })

@@ -1,7 +1,7 @@
 // The law of commands that destroy: what would be lost is reported before anybody is asked. See core/converge/losses.ts.
 import test from 'ava'
-import { endedServices, oppositesOf, withoutData, withoutDirectories } from '../../commands/teardown/opposite.ts'
-import { withoutIt, withoutSecrets } from '../../commands/teardown/without.ts'
+import { endedServices, oppositesOf, withoutData, withoutDirectories } from '../../commands/shared/opposite.ts'
+import { withoutIt, withoutSecrets } from '../../commands/shared/without.ts'
 import { compile } from '../../core/converge/compile.ts'
 import { CONTROLLER, type Host } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
@@ -55,7 +55,7 @@ for (const [name, playsOf] of Object.entries(commands))
       const all = playsOf(host)
       const entries = compile(all, new Set(all.keys()), { ...host, facts: facts.debian12 }, inventory, providers)
       for (const { resource } of entries) {
-        const reported = resource.type.loses?.(resource.id, resource.want) ?? []
+        const reported = resource.type.paths?.loses?.(resource.id, resource.want) ?? []
         const lost =
           resource.type.name === 'absent' && resource.want.recursive
             ? [resource.id]

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { retireServers } from '../../commands/former-servers.ts'
+import { retireServers } from '../../commands/site/former-servers.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { defineRole, play, z } from '../../core/index.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { hostNamed } from '../../commands/members.ts'
-import { namesIn } from '../../commands/rename.ts'
+import { namesIn } from '../../commands/members/rename.ts'
+import { hostNamed } from '../../commands/shared/members.ts'
 import { UsageError } from '../../core/errors.ts'
 import { inventoryOf } from '../roles/fixtures.ts'
 

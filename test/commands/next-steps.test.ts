@@ -1,5 +1,5 @@
 import test from 'ava'
-import { nextLines, nextStepsOf } from '../../commands/next-steps.ts'
+import { nextLines, nextStepsOf } from '../../commands/site/next-steps.ts'
 import { play } from '../../core/declare/play.ts'
 import type { PlannedEvent } from '../../core/events/schema.ts'
 import type { Inventory } from '../../core/inventory/read.ts'

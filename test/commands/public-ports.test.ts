@@ -1,6 +1,6 @@
 import test from 'ava'
-import { withGuards } from '../../commands/public-ports.ts'
-import { selectPlays } from '../../commands/site.ts'
+import { selectPlays } from '../../commands/site/index.ts'
+import { withGuards } from '../../commands/site/public-ports.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { plays } from '../../playbooks/plays.mjs'
 import { HaproxyVars } from '../../roles/haproxy/vars.ts'

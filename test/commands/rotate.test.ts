@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { BACKUP_KEY, backupIdentities } from '../../commands/backup/key.ts'
+import { BACKUP_KEY, backupIdentities } from '../../commands/shared/backup-key.ts'
 import { UsageError } from '../../core/errors.ts'
 import { derivedRecipient } from '../../core/secrets/derived.ts'
 import { makeIdentity, readIdentities, recipientsOf } from '../../core/secrets/identity.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { watch } from '../../commands/status-watch.ts'
+import { watch } from '../../commands/status/watch.ts'
 import { createStyle } from '../../core/terminal/style.ts'
 
 const watching = (look: () => Promise<readonly string[]>) => {

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { type Cause, overviewOf, type Seen } from '../../commands/status-model.ts'
-import { statusLines } from '../../commands/status-view.ts'
+import { type Cause, overviewOf, type Seen } from '../../commands/shared/status-model.ts'
+import { statusLines } from '../../commands/status/view.ts'
 import type { Health } from '../../core/converge/health.ts'
 import type { PlannedEvent } from '../../core/events/schema.ts'
 import { createStyle } from '../../core/terminal/style.ts'

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { endedServices, oppositesOf, withoutData, withoutDirectories } from '../../commands/teardown/opposite.ts'
+import { endedServices, oppositesOf, withoutData, withoutDirectories } from '../../commands/shared/opposite.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { describe, type Resource } from '../../core/declare/resource.ts'
 import { artifact, block, directory, file, json, service, symlink } from '../../core/index.ts'

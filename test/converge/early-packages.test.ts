@@ -21,18 +21,19 @@ const packageType: NoteType = {
   ...noteType,
   name: 'package',
   apply: (input) => install([input]),
-  applyAll: install,
-  transaction: ({ text }, [change]) => (change?.from === '(absent)' ? text : undefined),
-  nonDisruptive: () => true,
+  restarts: { nonDisruptive: () => true },
+  batches: { applyAll: install, transaction: ({ text }, [change]) => (change?.from === '(absent)' ? text : undefined) },
 }
 
 const serviceType: NoteType = {
   ...noteType,
   name: 'service',
-  reasons: ['running', 'restart'],
   diff: ({ text }, have) =>
     have === text ? [] : [{ property: have === undefined ? 'running' : 'restart', from: '', to: 'active' }],
-  nonDisruptive: (changes) => changes.every(({ property }) => property === 'running'),
+  restarts: {
+    reasons: ['running', 'restart'],
+    nonDisruptive: (changes) => changes.every(({ property }) => property === 'running'),
+  },
 }
 
 const pkg = (dir: string, name: string, text = 'minimal') => declare(packageType, `${dir}/${name}`, { text })

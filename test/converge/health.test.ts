@@ -1,5 +1,5 @@
 import test from 'ava'
-import { checkLines, statusEvents } from '../../commands/status-view.ts'
+import { checkLines, statusEvents } from '../../commands/status/view.ts'
 import { compared, examine, examining, type Health } from '../../core/converge/health.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
 import { ProbeError } from '../../core/errors.ts'

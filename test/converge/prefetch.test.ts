@@ -5,7 +5,7 @@ import { ready } from '../../core/resources/run/ready.ts'
 import { note, noteType, toyHost, toyRun } from './toy.ts'
 
 const download = (dir: string, script = `: >${dir}/fetched`) =>
-  declare({ ...noteType, prefetch: () => script }, `${dir}/program`, { text: '1' })
+  declare({ ...noteType, batches: { prefetch: () => script } }, `${dir}/program`, { text: '1' })
 
 test('fetches for a later play while an earlier one is applied', async (t) => {
   const { exit, errors } = await toyRun([toyHost(t)], {

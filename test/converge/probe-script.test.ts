@@ -21,15 +21,15 @@ test('runs its lanes in parallel, and keeps their output apart', async (t) => {
     `cd ${dir} && timeout 60 sh -c '${meeting}' && head -c 200000 /dev/zero | tr '\\0' ${char}`
   const { haves } = await probe(host, transport, [
     printing('x', lane('cat a', 'x')),
-    printing('y', lane('cat b >a', 'y'), { waits: true }),
-    printing('z', lane(': >b', 'z'), { asksProgram: true }),
+    printing('y', lane('cat b >a', 'y'), { waits: {} }),
+    printing('z', lane(': >b', 'z'), { order: { asksProgram: true } }),
   ])
   for (const char of 'xyz') t.true(haves.get(`${char}:it`) === char.repeat(200_000), char)
 })
 
 test('names a type that fails in a later lane', async (t) => {
   const { host, transport } = toyHost(t)
-  await t.throwsAsync(probe(host, transport, [printing('api', 'exit 3', { asksProgram: true })]), {
+  await t.throwsAsync(probe(host, transport, [printing('api', 'exit 3', { order: { asksProgram: true } })]), {
     message: 'the probe of api failed (exit 3)',
   })
 })

@@ -7,9 +7,9 @@ import { packages } from '../../core/resources/apt/packages.ts'
 import { absent } from '../../core/resources/files/absent.ts'
 import { file } from '../../core/resources/files/file.ts'
 import { nftTable } from '../../core/resources/kernel/nft-table.ts'
-import { nomadJob } from '../../core/resources/nomad/nomad-job.ts'
 import { ready } from '../../core/resources/run/ready.ts'
 import { service } from '../../core/resources/systemd/service.ts'
+import { nomadJob } from '../../hashicorp/nomad/nomad-job.ts'
 import { plays } from '../../playbooks/plays.mjs'
 import { facts, inventoryOf, releasesOf, secretsOf } from '../roles/fixtures.ts'
 
@@ -95,7 +95,7 @@ test('no API resource type of the site treats a rejection as final', (t) => {
       providers,
     )) {
       if (!resource.type.probe([resource]).includes('ask() {')) continue
-      if (!resource.type.asksProgram) asking.add(resource.type.name)
+      if (!resource.type.order?.asksProgram) asking.add(resource.type.name)
     }
   // the first refuses only who an agent is, which no release changes; the others refuse nothing
   t.deepEqual([...asking].sort(), ['name of agent', 'ready', 'server health'])

@@ -274,8 +274,7 @@ test('the resource type explains a failed wait from the current state', async (t
     parse: (output) => [output],
     diff: () => [{ property: 'state', from: 'under way', to: 'done' }],
     apply: () => `printf %s '${cause}' >${state}; echo 'not in time'; exit 1`,
-    waits: true,
-    explain: (_, have) => (have === '' ? undefined : `an event\nnot in time: ${have}`),
+    waits: { explain: (_, have) => (have === '' ? undefined : `an event\nnot in time: ${have}`) },
   })
   const errorOf = async (cause: string) =>
     (await toyRun([host], { first: () => [declare(waits(cause), 'x', {})] })).events.find(

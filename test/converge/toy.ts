@@ -108,7 +108,6 @@ type Note = { text: string | undefined }
 /** A file by its path: the smallest type that can tell absent from present. */
 export const noteType: ResourceType<Note, string | undefined> = {
   name: 'note',
-  identity: pathIdentity,
   probe: (all) =>
     `for f in ${words(all.map(({ id }) => id))}; do if [ -f "$f" ]; then echo "+$(cat "$f")"; else echo -; fi; done`,
   parse: (output, all) => {
@@ -119,7 +118,8 @@ export const noteType: ResourceType<Note, string | undefined> = {
     text === have ? [] : [{ property: 'text', from: have ?? '(absent)', to: text ?? '(absent)' }],
   apply: ({ id, want: { text } }) =>
     text === undefined ? `rm -f ${quote(id)}` : `printf %s ${quote(text)} >${quote(id)}`,
-  inputs: (id) => [id],
+  owners: { identity: pathIdentity },
+  restarts: { inputs: (id) => [id] },
 }
 export const note = (path: string, text?: string): Resource => declare(noteType, path, { text })
 
@@ -166,11 +166,11 @@ const bringerType: ResourceType<{ files: Readonly<Record<string, string>> }, boo
       .split('\n')
       .map((line) => line === 'yes'),
   diff: (_, there) => (there ? [] : [{ property: 'state', from: 'absent', to: 'installed' }]),
-  installsFiles: () => true,
   apply: ({ id, want: { files } }) =>
     [...Object.entries(files), [id, '']]
       .map(([path = '', text = '']) => `printf %s ${quote(text)} >${quote(path)}`)
       .join('\n'),
+  order: { installs: () => 'package' },
 }
 export const bringer = (path: string, files: Readonly<Record<string, string>>): Resource =>
   declare(bringerType, path, { files })

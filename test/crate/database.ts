@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { insideTask } from '../../core/index.ts'
+import { insideTask } from '../../hashicorp/index.ts'
 import { labNodes } from '../../lab/config.ts'
 import { labUp } from '../../lab/index.ts'
 import { labMirror } from '../../lab/mirror/index.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { insideTask } from '../../core/index.ts'
+import { insideTask } from '../../hashicorp/index.ts'
 import { labReset } from '../../lab/index.ts'
 import { BACKUP, ROLE } from '../../roles/crate/resource/statements.ts'
 import { converged } from '../../testing/lab.ts'

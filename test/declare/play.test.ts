@@ -1,6 +1,6 @@
 import test from 'ava'
 import { z } from 'zod'
-import { selectPlays } from '../../commands/site.ts'
+import { selectPlays } from '../../commands/site/index.ts'
 import { controllerHost, type Host } from '../../core/declare/host.ts'
 import { hostsOfPlay, type PlayOptions, play } from '../../core/declare/play.ts'
 import { defineRole } from '../../core/declare/role.ts'

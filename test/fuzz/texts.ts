@@ -6,7 +6,7 @@ import { DeclarationError } from '../../core/errors.ts'
 import fc from '../property.ts'
 import { sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
-import { hostile } from '../secrets/hostile.ts'
+import { hostile } from '../templates/hostile.ts'
 import { seed, tries } from './seed.ts'
 
 /** Texts that hurt, some of which no host can be told: NUL bytes, halves of characters. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { roleNames } from '../../commands/runner.ts'
+import { roleNames } from '../../commands/shared/runner.ts'
 import { factsCache } from '../../core/converge/facts-cache.ts'
 import { type Exit, run } from '../../core/converge/run.ts'
 import type { Play } from '../../core/declare/play.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from '../property.ts'
-import { hostile, rendered } from '../secrets/hostile.ts'
+import { hostile, rendered } from '../templates/hostile.ts'
 import { on } from './machines.ts'
 
 const NODE = 'node-3'

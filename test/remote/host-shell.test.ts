@@ -5,7 +5,7 @@ import { hostShell, thrownByPlaybook } from '../../core/remote/host-shell.ts'
 import { limiter } from '../../core/remote/limiter.ts'
 import { localTransport } from '../../core/remote/local.ts'
 import fc from '../property.ts'
-import { hostile } from '../secrets/hostile.ts'
+import { hostile } from '../templates/hostile.ts'
 import { host } from './hosts.ts'
 
 const node = host('node-1', 'node-1.example.com')

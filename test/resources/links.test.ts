@@ -117,9 +117,9 @@ for (const [resource, directories] of FIXED)
 
 test('every type that writes at a path is in the list of writers', async (t) => {
   const modules = await Promise.all(
-    globSync(['core/resources/**/*.ts', 'hetzner/*.ts', 'roles/*/resource/*.ts'], { cwd: projectRoot }).map(
-      (path) => import(join(projectRoot, path)),
-    ),
+    globSync(['core/resources/**/*.ts', '{hashicorp,hetzner}/**/*.ts', 'roles/*/resource/*.ts'], {
+      cwd: projectRoot,
+    }).map((path) => import(join(projectRoot, path))),
   )
   const types = modules.flatMap((one) => Object.entries<ResourceType<unknown, unknown>>(one))
   const names = types.flatMap(([name, type]) => (name.endsWith('Type') ? [type.name] : []))

@@ -21,7 +21,7 @@ export const wrongTable = (rows: readonly (readonly [declaration: () => unknown,
   for (const [index, [declaration, message]] of rows.entries())
     test(`declaration error ${index + 1}: ${message.source}`, (t) => {
       const error = t.throws(declaration, { instanceOf: DeclarationError, message })
-      t.regex(error.details.at ?? '', /^test\/(resources|roles|hetzner)\/[a-z/-]+\.test\.ts:\d+$/)
+      t.regex(error.details.at ?? '', /^test\/(resources|roles|hashicorp|hetzner)\/[a-z/-]+\.test\.ts:\d+$/)
       t.regex(error.details.resource ?? '', /^\w+ /)
     })
 }

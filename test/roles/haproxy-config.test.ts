@@ -26,7 +26,7 @@ const changes = async (resource: Resource) =>
 
 const foreign = async (resource: Resource) => {
   const [have] = await observe([resource])
-  return (resource.type.foreign?.(resource.want, have) ?? []).map(
+  return (resource.type.owners?.foreign?.(resource.want, have) ?? []).map(
     ({ property, from, to }) => `${property}: ${from} → ${to}`,
   )
 }
@@ -61,8 +61,10 @@ garbageTable('haproxyConfig', (output) => haproxyConfigType.parse(output, [hapro
 
 test('owns its path, and gives services the last written text as input', (t) => {
   const { id, want } = haproxyConfig('/etc/haproxy/haproxy.cfg', { content: CONTENT })
-  t.is(haproxyConfigType.identity?.(id), 'path:/etc/haproxy/haproxy.cfg')
-  t.deepEqual(haproxyConfigType.inputs?.(id, want), ['/var/lib/caravan/haproxy/%2Fetc%2Fhaproxy%2Fhaproxy.cfg'])
+  t.is(haproxyConfigType.owners?.identity?.(id), 'path:/etc/haproxy/haproxy.cfg')
+  t.deepEqual(haproxyConfigType.restarts?.inputs?.(id, want), [
+    '/var/lib/caravan/haproxy/%2Fetc%2Fhaproxy%2Fhaproxy.cfg',
+  ])
 })
 
 test('law: creates a missing file', async (t) => {
@@ -398,7 +400,7 @@ needs('haproxy')('the plan refuses a file with which HAProxy would not start', a
   writeFileSync(path, `${readFileSync(path, 'utf8')}\nlisten late\n  bind *:7002\n  use_backend api\n`)
   const [have] = await observe([resource])
   t.not((await changes(resource)).length, 0)
-  const question = resource.type.judge?.({ id: resource.id, want: resource.want, have, changes: [] }) ?? ''
+  const question = resource.type.guards?.judge?.({ id: resource.id, want: resource.want, have, changes: [] }) ?? ''
   const { code, stderr } = await fragment(question, { env: { CARAVAN_RUN_DIRECTORY: directory } })
   t.is(code, 1)
   t.regex(stderr, /the validator rejects the new content: .*'?api'?/)

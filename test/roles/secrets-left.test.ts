@@ -1,6 +1,6 @@
 // Secrets must not outlive their role: on a host that is removed, and on a server that becomes a client.
 import test from 'ava'
-import { withoutSecrets } from '../../commands/teardown/without.ts'
+import { withoutSecrets } from '../../commands/shared/without.ts'
 import { compile } from '../../core/converge/compile.ts'
 import type { Host } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
@@ -51,7 +51,7 @@ const isDeletedBy = (all: readonly Resource[]) => (path: string) =>
   all.some(
     ({ type, id, want }) =>
       (type.name === 'absent' && id === path) ||
-      (type.loses?.(id, want) ?? []).some((directory) => path.startsWith(`${directory}/`)),
+      (type.paths?.loses?.(id, want) ?? []).some((directory) => path.startsWith(`${directory}/`)),
   )
 
 for (const host of [inventory.hosts[0], inventory.hosts[4]] as Host[])

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { selectPlays } from '../../commands/site.ts'
+import { selectPlays } from '../../commands/site/index.ts'
 import { compile } from '../../core/converge/compile.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { openSecrets } from '../../core/secrets/open.ts'

@@ -3,9 +3,9 @@ import test from 'ava'
 import type { RunEvent } from '../../core/events/schema.ts'
 import { redacting } from '../../core/secrets/redact.ts'
 import { Secret } from '../../core/secrets/secret.ts'
-import { render } from '../../core/secrets/template.ts'
+import { render } from '../../core/templates/template.ts'
 import fc from '../property.ts'
-import { hostile } from './hostile.ts'
+import { hostile } from '../templates/hostile.ts'
 
 /** What becomes of a warning's text in a run with these secrets. */
 const redactor =

@@ -9,7 +9,7 @@ import { block } from '../../core/resources/files/block.ts'
 import { file } from '../../core/resources/files/file.ts'
 import { json } from '../../core/resources/files/json.ts'
 import { Secret } from '../../core/secrets/secret.ts'
-import { render } from '../../core/secrets/template.ts'
+import { render } from '../../core/templates/template.ts'
 import { toyHost, toyRun } from '../converge/toy.ts'
 import { me } from '../resources/law.ts'
 
@@ -115,9 +115,9 @@ test('merges a JSON file with a secret, for its owner only, and prints no value'
 test('roles may own different keys of a JSON file, of which some are secret', (t) => {
   const one = json('/x', { merge: { a: token }, mode: '0600' })
   const other = json('/x', { merge: { b: 1 }, mode: '0600' })
-  const both = one.type.merge?.(one.want, other.want)
+  const both = one.type.owners?.merge?.(one.want, other.want)
   t.true(one.type.sensitive?.(both as typeof one.want))
-  t.is(one.type.merge?.(one.want, json('/x', { merge: { a: 'b' }, mode: '0600' }).want), undefined)
+  t.is(one.type.owners?.merge?.(one.want, json('/x', { merge: { a: 'b' }, mode: '0600' }).want), undefined)
 })
 
 test('writes a block with a secret, and never prints it', async (t) => {

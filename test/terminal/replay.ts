@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { stopOnInterrupt } from '../../commands/site.ts'
+import { stopOnInterrupt } from '../../commands/site/index.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
 import { printError } from '../../core/terminal/errors.ts'
 import { createUi } from '../../core/terminal/ui.ts'

@@ -41,13 +41,13 @@ const understand = ({ cluster, host }: Want, output: string): ObservedServer => 
 const type: ResourceType<Want, ObservedServer> = {
   name: 'server health',
   probe: (all) => all.map(({ want }) => look(want)).join('\n'),
-  requests: (_, { question }) => requestsOf(question),
   parse: (output, all) => {
     const parts = output.split(`${END}\n`)
     return all.map(({ want }, index) => understand(want, parts[index] ?? ''))
   },
   diff: () => [],
   apply: () => ':',
+  batches: { requests: (_, { question }) => requestsOf(question) },
 }
 
 export const serverHealth = (cluster: ClusterRole, host: Host, secrets: Secrets): Resource<Want> =>

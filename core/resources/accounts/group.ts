@@ -41,10 +41,12 @@ export const groupType: ResourceType<GroupWant, GroupHave> = {
 if getent group ${id} >/dev/null; then ${gid === undefined ? ':' : `groupmod ${number} ${id}`}
 else groupadd ${system ? '--system' : ''} ${number} ${id}; fi`
   },
-  merge: (one, other) => {
-    if (one.system !== other.system) return undefined
-    const contradicts = one.gid !== undefined && other.gid !== undefined && one.gid !== other.gid
-    return contradicts ? undefined : { ...one, ...other }
+  owners: {
+    merge: (one, other) => {
+      if (one.system !== other.system) return undefined
+      const contradicts = one.gid !== undefined && other.gid !== undefined && one.gid !== other.gid
+      return contradicts ? undefined : { ...one, ...other }
+    },
   },
 }
 

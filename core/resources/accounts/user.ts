@@ -79,14 +79,18 @@ ${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4
     ]
   },
   apply: ({ id, want }) => applyUser(id, want),
-  // Source: useradd(8), --create-home; HOME in /etc/default/useradd
-  opens: (name, { system, home }) => (system ? undefined : (home ?? `/home/${name}`)),
-  merge: (one, other) => {
-    const contradicts = PROPERTIES.some(
-      (property) => one[property] !== undefined && other[property] !== undefined && one[property] !== other[property],
-    )
-    if (contradicts || one.system !== other.system) return undefined
-    return { ...one, ...other, groups: [...new Set([...one.groups, ...other.groups])] }
+  owners: {
+    merge: (one, other) => {
+      const contradicts = PROPERTIES.some(
+        (property) => one[property] !== undefined && other[property] !== undefined && one[property] !== other[property],
+      )
+      if (contradicts || one.system !== other.system) return undefined
+      return { ...one, ...other, groups: [...new Set([...one.groups, ...other.groups])] }
+    },
+  },
+  paths: {
+    // Source: useradd(8), --create-home; HOME in /etc/default/useradd
+    opens: (name, { system, home }) => (system ? undefined : (home ?? `/home/${name}`)),
   },
 }
 

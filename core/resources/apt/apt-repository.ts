@@ -50,7 +50,6 @@ const sourcesOf = (name: string): string => `/etc/apt/sources.list.d/${name}.sou
 
 export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
   name: 'aptRepository',
-  identity: (name) => pathIdentity(sourcesOf(name)),
   probe: (all) => {
     const looks = all.flatMap(({ want }) =>
       [want.sources, want.keyring].map(({ path, content }) => ({ path, wanted: sha256Of(content) })),
@@ -74,17 +73,19 @@ export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
       })
     return [...partChanges('key', want.keyring, have.keyring), ...partChanges('source', want.sources, have.sources)]
   },
-  nonDisruptive: () => true,
-  stillIs: (name, { sources }) => stillIs(sourcesOf(name), sources),
   apply: async ({ want, upload }) => {
     const put = async (part: Content) => ({ ...part, put: await replaceFile({ ...OWNERSHIP, ...part }, upload) })
     return aptUpdate(await put(want.keyring), await put(want.sources))
   },
-  inputs: (name) => [sourcesOf(name)],
-  writes: (_, { sources, keyring }) => [
-    { path: sources.path, becomes: 'a file' },
-    { path: keyring.path, becomes: 'a file', parents: true },
-  ],
+  owners: { identity: (name) => pathIdentity(sourcesOf(name)) },
+  paths: {
+    writes: (_, { sources, keyring }) => [
+      { path: sources.path, becomes: 'a file' },
+      { path: keyring.path, becomes: 'a file', parents: true },
+    ],
+  },
+  guards: { stillIs: (name, { sources }) => stillIs(sourcesOf(name), sources) },
+  restarts: { nonDisruptive: () => true, inputs: (name) => [sourcesOf(name)] },
 }
 
 /** An apt repository with its own key. It is written only after apt has verified it. @throws DeclarationError */

@@ -46,9 +46,6 @@ export type PackageHave =
       candidate?: string
     }>
 
-const installsFiles = (changes: readonly Change[]): boolean =>
-  changes.some(({ property, to }) => property !== 'hold' && to !== 'absent')
-
 const withVersion = (name: string, version: string | undefined): string =>
   version === undefined ? name : `${name}=${version}`
 
@@ -79,26 +76,34 @@ printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state =
     return [...versionChange(wantedVersion(want, have), have.version), ...holdChange(want.hold, have.hold)]
   },
   apply: (input) => applyPackages([input]),
-  applyAll: (inputs) => applyPackages(inputs),
-  // apt installs the recommended packages of all or of none
-  transaction: (want, [first]) =>
-    want.state === 'installed' && first?.from === 'absent' ? `install${want.minimal ? ' minimal' : ''}` : undefined,
-  merge: (one, other) => {
-    if (one.state === 'absent' || other.state === 'absent') return one.state === other.state ? one : undefined
-    const contradicts = (property: 'version' | 'hold') =>
-      one[property] !== undefined && other[property] !== undefined && one[property] !== other[property]
-    if (contradicts('version') || contradicts('hold')) return undefined
-    const { minimal, ...both } = { ...one, ...other }
-    return one.minimal && other.minimal ? { ...both, minimal: true } : both
+  owners: {
+    merge: (one, other) => {
+      if (one.state === 'absent' || other.state === 'absent') return one.state === other.state ? one : undefined
+      const contradicts = (property: 'version' | 'hold') =>
+        one[property] !== undefined && other[property] !== undefined && one[property] !== other[property]
+      if (contradicts('version') || contradicts('hold')) return undefined
+      const { minimal, ...both } = { ...one, ...other }
+      return one.minimal && other.minimal ? { ...both, minimal: true } : both
+    },
   },
-  inputs: (id) => [`/var/lib/dpkg/info/${id}.md5sums`],
-  restartIgnores: ['hold'],
-  replacesProgram: installsFiles,
-  installsFiles,
-  ifInstalled: ({ state }) =>
-    state === 'absent' ? [{ property: 'state', from: '(another package may need it)', to: 'absent' }] : [],
-  // a new package stops nothing, but a version change restarts the package's services
-  nonDisruptive: (changes) => changes.every(({ property, from }) => property === 'hold' || from === 'absent'),
+  restarts: {
+    inputs: (id) => [`/var/lib/dpkg/info/${id}.md5sums`],
+    ignores: ['hold'],
+    // a new package stops nothing, but a version change restarts the package's services
+    nonDisruptive: (changes) => changes.every(({ property, from }) => property === 'hold' || from === 'absent'),
+  },
+  order: {
+    installs: (changes) =>
+      changes.some(({ property, to }) => property !== 'hold' && to !== 'absent') ? 'package' : undefined,
+    ifInstalled: ({ state }) =>
+      state === 'absent' ? [{ property: 'state', from: '(another package may need it)', to: 'absent' }] : [],
+  },
+  batches: {
+    applyAll: (inputs) => applyPackages(inputs),
+    // apt installs the recommended packages of all or of none
+    transaction: (want, [first]) =>
+      want.state === 'installed' && first?.from === 'absent' ? `install${want.minimal ? ' minimal' : ''}` : undefined,
+  },
 }
 
 // Source: apt-cache(8), policy

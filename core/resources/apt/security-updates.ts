@@ -27,13 +27,12 @@ const type: ResourceType<null, readonly Fix[]> = {
       }),
   ],
   diff: (_, fixes) => fixes.map(({ name, from, to }): Change => ({ property: name, from, to })),
-  replacesProgram: () => true,
-  installsFiles: () => true,
   apply: ({ changes }) =>
     aptFragment({
       install: changes.map(({ property, to }) => `${property}=${to}`),
       ...{ remove: [], hold: [], unhold: [], pinned: true, broken: false },
     }),
+  order: { installs: () => 'package' },
 }
 
 /** Installs all fixes from the distribution's security archive. Held packages stay unchanged. */

@@ -74,9 +74,6 @@ const replacesFiles = (changes: readonly Change[]): boolean =>
 
 export const artifactType: ResourceType<ArtifactWant, Stamp> = {
   name: 'artifact',
-  identity: (id) => (id.endsWith('/') ? `artifact:${artifactNameOf(id)}` : pathIdentity(pathOf(id))),
-  // a file and a directory with the same artifact name would share a stamp
-  partOf: (id) => (id.endsWith('/') ? `files:${pathOf(id)}` : `artifact:${artifactNameOf(id)}`),
   probe: (all) =>
     lookAtStamps(all.map(({ id, want }) => ({ name: artifactNameOf(id), to: want.to, hash: want.paranoid }))),
   parse: (output, all) => {
@@ -87,15 +84,22 @@ export const artifactType: ResourceType<ArtifactWant, Stamp> = {
     const content = contentChanges(want, have)
     return content.length > 0 ? content : ownerChanges(want, have)
   },
-  prefetch: ({ id, want, changes }) =>
-    want.by === 'host' && replacesFiles(changes) ? prefetchScript(installationOf(id, want)) : undefined,
   apply: async ({ id, want, have, changes, upload }) => {
     const isUploaded = want.by === 'controller' && (Unknown.is(have) || replacesFiles(changes))
     return artifactScript(installationOf(id, want, isUploaded ? await fromController(want, upload) : undefined))
   },
-  replacesProgram: replacesFiles,
-  inputs: (id) => [`/var/lib/caravan/artifacts/${artifactNameOf(id)}`],
-  writes: (id) => [{ path: pathOf(id), becomes: 'a file' }],
+  owners: {
+    identity: (id) => (id.endsWith('/') ? `artifact:${artifactNameOf(id)}` : pathIdentity(pathOf(id))),
+    // a file and a directory with the same artifact name would share a stamp
+    partOf: (id) => (id.endsWith('/') ? `files:${pathOf(id)}` : `artifact:${artifactNameOf(id)}`),
+  },
+  paths: { writes: (id) => [{ path: pathOf(id), becomes: 'a file' }] },
+  restarts: { inputs: (id) => [`/var/lib/caravan/artifacts/${artifactNameOf(id)}`] },
+  order: { installs: (changes) => (replacesFiles(changes) ? 'program' : undefined) },
+  batches: {
+    prefetch: ({ id, want, changes }) =>
+      want.by === 'host' && replacesFiles(changes) ? prefetchScript(installationOf(id, want)) : undefined,
+  },
 }
 
 // `product` comes with a spread release

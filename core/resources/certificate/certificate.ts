@@ -73,7 +73,6 @@ date +%s`
 
 export const certificateType: ResourceType<CertificateWant, CertificateHave> = {
   name: 'certificate',
-  identity: pathIdentity,
   probe: (all) =>
     `${lookAt(
       all.map(({ id }) => ({ path: id })),
@@ -97,15 +96,15 @@ export const certificateType: ResourceType<CertificateWant, CertificateHave> = {
     if (due.length > 0) endOf(want.ca, now)
     return state.kind === 'file' ? [...due, ...ownershipChanges(want, state)] : due
   },
-  nonDisruptive: () => true,
   apply: async ({ id, want, have, changes, upload }) => {
     const owned = changes.every(({ property }) => ['owner', 'group', 'mode'].includes(property))
     if (!Unknown.is(have) && have.found !== undefined && owned) return fixOwnership(want, id)
     const pem = await issue(want)
     return `${refuseWrongClock(pem)}\n${await replaceFile({ ...want, path: id, content: Buffer.from(pem) }, upload)}`
   },
-  inputs: (id) => [id],
   sensitive: () => true,
+  owners: { identity: pathIdentity },
+  restarts: { nonDisruptive: () => true, inputs: (id) => [id] },
 }
 
 /** Signing uses the controller's clock. Fails if the host's clock makes the new certificate invalid or due. */

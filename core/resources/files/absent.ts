@@ -20,7 +20,6 @@ export type AbsentHave = PathState & Readonly<{ kept?: string }>
 
 export const absentType: ResourceType<AbsentWant, AbsentHave> = {
   name: 'absent',
-  identity: pathIdentity,
   probe: (all) => `
 ${lookAt(
   all.map(({ id }) => ({ path: id })),
@@ -48,10 +47,6 @@ ${all.map(({ id, want }) => `${keep(id, want)}\necho "\${kept:--}"`).join('\n')}
       },
     ]
   },
-  ifInstalled: () => [{ property: 'state', from: '(a package may bring it)', to: 'absent' }],
-  stillIs,
-  writes: (id) => [{ path: id, becomes: 'nothing' }],
-  loses: (id, { recursive }) => (recursive ? [id] : []),
   apply: ({ id, want }) => `
 ${KEPT}
 ${keep(id, want)}${want.unlessFull ? `\n[ "$kept" != '${FULL}' ] || exit 0` : ''}
@@ -59,11 +54,17 @@ ${keep(id, want)}${want.unlessFull ? `\n[ "$kept" != '${FULL}' ] || exit 0` : ''
 if [ -L "$path" ] || [ ! -d "$path" ]; then rm -f -- "$path"
 else ${want.recursive ? 'rm -rf --one-file-system --preserve-root=all' : 'rmdir'} -- "$path"
 fi`,
-  merge: (one, other) => ({
-    recursive: one.recursive || other.recursive,
-    ...(one.unlessFull && other.unlessFull && { unlessFull: true }),
-  }),
-  inputs: (id) => [id],
+  owners: {
+    identity: pathIdentity,
+    merge: (one, other) => ({
+      recursive: one.recursive || other.recursive,
+      ...(one.unlessFull && other.unlessFull && { unlessFull: true }),
+    }),
+  },
+  paths: { writes: (id) => [{ path: id, becomes: 'nothing' }], loses: (id, { recursive }) => (recursive ? [id] : []) },
+  guards: { stillIs },
+  restarts: { inputs: (id) => [id] },
+  order: { ifInstalled: () => [{ property: 'state', from: '(a package may bring it)', to: 'absent' }] },
 }
 
 /** Removes a path. A directory must have no mounts, and be empty unless `recursive`. @throws DeclarationError */

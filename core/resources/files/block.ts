@@ -37,7 +37,6 @@ export const markers = (id: string): Readonly<{ begin: string; end: string }> =>
 
 export const blockType: ResourceType<BlockWant, BlockHave> = {
   name: 'block',
-  partOf: (id) => pathIdentity(pathOf(id)),
   ...pathProbe(
     'block',
     LIMIT,
@@ -54,10 +53,10 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
     const change = { property: 'block', from: from === undefined ? 'absent' : show(before), to: show(to) }
     return [isSecret(want.content) ? change : { ...change, diff: { from: before, to } }]
   },
-  nonDisruptive: () => true,
   apply: ({ id, want }) => applyBlock(id, want),
-  inputs: (id) => [pathOf(id)],
   sensitive: ({ content }) => isSecret(content),
+  owners: { partOf: (id) => pathIdentity(pathOf(id)) },
+  restarts: { nonDisruptive: () => true, inputs: (id) => [pathOf(id)] },
 }
 
 /** Marked lines in a foreign file, such as /etc/hosts. The rest of the file stays. @throws DeclarationError */

@@ -31,7 +31,6 @@ export type DirectoryWant = Ownership & Readonly<{ parents: boolean; purge?: tru
 
 export const directoryType: ResourceType<DirectoryWant, PathState> = {
   name: 'directory',
-  identity: pathIdentity,
   ...pathProbe(
     'directory',
     NO_CONTENT,
@@ -43,9 +42,6 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
     if (have.kind !== 'directory') return [{ property: 'kind', from: have.kind, to: 'directory' }]
     return ownershipChanges(want, have)
   },
-  nonDisruptive: () => true,
-  opens: (id, { owner, mode }) => (/^(root|0+)$/.test(owner) && /[0145][0145]$/.test(mode) ? undefined : id),
-  writes: (id, { parents }) => [{ path: id, becomes: 'a directory', parents }],
   apply: ({ id, want }) => `
 path=${quote(id)}
 if [ -L "$path" ] || { [ -e "$path" ] && [ ! -d "$path" ]; }; then
@@ -55,12 +51,20 @@ ${want.parents ? `(umask 022; mkdir -p -- ${quote(parentOf(id))})` : ''}
 [ -d ${quote(parentOf(id))} ] || ${failWith(`the directory ${parentOf(id)} does not exist`)}
 [ -d "$path" ] || (umask 077; mkdir -- "$path")
 ${setOwnership(want, '"$path"')}`,
-  merge: (one, other) => {
-    const same = one.owner === other.owner && one.group === other.group && one.mode === other.mode
-    if (!same) return undefined
-    const { purge, ...both } = { ...one, ...other, parents: one.parents || other.parents }
-    return one.purge && other.purge ? { ...both, purge: true } : both
+  owners: {
+    identity: pathIdentity,
+    merge: (one, other) => {
+      const same = one.owner === other.owner && one.group === other.group && one.mode === other.mode
+      if (!same) return undefined
+      const { purge, ...both } = { ...one, ...other, parents: one.parents || other.parents }
+      return one.purge && other.purge ? { ...both, purge: true } : both
+    },
   },
+  paths: {
+    opens: (id, { owner, mode }) => (/^(root|0+)$/.test(owner) && /[0145][0145]$/.test(mode) ? undefined : id),
+    writes: (id, { parents }) => [{ path: id, becomes: 'a directory', parents }],
+  },
+  restarts: { nonDisruptive: () => true },
 }
 
 /** A directory. Its content stays. The apply fails if anything else is at the path. @throws DeclarationError */

@@ -45,7 +45,6 @@ const DIFF_LIMIT = 64 * 1024
 
 export const fileType: ResourceType<FileWant, PathState> = {
   name: 'file',
-  identity: pathIdentity,
   ...pathProbe(
     'file',
     DIFF_LIMIT,
@@ -57,19 +56,20 @@ export const fileType: ResourceType<FileWant, PathState> = {
     if (have.kind !== 'file') return [{ property: 'kind', from: have.kind, to: 'file' }]
     return [...contentChange(want, have), ...ownershipChanges(want, have)]
   },
-  nonDisruptive: () => true,
-  stillIs,
   apply: ({ id, want, have, upload }) =>
     !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
       ? fixOwnership(want, id)
       : replaceFile({ ...want, content: bytesOf(want), path: id }, upload),
-  judge: ({ id, want, have }) =>
-    !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
-      ? undefined
-      : judgeContent({ ...want, path: id, content: bytesOf(want) }),
-  merge: (one, other) => (isDeepStrictEqual(one, other) ? one : undefined),
-  inputs: (id) => [id],
   sensitive: ({ content }) => isSecret(content),
+  owners: { identity: pathIdentity, merge: (one, other) => (isDeepStrictEqual(one, other) ? one : undefined) },
+  guards: {
+    stillIs,
+    judge: ({ id, want, have }) =>
+      !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
+        ? undefined
+        : judgeContent({ ...want, path: id, content: bytesOf(want) }),
+  },
+  restarts: { nonDisruptive: () => true, inputs: (id) => [id] },
 }
 
 /** A regular file with this content. Its directory must exist. @throws DeclarationError */

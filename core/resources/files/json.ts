@@ -59,7 +59,6 @@ const LIMIT = 1024 * 1024
 
 export const jsonType: ResourceType<JsonWant, JsonHave> = {
   name: 'json',
-  identity: pathIdentity,
   probe: (all) =>
     lookAt(
       all.flatMap(({ id, want: { stamp = id } }) => [id, stamp].map((path) => ({ path, wanted: ANY }))),
@@ -77,8 +76,6 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }, ...leaves]
     return [...leaves, ...ownershipChanges(want, have.state)]
   },
-  nonDisruptive: () => true,
-  stillIs: (id, have) => (have.kind === 'unfit' ? ':' : stillIs(id, have.kind === 'file' ? have.state : have)),
   apply: async ({ id, want, have, upload }) => {
     if (Unknown.is(have) || have.kind === 'unfit') return failWith('it was not observed: run again')
     if (isNeedless(want, have)) return ':'
@@ -90,21 +87,31 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     const stamp = path === undefined || isSecret(merge) ? '' : await keepStamp(path, merge, want, upload)
     return `(\n${guard}\n${replace}\n)\n${stamp}`
   },
-  judge: ({ id, want, have }) =>
-    Unknown.is(have) || have.kind === 'unfit' || isNeedless(want, have) || leavesOf(want, have).length === 0
-      ? undefined
-      : judgeContent({ ...want, path: id, content: nextOf(want, have) }),
-  merge: (one, other) => {
-    const merge = unitePatches(patchIn(one), patchIn(other))
-    const same = isDeepStrictEqual({ ...one, merge: {} }, { ...other, merge: {} })
-    return same && isObject(merge) ? { ...one, merge: patchOf(merge, secretsIn([one.merge, other.merge])) } : undefined
-  },
-  inputs: (id) => [id],
-  writes: (id, { stamp }) => [
-    { path: id, becomes: 'a file' },
-    ...(stamp === undefined ? [] : [{ path: stamp, becomes: 'a file', parents: true } as const]),
-  ],
   sensitive: ({ merge }) => isSecret(merge),
+  owners: {
+    identity: pathIdentity,
+    merge: (one, other) => {
+      const merge = unitePatches(patchIn(one), patchIn(other))
+      const same = isDeepStrictEqual({ ...one, merge: {} }, { ...other, merge: {} })
+      return same && isObject(merge)
+        ? { ...one, merge: patchOf(merge, secretsIn([one.merge, other.merge])) }
+        : undefined
+    },
+  },
+  paths: {
+    writes: (id, { stamp }) => [
+      { path: id, becomes: 'a file' },
+      ...(stamp === undefined ? [] : [{ path: stamp, becomes: 'a file', parents: true } as const]),
+    ],
+  },
+  guards: {
+    stillIs: (id, have) => (have.kind === 'unfit' ? ':' : stillIs(id, have.kind === 'file' ? have.state : have)),
+    judge: ({ id, want, have }) =>
+      Unknown.is(have) || have.kind === 'unfit' || isNeedless(want, have) || leavesOf(want, have).length === 0
+        ? undefined
+        : judgeContent({ ...want, path: id, content: nextOf(want, have) }),
+  },
+  restarts: { nonDisruptive: () => true, inputs: (id) => [id] },
 }
 
 /** Keys in a JSON file that also has foreign keys, such as Docker's daemon.json. @throws DeclarationError */

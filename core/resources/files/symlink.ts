@@ -19,7 +19,6 @@ const LONGEST = 4095
 
 export const symlinkType: ResourceType<SymlinkWant, SymlinkHave> = {
   name: 'symlink',
-  identity: pathIdentity,
   probe: (all) => `
 ${lookAt(
   all.map(({ id }) => ({ path: id })),
@@ -44,14 +43,19 @@ echo`,
     const other = target === want.target ? [] : [{ property: 'target', from: target ?? '', to: want.target }]
     return [...other, ...ownershipChanges({ ...want, mode: state.mode }, state)]
   },
-  stillIs: (id, { state, target }) =>
-    target === undefined ? stillIs(id, state) : `[ "$(readlink -- ${quote(id)}; echo .)" = ${quote(`${target}\n.`)} ]`,
   apply: ({ id, want }) => `
 ${beginReplace(id)}
 ln -s -- ${quote(want.target)} "$tmp"
 chown -h ${quote(`${want.owner}:${want.group}`)} -- "$tmp"
 ${endReplace}`,
-  inputs: (id) => [id],
+  owners: { identity: pathIdentity },
+  guards: {
+    stillIs: (id, { state, target }) =>
+      target === undefined
+        ? stillIs(id, state)
+        : `[ "$(readlink -- ${quote(id)}; echo .)" = ${quote(`${target}\n.`)} ]`,
+  },
+  restarts: { inputs: (id) => [id] },
 }
 
 /** A symbolic link. The target need not exist; the link's directory must. @throws DeclarationError */

@@ -54,7 +54,6 @@ export type HttpHave =
 export const httpType: ResourceType<HttpWant, HttpHave> = {
   name: 'http',
   probe: (all) => `${ASK}${questionsOf(all).join('')}`,
-  requests: (_, want) => (isPlainGet(want) ? requestsTo(want, [want.observe.path]) : []),
   parse: (output, all) => {
     const questions = questionsOf(all)
     const answers = answersIn('http', output)
@@ -84,8 +83,9 @@ export const httpType: ResourceType<HttpWant, HttpHave> = {
 ask ${wordsOf(request)}
 case $code in 2??${request.method === 'DELETE' ? ' | 404' : ''}) ;; *) refused >&2; exit 1 ;; esac`
   },
-  asksProgram: true,
   sensitive: (want) => isSensitive(want),
+  order: { asksProgram: true },
+  batches: { requests: (_, want) => (isPlainGet(want) ? requestsTo(want, [want.observe.path]) : []) },
 }
 
 /**

@@ -24,7 +24,6 @@ const kernelName = (name: string): string => name.replaceAll('-', '_')
 
 export const kernelModuleType: ResourceType<KernelModuleWant, KernelModuleHave> = {
   name: 'kernelModule',
-  identity: (name) => pathIdentity(fileOf(name)),
   // a built-in module has a directory in /sys/module only if it has parameters
   probe: (all) => `
 missing=
@@ -84,6 +83,7 @@ ${beginReplace(fileOf(id))}
 echo ${id} >"$tmp"
 chmod 0644 -- "$tmp"
 ${endReplace}`,
+  owners: { identity: (name) => pathIdentity(fileOf(name)) },
 }
 
 const spelledAs = (all: readonly Resource[]): string => all.map(({ id }) => id.replaceAll('_', '[_-]')).join('|')

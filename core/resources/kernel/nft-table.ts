@@ -46,13 +46,13 @@ fi`,
       return [{ property: 'state', from: 'absent', to: 'present', diff: { from: '', to: wanted } }]
     return ruleChange(live.trimEnd().split('\n'), wanted.trimEnd().split('\n'))
   },
-  nonDisruptive: () => true,
-  asksProgram: true,
-  stillIs: (id, { live }) => `[ "$(${list(id)} 2>/dev/null | base64 -w 0)" = '${encoded(live ?? '')}' ]`,
   apply: ({ want }) => `
 [ -x ${NFT} ] || ${failWith('nft is not installed')}
 {
 ${printBytes(Buffer.from(want.content))}} | timeout 30 ${NFT} -f -`,
+  guards: { stillIs: (id, { live }) => `[ "$(${list(id)} 2>/dev/null | base64 -w 0)" = '${encoded(live ?? '')}' ]` },
+  restarts: { nonDisruptive: () => true },
+  order: { asksProgram: true },
 }
 
 /**

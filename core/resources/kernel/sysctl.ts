@@ -33,7 +33,6 @@ const fileOf = (key: string): string => `/etc/sysctl.d/${OUR_DROP_IN}-${key}.con
 
 export const sysctlType: ResourceType<SysctlWant, SysctlHave> = {
   name: 'sysctl',
-  identity: (key) => pathIdentity(fileOf(key)),
   probe: (all) => `${printLines(pathsOf(all))}
 later=$(${readLater(
     'sysctl.d',
@@ -68,13 +67,16 @@ later=$(${readLater(
     ]
   },
   apply: ({ id, want }) => applySysctl(id, want),
-  merge: (one, other) => {
-    if (!one.atLeast && !other.atLeast) return one.value === other.value ? one : undefined
-    const [floor, exact] = one.atLeast ? [one, other] : [other, one]
-    if (exact.atLeast) return BigInt(one.value) > BigInt(other.value) ? one : other
-    return isEnough(floor, exact.value) ? exact : undefined
+  owners: {
+    identity: (key) => pathIdentity(fileOf(key)),
+    merge: (one, other) => {
+      if (!one.atLeast && !other.atLeast) return one.value === other.value ? one : undefined
+      const [floor, exact] = one.atLeast ? [one, other] : [other, one]
+      if (exact.atLeast) return BigInt(one.value) > BigInt(other.value) ? one : other
+      return isEnough(floor, exact.value) ? exact : undefined
+    },
   },
-  inputs: (key) => [fileOf(key)],
+  restarts: { inputs: (key) => [fileOf(key)] },
 }
 
 /**

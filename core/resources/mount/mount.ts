@@ -92,12 +92,14 @@ ${all.map(lookAtMount).join('\n')}`,
     const has = (property: string) => Unknown.is(have) || changes.some((change) => change.property === property)
     return mountScript({ ...want, write: has('fstab'), remount: has('options') })
   },
-  // a bind mount follows symbolic links in its source path
-  writes: (id, want) => [
-    { path: '/etc/fstab', becomes: 'a file' },
-    { path: id, becomes: 'a mount', parents: true },
-    ...(isBind(want) ? [{ path: want.fields[0] ?? '', becomes: 'as it is' } as const] : []),
-  ],
+  paths: {
+    // a bind mount follows symbolic links in its source path
+    writes: (id, want) => [
+      { path: '/etc/fstab', becomes: 'a file' },
+      { path: id, becomes: 'a mount', parents: true },
+      ...(isBind(want) ? [{ path: want.fields[0] ?? '', becomes: 'as it is' } as const] : []),
+    ],
+  },
 }
 
 /** A file system, mounted now and at each boot. It never formats, unmounts or covers files. @throws DeclarationError */

@@ -28,7 +28,6 @@ export type NetplanHave = Readonly<{
 
 export const netplanType: ResourceType<NetplanOptions, NetplanHave> = {
   name: 'netplan',
-  identity: () => pathIdentity(FILE),
   probe: (all) => all.map(({ id }) => look(id)).join('\n'),
   // the file has one owner, so there is only one resource
   parse: (output) => [parseLook(output.split('\n').filter((line) => line !== ''))],
@@ -46,8 +45,9 @@ export const netplanType: ResourceType<NetplanOptions, NetplanHave> = {
       ...(isDeepStrictEqual(own, wanted) ? [] : [change('file', own ? said(own) : 'absent', said(wanted))]),
     ]
   },
-  judge: ({ id, want }) => judgeNetplan(id, want.nameservers),
   apply: ({ id, want }) => applyNetplan(id, want.nameservers),
+  owners: { identity: () => pathIdentity(FILE) },
+  guards: { judge: ({ id, want }) => judgeNetplan(id, want.nameservers) },
 }
 
 /** An interface's name servers, set through netplan. Undone if it cuts off the host. @throws DeclarationError */

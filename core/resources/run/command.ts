@@ -38,7 +38,6 @@ export const commandType: ResourceType<CommandWant, boolean> = {
       `${RUN} >/dev/null 2>&1; echo "$1 $?"`,
       ' 124',
     ),
-  requests: (_, { unless }) => requestsOf(unless),
   parse: (output, all) => {
     const statuses = new Map(answersOf('command', output, all).map((line) => parseStatus(line)))
     return all.map((_, index) => holds(statuses.get(index) ?? unexpectedOutput('command', `no ${index}`)))
@@ -47,8 +46,6 @@ export const commandType: ResourceType<CommandWant, boolean> = {
     holds && !after.some((one) => plan.triggersRestart(one))
       ? []
       : [{ property: 'guard', from: 'does not hold', to: 'holds, once it was run' }],
-  asksProgram: true,
-  rechecks: ({ after }) => after === undefined,
   apply: ({ want: { run, unless, within } }) => `
 guard() { ${limited('-k 1 10', unless)}
 }
@@ -59,8 +56,10 @@ run() { ${limited(`-k 10 ${within}`, run)}
 run || status=$?
 [ $status -ne 124 ] || echo 'it did not end within ${within} s'
 exit $status`,
-  loses: (_, { loses = [] }) => loses,
   sensitive: ({ run, unless }) => isSecret(run) || isSecret(unless),
+  paths: { loses: (_, { loses = [] }) => loses },
+  order: { asksProgram: true, rechecks: ({ after }) => after === undefined },
+  batches: { requests: (_, { unless }) => requestsOf(unless) },
 }
 
 /** Runs a command when its guard fails. Afterwards the guard must succeed. @throws DeclarationError */

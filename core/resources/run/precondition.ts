@@ -53,7 +53,7 @@ done
 printf '%s\\n' "$found"
 printf '%s: %s\\n' "$(printf '%s\\n' "$found" | tail -n 1)" ${quote(hint)}
 exit 1`,
-  waits: true,
+  waits: {},
 }
 
 /** Stops a change on a problem that only the user can fix, such as a foreign file. @throws DeclarationError */

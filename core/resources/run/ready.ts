@@ -30,15 +30,15 @@ export const readyType: ResourceType<ReadyWant, boolean> = {
       `if ${RUN} >/dev/null 2>&1; then echo "$1 up"; else echo "$1 down"; fi`,
       ' down',
     ),
-  requests: (_, { check }) => requestsOf(check),
   parse: (output, all) => {
     const up = new Map(answersOf('ready', output, all).map((line) => parseAnswer(line, all.length)))
     return all.map((_, index) => up.get(index) ?? unexpectedOutput('ready', `no answer to check ${index}`))
   },
   diff: ({ within }, up) => (up ? [] : [{ property: 'ready', from: 'no', to: `yes, within ${within} s` }]),
   apply: ({ want }) => waitFor(want),
-  waits: true,
+  waits: {},
   sensitive: ({ check }) => isSecret(check),
+  batches: { requests: (_, { check }) => requestsOf(check) },
 }
 
 /** Waits for a condition on the host. The check must be able to fail, unlike `dig +short`. @throws DeclarationError */

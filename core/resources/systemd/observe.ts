@@ -37,7 +37,7 @@ const properties =
 
 /** The sorted host paths whose content triggers a restart or reload. */
 export const pathsOf = (resources: readonly Resource[] = []): readonly string[] =>
-  [...new Set(resources.flatMap(({ type, id, want }) => type.inputs?.(id, want) ?? []))].sort()
+  [...new Set(resources.flatMap(({ type, id, want }) => type.restarts?.inputs?.(id, want) ?? []))].sort()
 
 const allPaths = (all: readonly Pick<Started, 'want'>[]): readonly string[] =>
   [...new Set(all.flatMap(({ want }) => [...pathsOf(want.restartOn), ...pathsOf(want.reloadOn)]))].sort()

@@ -62,15 +62,6 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
     if (changes.some(({ property }) => ['enabled', 'running'].includes(property))) refuseUnloadable(want, have, plan)
     return changes
   },
-  foreign: (_, { overrides }) => overrides.map(({ path, does }) => ({ property: path, from: '(absent)', to: does })),
-  ifInstalled: ({ enabled, running }) => [
-    ...(enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
-    ...(running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
-  ],
-  reasons: ['definition', 'running', 'restart', 'reload'],
-  // a unit that did not exist cannot have been running
-  nonDisruptive: (changes) =>
-    changes.every(({ property, from }) => from === NO_UNIT || !['running', 'restart'].includes(property)),
   apply: ({ id, want, have, changes }) =>
     serviceScript({
       unit: id,
@@ -84,6 +75,21 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
       validate: want.validate,
       within: withinOf(id, want),
     }),
+  owners: {
+    foreign: (_, { overrides }) => overrides.map(({ path, does }) => ({ property: path, from: '(absent)', to: does })),
+  },
+  restarts: {
+    reasons: ['definition', 'running', 'restart', 'reload'],
+    // a unit that did not exist cannot have been running
+    nonDisruptive: (changes) =>
+      changes.every(({ property, from }) => from === NO_UNIT || !['running', 'restart'].includes(property)),
+  },
+  order: {
+    ifInstalled: ({ enabled, running }) => [
+      ...(enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
+      ...(running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
+    ],
+  },
 }
 
 /**
@@ -104,7 +110,7 @@ export const service = (name: string, options: ServiceOptions): Resource<Service
         'restartOn and reloadOn take resources',
         'spread a list, as in ...packages([…])',
       )
-    if (input.type.inputs !== undefined) continue
+    if (input.type.restarts?.inputs !== undefined) continue
     throw new DeclarationError(`service ${name}: ${describe(input)} has no content that a service could restart on`)
   }
   withinOf(name, options)

@@ -5,9 +5,9 @@ import { declarationError } from '../../../core/resources/common/declared.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
 import { type HttpAccess, noAnswer } from '../../../core/resources/http/access.ts'
 import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../../../core/resources/http/client.ts'
-import { insideTask } from '../../../core/resources/nomad/container.ts'
-import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from '../../../core/resources/nomad/nomad.ts'
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
+import { insideTask } from '../../../hashicorp/nomad/container.ts'
+import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from '../../../hashicorp/nomad/nomad.ts'
 import { ROLE, statement } from './statements.ts'
 
 /** Access to Nomad is needed to check which job a container belongs to. */
@@ -37,7 +37,6 @@ const ALL = 4
 export const crateUserType: ResourceType<CrateUserWant, CrateUserHave> = {
   name: 'crateUser',
   probe: (all) => `${ASK}${all.map(({ id, want }) => look(id, want)).join('')}`,
-  requests: (_, { nomad, job }) => requestsTo(nomad, [`/v1/job/${job}/allocations`]),
   parse: (output, all) => {
     const answers = answersIn('crateUser', output)
     if (answers.length !== all.length * QUESTIONS) unexpectedOutput('crateUser', `${answers.length} answers`)
@@ -48,9 +47,10 @@ export const crateUserType: ResourceType<CrateUserWant, CrateUserHave> = {
     ...(exists && !opens ? [{ property: 'password', from: 'another', to: hidden(password.reveal()) }] : []),
     ...(exists && privileges < ALL ? [{ property: 'privileges', from: `${privileges} of ${ALL}`, to: 'all' }] : []),
   ],
-  asksProgram: true,
   apply: ({ id, want }) => change(id, want),
   sensitive: () => true,
+  order: { asksProgram: true },
+  batches: { requests: (_, { nomad, job }) => requestsTo(nomad, [`/v1/job/${job}/allocations`]) },
 }
 
 /**

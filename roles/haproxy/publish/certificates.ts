@@ -1,9 +1,6 @@
 import {
   absent,
   command,
-  consulApi,
-  consulPolicy,
-  consulTokens,
   derivedIdentity,
   derivedUuid,
   directory,
@@ -18,6 +15,7 @@ import {
   service,
   template,
 } from '../../../core/index.ts'
+import { consulApi, consulPolicy, consulTokens } from '../../../hashicorp/index.ts'
 import { servedCertificates } from '../resource/certificates.ts'
 import type { HaproxyVars } from '../vars.ts'
 import { CERTIFICATES, CERTIFICATES_KEY, DNS_TOKEN, OWN, SERVED } from './config.ts'

@@ -64,7 +64,6 @@ export type HaproxyConfigWant = Ownership &
 
 export const haproxyConfigType: ResourceType<HaproxyConfigWant, HaproxyConfigHave> = {
   name: 'haproxyConfig',
-  identity: pathIdentity,
   probe: (all) =>
     probeConfigs(all.map(({ id, want }) => ({ paths: [id, stampOf(id, want)], validate: want.validate }))),
   parse: (output, all) => parseConfigs(output, all.length),
@@ -76,10 +75,6 @@ export const haproxyConfigType: ResourceType<HaproxyConfigWant, HaproxyConfigHav
     const { text, refused } = have as HaveFile
     refuseInvalid(next as Config, refused, configChanges(parseConfig(text), next as Config, hide).length > 0)
     return changesOf(want, have as HaveFile, next as Config)
-  },
-  foreign: (want, have) => {
-    const next = nextOf(want, have)
-    return next instanceof Map ? configChanges(wanted(want), next, hide) : []
   },
   apply: async ({ id, want, have, upload }) => {
     if (!Unknown.is(have) && have.kind === 'unfit') return failWith(have.problem)
@@ -101,19 +96,32 @@ ${keeps ? fixOwnership(want, id) : await replaceFile({ ...want, content, path: i
 ${await replaceFile({ owner: want.owner, group: want.group, mode: '0600', content: text, path: stamp }, upload)}
 )`
   },
-  judge: ({ id, want, have }) => {
-    if (Unknown.is(have) || have.kind === 'unfit') return undefined
-    const next = nextOf(want, have)
-    const config = next instanceof Map ? next : wanted(want)
-    const content = Buffer.from(contentOf(config, have.kind === 'file' ? have : undefined))
-    return judgeContent({ ...want, path: id, content })
+  owners: {
+    identity: pathIdentity,
+    foreign: (want, have) => {
+      const next = nextOf(want, have)
+      return next instanceof Map ? configChanges(wanted(want), next, hide) : []
+    },
   },
-  // other programs change the file itself, and then reload HAProxy themselves
-  inputs: (id, want) => [stampOf(id, want)],
-  writes: (id, want) => [
-    { path: id, becomes: 'a file' },
-    { path: stampOf(id, want), becomes: 'a file', parents: true },
-  ],
+  paths: {
+    writes: (id, want) => [
+      { path: id, becomes: 'a file' },
+      { path: stampOf(id, want), becomes: 'a file', parents: true },
+    ],
+  },
+  guards: {
+    judge: ({ id, want, have }) => {
+      if (Unknown.is(have) || have.kind === 'unfit') return undefined
+      const next = nextOf(want, have)
+      const config = next instanceof Map ? next : wanted(want)
+      const content = Buffer.from(contentOf(config, have.kind === 'file' ? have : undefined))
+      return judgeContent({ ...want, path: id, content })
+    },
+  },
+  restarts: {
+    // other programs change the file itself, and then reload HAProxy themselves
+    inputs: (id, want) => [stampOf(id, want)],
+  },
 }
 
 /** HAProxy's configuration, merged with foreign changes, such as the Data Plane API. @throws DeclarationError */

@@ -183,11 +183,13 @@ const loginsType: ResourceType<Want, Have> = {
     const detail = more.map(([message]) => message).join('\n')
     throw new ForeignError(first[0], { hint: first[1], ...(detail !== '' && { detail }) })
   },
-  foreign: ({ people }, have) =>
-    Object.keys(people)
-      .filter((name) => people[name]?.access === 'reader' && valuesOf(name, have)('uid').includes('1000'))
-      .map((name) => ({ property: `${name} uid`, from: 'its own', to: '1000, which can read and stop CrateDB' })),
   apply: () => ':',
+  owners: {
+    foreign: ({ people }, have) =>
+      Object.keys(people)
+        .filter((name) => people[name]?.access === 'reader' && valuesOf(name, have)('uid').includes('1000'))
+        .map((name) => ({ property: `${name} uid`, from: 'its own', to: '1000, which can read and stop CrateDB' })),
+  },
 }
 
 /** sshd accepts these people, and they have the rights of their `access`. The plan and the final probe both check that. */

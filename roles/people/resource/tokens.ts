@@ -83,7 +83,6 @@ const ASKING = PATHS.map((path) => `ask ${path}\nreport\n`).join('')
 const tokensType: ResourceType<Want, Have> = {
   name: 'tokens',
   probe: (all) => `${ASK}${all.map(({ want }) => `${accessOf(want.api)}${ASKING}`).join('')}`,
-  requests: (_, { api }) => requestsTo(api, PATHS),
   parse: (output, all) => {
     const answers = answersIn('tokens', output)
     return all.map((_, index) => {
@@ -111,7 +110,8 @@ const tokensType: ResourceType<Want, Have> = {
     const asking = requests.map((one) => `ask ${words(one)}\n[ $code = 200 ] || { refused >&2; exit 1; }\n`)
     return `${ASK}${accessOf(want.api)}${asking.join('')}`
   },
-  asksProgram: true,
+  order: { asksProgram: true },
+  batches: { requests: (_, { api }) => requestsTo(api, PATHS) },
 }
 
 /** Exactly these people have a token. Consul or Nomad generates its value, and `playbooks/tokens.mjs` prints it. */

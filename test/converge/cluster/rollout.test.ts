@@ -405,7 +405,7 @@ test('does not wait for an unreachable server', async (t) => {
 })
 
 const calm = (path: string, text: string) =>
-  declare({ ...noteType, name: 'calm', nonDisruptive: () => true }, path, { text })
+  declare({ ...noteType, name: 'calm', restarts: { nonDisruptive: () => true } }, path, { text })
 
 test('applies non-disruptive changes one at a time, without a handover, while a server is down', async (t) => {
   const { toy, hosts } = oneOut(t)
@@ -489,9 +489,9 @@ test('a serial play changes hosts in parallel where no program can stop, then th
   // each of the first two waits until the other begins
   const meet = (dir: string, other = '') => ({
     ...noteType,
-    nonDisruptive: () => true,
     apply: () =>
       `: >${quote(`${dir}/new`)}; for i in $(seq 50); do [ ! -f ${quote(`${other}/new`)} ] || exit 0; sleep 0.1; done; exit 1`,
+    restarts: { nonDisruptive: () => true },
   })
   const alone = {
     ...noteType,

@@ -26,9 +26,9 @@ garbageTable('group', (output) => groupType.parse(output, [group('docker')]), [
 ])
 
 test('merge', (t) => {
-  t.deepEqual(groupType.merge?.(want({ gid: 1 }), want()), want({ gid: 1 }))
-  t.is(groupType.merge?.(want({ gid: 1 }), want({ gid: 2 })), undefined)
-  t.is(groupType.merge?.(want({ system: true }), want()), undefined)
+  t.deepEqual(groupType.owners?.merge?.(want({ gid: 1 }), want()), want({ gid: 1 }))
+  t.is(groupType.owners?.merge?.(want({ gid: 1 }), want({ gid: 2 })), undefined)
+  t.is(groupType.owners?.merge?.(want({ system: true }), want()), undefined)
 })
 
 test('probe: the real account database', async (t) => {

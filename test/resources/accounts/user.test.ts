@@ -68,11 +68,11 @@ test('parse: treats an omitted user as absent, and reads membership from the gro
 
 test('merge: unites the groups and combines the other fields', (t) => {
   t.deepEqual(
-    userType.merge?.(want({ groups: ['a'], uid: 1 }), want({ groups: ['b', 'a'], home: '/x' })),
+    userType.owners?.merge?.(want({ groups: ['a'], uid: 1 }), want({ groups: ['b', 'a'], home: '/x' })),
     want({ groups: ['a', 'b'], uid: 1, home: '/x' }),
   )
-  t.is(userType.merge?.(want({ uid: 1 }), want({ uid: 2 })), undefined)
-  t.is(userType.merge?.(want({ system: true }), want()), undefined)
+  t.is(userType.owners?.merge?.(want({ uid: 1 }), want({ uid: 2 })), undefined)
+  t.is(userType.owners?.merge?.(want({ system: true }), want()), undefined)
 })
 
 test('probe: the real account database', async (t) => {

@@ -84,8 +84,8 @@ test('writes all fields of the source', (t) => {
     'Types: deb\nURIs: https://a.example.com/x http://b.example.com\nSuites: a b\nComponents: main contrib\nArchitectures: amd64 arm64\nSigned-By: /etc/apt/keyrings/x.gpg\n',
   )
   t.is(Buffer.from(want.sources.content).toString(), TEXT)
-  t.is(aptRepositoryType.identity?.('x'), 'path:/etc/apt/sources.list.d/x.sources')
-  t.deepEqual(aptRepositoryType.inputs?.('x', want), ['/etc/apt/sources.list.d/x.sources'])
+  t.is(aptRepositoryType.owners?.identity?.('x'), 'path:/etc/apt/sources.list.d/x.sources')
+  t.deepEqual(aptRepositoryType.restarts?.inputs?.('x', want), ['/etc/apt/sources.list.d/x.sources'])
 })
 
 const repository =

@@ -87,7 +87,7 @@ test('parse: handles a foreign architecture by name, and a missing dpkg', (t) =>
 })
 
 test('treats a new package as non-disruptive, and a version change as disruptive', (t) => {
-  const quiet = (property: string, from: string) => packageType.nonDisruptive?.([{ property, from, to: '' }])
+  const quiet = (property: string, from: string) => packageType.restarts?.nonDisruptive?.([{ property, from, to: '' }])
   t.deepEqual([quiet('state', 'absent'), quiet('hold', 'off')], [true, true])
   t.deepEqual([quiet('state', 'broken'), quiet('version', '1'), quiet('state', 'installed')], [false, false, false])
 })
@@ -109,18 +109,21 @@ test("takes apt's candidate as the newest version, unless a version is requested
 })
 
 test('merge: combines a pin and a hold, and conflicts with absent', (t) => {
-  t.deepEqual(packageType.merge?.(want({ version: '1' }), want({ hold: true })), want({ version: '1', hold: true }))
-  t.is(packageType.merge?.(want({ version: '1' }), want({ version: '2' })), undefined)
-  t.is(packageType.merge?.(want({ hold: true }), want({ hold: false })), undefined)
-  t.is(packageType.merge?.(want(), absent), undefined)
-  t.is(packageType.merge?.(absent, absent), absent)
+  t.deepEqual(
+    packageType.owners?.merge?.(want({ version: '1' }), want({ hold: true })),
+    want({ version: '1', hold: true }),
+  )
+  t.is(packageType.owners?.merge?.(want({ version: '1' }), want({ version: '2' })), undefined)
+  t.is(packageType.owners?.merge?.(want({ hold: true }), want({ hold: false })), undefined)
+  t.is(packageType.owners?.merge?.(want(), absent), undefined)
+  t.is(packageType.owners?.merge?.(absent, absent), absent)
 })
 
 test('merge: leaves out recommended packages only if both declarations ask for that', (t) => {
   const minimal = want({ minimal: true })
-  t.deepEqual(packageType.merge?.(minimal, minimal), minimal)
-  t.deepEqual(packageType.merge?.(minimal, want()), want())
-  t.deepEqual(packageType.merge?.(want(), minimal), want())
+  t.deepEqual(packageType.owners?.merge?.(minimal, minimal), minimal)
+  t.deepEqual(packageType.owners?.merge?.(minimal, want()), want())
+  t.deepEqual(packageType.owners?.merge?.(want(), minimal), want())
 })
 
 test('declares one resource per package', (t) => {
@@ -129,7 +132,7 @@ test('declares one resource per package', (t) => {
     all.map(({ id }) => id),
     ['git', 'docker.io'],
   )
-  t.deepEqual(packageType.inputs?.('docker.io', want()), ['/var/lib/dpkg/info/docker.io.md5sums'])
+  t.deepEqual(packageType.restarts?.inputs?.('docker.io', want()), ['/var/lib/dpkg/info/docker.io.md5sums'])
 })
 
 test('probe: the real dpkg, or none', async (t) => {
@@ -216,7 +219,10 @@ test('apply: installs many packages in one transaction', async (t) => {
     changes: [],
     upload: async () => '',
   }))
-  const { code, stderr, stdout } = await fragment((await packageType.applyAll?.(inputs)) ?? 'false', world.options)
+  const { code, stderr, stdout } = await fragment(
+    (await packageType.batches?.applyAll?.(inputs)) ?? 'false',
+    world.options,
+  )
   t.is(code, 0, stderr)
   t.is(stdout.match(/^Setting up caravan-cc/gm)?.length, 1)
   const after = (await observe(all, world.options)) as PackageHave[]

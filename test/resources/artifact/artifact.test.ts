@@ -175,9 +175,9 @@ test('identifies one file by path and many by name, and gives services the stamp
   const many = artifact('cni', { url: 'https://example.com/cni.tgz', sha256: A, to: '/opt/cni/bin/' })
   t.is(identityOf(declared({})()), 'path:/usr/local/bin/nomad')
   t.is(identityOf(many), 'artifact:cni')
-  t.is(artifactType.partOf?.(declared({})().id), 'artifact:nomad')
-  t.not(artifactType.partOf?.(many.id), 'artifact:cni')
-  t.deepEqual(artifactType.inputs?.(many.id, many.want), ['/var/lib/caravan/artifacts/cni'])
+  t.is(artifactType.owners?.partOf?.(declared({})().id), 'artifact:nomad')
+  t.not(artifactType.owners?.partOf?.(many.id), 'artifact:cni')
+  t.deepEqual(artifactType.restarts?.inputs?.(many.id, many.want), ['/var/lib/caravan/artifacts/cni'])
 })
 
 const ZIP = makeZip([
@@ -247,9 +247,12 @@ needs('curl', 'unzip')('law: installs one file from a zip that the host download
 })
 
 const prefetch = ({ id, want }: Resource<ArtifactWant>, env: Readonly<Record<string, string>>) =>
-  fragment(artifactType.prefetch?.({ id, want, changes: [{ property: 'state', from: '', to: '' }] }) ?? 'false', {
-    env,
-  })
+  fragment(
+    artifactType.batches?.prefetch?.({ id, want, changes: [{ property: 'state', from: '', to: '' }] }) ?? 'false',
+    {
+      env,
+    },
+  )
 
 needs('curl', 'unzip')('installs what a prefetch downloaded, and leaves nothing of it behind', async (t) => {
   const { at, world, env, bin, requests, directory } = await place(t)
@@ -292,7 +295,11 @@ needs('curl', 'unzip')('ignores a prefetch of another release, of another boot, 
 
 test('prefetches nothing for a change of owner, or when the controller downloads', (t) => {
   const scriptOf = (by: ArtifactWant['by'], property: string) =>
-    artifactType.prefetch?.({ id: 'nomad /x', want: { ...want, by }, changes: [{ property, from: '', to: '' }] })
+    artifactType.batches?.prefetch?.({
+      id: 'nomad /x',
+      want: { ...want, by },
+      changes: [{ property, from: '', to: '' }],
+    })
   t.deepEqual([scriptOf('host', 'owner'), scriptOf('controller', 'state')], [undefined, undefined])
 })
 

@@ -134,8 +134,8 @@ garbageTable('certificate', (output) => certificateType.parse(output, [certifica
 ])
 
 test('uses its path as identity and input, and never shows its content', (t) => {
-  t.is(certificateType.identity?.('/x'), 'path:/x')
-  t.deepEqual(certificateType.inputs?.('/x', want), ['/x'])
+  t.is(certificateType.owners?.identity?.('/x'), 'path:/x')
+  t.deepEqual(certificateType.restarts?.inputs?.('/x', want), ['/x'])
   t.true(certificateType.sensitive?.(want))
 })
 

@@ -35,11 +35,11 @@ wrongTable([
 ])
 
 test('conflicts with a file at its path, and can trigger a service restart', (t) => {
-  t.is(absentType.identity?.('/x'), fileIdentity('/x'))
-  t.deepEqual(absentType.inputs?.('/x', { recursive: false }), ['/x'])
-  t.deepEqual(absentType.merge?.({ recursive: false }, { recursive: true }), { recursive: true })
+  t.is(absentType.owners?.identity?.('/x'), fileIdentity('/x'))
+  t.deepEqual(absentType.restarts?.inputs?.('/x', { recursive: false }), ['/x'])
+  t.deepEqual(absentType.owners?.merge?.({ recursive: false }, { recursive: true }), { recursive: true })
 })
-const fileIdentity = (path: string) => file(path, { content: '' }).type.identity?.(path)
+const fileIdentity = (path: string) => file(path, { content: '' }).type.owners?.identity?.(path)
 
 for (const name of HOSTILE)
   test(`law: ${JSON.stringify(name)}`, async (t) => {

@@ -43,8 +43,8 @@ garbageTable('block', (output) => blockType.parse(output, [block('/x', { name: '
 test('is a part of the file, with its own identity', (t) => {
   const { id } = block('/a#b', { name: 'n', content: '' })
   t.is(id, '/a#b#n')
-  t.is(blockType.partOf?.(id), 'path:/a#b')
-  t.deepEqual(blockType.inputs?.(id, want('')), ['/a#b'])
+  t.is(blockType.owners?.partOf?.(id), 'path:/a#b')
+  t.deepEqual(blockType.restarts?.inputs?.(id, want('')), ['/a#b'])
 })
 
 const PLACES: readonly [title: string, before: string | Buffer, after: string | Buffer][] = [

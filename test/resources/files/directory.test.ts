@@ -42,14 +42,17 @@ garbageTable('directory', (output) => directoryType.parse(output, [directory('/x
 ])
 
 test('merge: combines parents, and requires the other fields to be equal', (t) => {
-  t.deepEqual(directoryType.merge?.(want({ parents: true }), want()), want({ parents: true }))
-  t.is(directoryType.merge?.(want({ mode: '0700' }), want()), undefined)
+  t.deepEqual(directoryType.owners?.merge?.(want({ parents: true }), want()), want({ parents: true }))
+  t.is(directoryType.owners?.merge?.(want({ mode: '0700' }), want()), undefined)
 })
 
 test('merge: keeps secret if either declaration has it, and purge only if both have it', (t) => {
   const [marked, secret] = [want({ purge: true, secret: true }), want({ secret: true })]
-  t.deepEqual([directoryType.merge?.(marked, want()), directoryType.merge?.(want(), marked)], [secret, secret])
-  t.deepEqual(directoryType.merge?.(marked, marked), marked)
+  t.deepEqual(
+    [directoryType.owners?.merge?.(marked, want()), directoryType.owners?.merge?.(want(), marked)],
+    [secret, secret],
+  )
+  t.deepEqual(directoryType.owners?.merge?.(marked, marked), marked)
 })
 
 for (const name of HOSTILE)

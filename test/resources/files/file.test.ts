@@ -147,14 +147,14 @@ test("names the type when a probe's output is unexpected", (t) => {
 
 test('merge: accepts only equal declarations, and compares content by value', (t) => {
   const want = (options: FileOptions) => file('/etc/x', options).want
-  t.truthy(fileType.merge?.(want({ content: 'a' }), want({ content: Buffer.from('a') })))
-  t.is(fileType.merge?.(want({ content: 'a' }), want({ content: 'b' })), undefined)
-  t.is(fileType.merge?.(want({ content: 'a' }), want({ content: 'a', mode: '0600' })), undefined)
+  t.truthy(fileType.owners?.merge?.(want({ content: 'a' }), want({ content: Buffer.from('a') })))
+  t.is(fileType.owners?.merge?.(want({ content: 'a' }), want({ content: 'b' })), undefined)
+  t.is(fileType.owners?.merge?.(want({ content: 'a' }), want({ content: 'a', mode: '0600' })), undefined)
 })
 
 test('uses its path as identity and as input for services', (t) => {
-  t.deepEqual(fileType.inputs?.('/a b', file('/a b', { content: '' }).want), ['/a b'])
-  t.is(fileType.identity?.('/a b'), 'path:/a b')
+  t.deepEqual(fileType.restarts?.inputs?.('/a b', file('/a b', { content: '' }).want), ['/a b'])
+  t.is(fileType.owners?.identity?.('/a b'), 'path:/a b')
 })
 
 for (const name of HOSTILE)

@@ -197,12 +197,15 @@ garbageTable('json', (output) => jsonType.parse(output, [json('/x', { merge: {} 
 
 test('merge: two roles may own different keys', (t) => {
   const want = (merge: Merge, options = {}) => json('/x', { merge, ...options }).want
-  t.deepEqual(jsonType.merge?.(want({ a: { b: 1 } }), want({ a: { c: 2 }, d: 3 })), want({ a: { b: 1, c: 2 }, d: 3 }))
-  t.is(jsonType.merge?.(want({ a: { b: 1 } }), want({ a: { b: 2 } })), undefined)
-  t.is(jsonType.merge?.(want({ a: { b: 1 } }), want({ a: null })), undefined)
-  t.is(jsonType.merge?.(want({ a: 1 }), want({ b: 1 }, { mode: '0600' })), undefined)
-  t.is(jsonType.identity?.('/x'), 'path:/x')
-  t.deepEqual(jsonType.inputs?.('/x', want({})), ['/x'])
+  t.deepEqual(
+    jsonType.owners?.merge?.(want({ a: { b: 1 } }), want({ a: { c: 2 }, d: 3 })),
+    want({ a: { b: 1, c: 2 }, d: 3 }),
+  )
+  t.is(jsonType.owners?.merge?.(want({ a: { b: 1 } }), want({ a: { b: 2 } })), undefined)
+  t.is(jsonType.owners?.merge?.(want({ a: { b: 1 } }), want({ a: null })), undefined)
+  t.is(jsonType.owners?.merge?.(want({ a: 1 }), want({ b: 1 }, { mode: '0600' })), undefined)
+  t.is(jsonType.owners?.identity?.('/x'), 'path:/x')
+  t.deepEqual(jsonType.restarts?.inputs?.('/x', want({})), ['/x'])
 })
 
 const INVALID: readonly [content: string | Buffer, message: RegExp][] = [

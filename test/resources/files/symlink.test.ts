@@ -47,8 +47,8 @@ garbageTable('symlink', (output) => symlinkType.parse(output, [symlink('/x', '/a
 ])
 
 test('uses its path as identity and input', (t) => {
-  t.is(symlinkType.identity?.('/x'), 'path:/x')
-  t.deepEqual(symlinkType.inputs?.('/x', want('/a')), ['/x'])
+  t.is(symlinkType.owners?.identity?.('/x'), 'path:/x')
+  t.deepEqual(symlinkType.restarts?.inputs?.('/x', want('/a')), ['/x'])
 })
 
 for (const name of HOSTILE)

@@ -55,7 +55,7 @@ test('fails the plan when a boot would not load the module, and shows the respon
   )
 })
 
-test('owns its boot file', (t) => t.is(kernelModuleType.identity?.('br_netfilter'), `path:${FILE}`))
+test('owns its boot file', (t) => t.is(kernelModuleType.owners?.identity?.('br_netfilter'), `path:${FILE}`))
 
 test('probe: the real kernel', async (t) => {
   // `kernel` and `printk` are directories of /sys/module on every Linux

@@ -86,7 +86,7 @@ test('law: on a private host, beside foreign tables', async (t) => {
   await lawOfUnknown(t, world, web)
 
   const [seen] = await observe([web], world.options)
-  const still = nftTableType.stillIs?.(web.id, seen as never) ?? 'false'
+  const still = nftTableType.guards?.stillIs?.(web.id, seen as never) ?? 'false'
   t.is((await fragment(still, world.options)).code, 0)
   await nft('insert rule inet web in accept')
   t.is((await fragment(still, world.options)).code, 1)

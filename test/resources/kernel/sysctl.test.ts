@@ -70,17 +70,17 @@ test('fails the plan when a later file overrides the value at boot, unless that 
 })
 
 test('merge: takes the greater minimum, or an exact value that meets it', (t) => {
-  t.is(sysctlType.merge?.(atLeast(1), atLeast(2))?.value, '2')
-  t.is(sysctlType.merge?.(atLeast(2), atLeast(1))?.value, '2')
-  t.deepEqual(sysctlType.merge?.(atLeast(1), exactly(2)), exactly(2))
-  t.deepEqual(sysctlType.merge?.(exactly(2), atLeast(1)), exactly(2))
-  t.is(sysctlType.merge?.(exactly(1), atLeast(2)), undefined)
-  t.is(sysctlType.merge?.(exactly(1), exactly(2)), undefined)
+  t.is(sysctlType.owners?.merge?.(atLeast(1), atLeast(2))?.value, '2')
+  t.is(sysctlType.owners?.merge?.(atLeast(2), atLeast(1))?.value, '2')
+  t.deepEqual(sysctlType.owners?.merge?.(atLeast(1), exactly(2)), exactly(2))
+  t.deepEqual(sysctlType.owners?.merge?.(exactly(2), atLeast(1)), exactly(2))
+  t.is(sysctlType.owners?.merge?.(exactly(1), atLeast(2)), undefined)
+  t.is(sysctlType.owners?.merge?.(exactly(1), exactly(2)), undefined)
 })
 
 test('owns the file that sets the value at boot', (t) => {
-  t.is(sysctlType.identity?.('a.b'), `path:${FILE}`)
-  t.deepEqual(sysctlType.inputs?.('a.b', exactly(1)), [FILE])
+  t.is(sysctlType.owners?.identity?.('a.b'), `path:${FILE}`)
+  t.deepEqual(sysctlType.restarts?.inputs?.('a.b', exactly(1)), [FILE])
 })
 
 test('probe: the real kernel', async (t) => {

@@ -126,7 +126,7 @@ test('escapes any fstab field reversibly and without whitespace', (t) => {
 })
 
 test('does not conflict with a directory resource at its path', (t) => {
-  t.is(mountType.identity, undefined)
+  t.is(mountType.owners?.identity, undefined)
 })
 
 const tmpfs = (path: string, ...options: string[]) => mount(path, { source: 'tmpfs', fsType: 'tmpfs', options })

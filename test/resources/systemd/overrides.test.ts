@@ -35,7 +35,9 @@ ${over}
   } catch (error) {
     return error instanceof ProbeError ? `refused: ${error.message}` : String(error)
   }
-  return (serviceType.foreign?.(unit.want, have) ?? []).map(({ property, to }) => `${property} ${to}`).join('; ')
+  return (serviceType.owners?.foreign?.(unit.want, have) ?? [])
+    .map(({ property, to }) => `${property} ${to}`)
+    .join('; ')
 }
 
 const refused = (what: string) => `refused: foreign settings change how it runs: ${what}`

@@ -167,7 +167,7 @@ for (const [title, host, changed, ...changes] of cases) {
 }
 
 test('service: a change is disruptive only when the unit may be running', (t) => {
-  const ends = (property: string, from: string) => !serviceType.nonDisruptive?.([{ property, from, to: '' }])
+  const ends = (property: string, from: string) => !serviceType.restarts?.nonDisruptive?.([{ property, from, to: '' }])
   t.deepEqual(
     [ends('enabled', 'no'), ends('running', 'no unit'), ends('running', 'failed'), ends('restart', 'x')],
     [false, false, true, true],

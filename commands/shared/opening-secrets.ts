@@ -1,0 +1,104 @@
+import { dirname } from 'node:path'
+import { keepSecrets, listMarks, type Marks, parseMarks } from '../../core/converge/cluster/marks.ts'
+import type { Host } from '../../core/declare/host.ts'
+import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
+import { asCaravanError, type CaravanError, ConnectError, ProbeError } from '../../core/errors.ts'
+import { openHosts } from '../../core/remote/open-hosts.ts'
+import type { SecretsFile } from '../../core/secrets/file.ts'
+import { identityPath } from '../../core/secrets/identity.ts'
+import type { SecretsInput } from '../../core/secrets/open.ts'
+import { secretsPath } from '../../core/secrets/path.ts'
+import type { CommonOptions } from '../../core/terminal/cli.ts'
+import type { PlaybookInput } from './runner.ts'
+
+/** Locates the secrets file and its key. The file is beside the inventory, also for the lab. */
+export const secretsPlace = ({
+  options,
+  inventory,
+  dir,
+  ui,
+}: PlaybookInput<Pick<CommonOptions, 'lab'>>): Pick<
+  SecretsInput,
+  'file' | 'cluster' | 'identity' | 'makesIdentity' | 'askPassphrase'
+> => {
+  const cluster = options.lab ? undefined : inventory.cluster.name
+  return {
+    file: secretsPath(dirname(inventory.file), cluster),
+    cluster,
+    identity: identityPath(options.lab ? dir : undefined),
+    makesIdentity: options.lab,
+    askPassphrase: ui.canAsk ? (question) => ui.askPassword(question) : undefined,
+  }
+}
+
+type Input = PlaybookInput<Pick<CommonOptions, 'forks'>>
+
+/** The first server that is marked as part of an established cluster. @throws if a server's state is unclear */
+export const establishedServer = async (plays: readonly Play[], input: Input): Promise<string | undefined> => {
+  const errors: CaravanError[] = []
+  const detail = 'there is no secrets.age, and new secrets are made only when no server has a cluster yet'
+  const failed = ({ name: host }: Host, error: unknown) => errors.push(asCaravanError(error).with({ host, detail }))
+  const { fleet, options } = input
+  const servers = await openHosts(clusteredHosts(plays, input), { ...fleet, forks: options.forks, failed }, (host) =>
+    marksOf(host, input),
+  )
+  throwAll(errors)
+  return servers.find(({ established }) => established)?.host.name
+}
+
+/** Writes new secrets while all hosts are leased. Established servers record the file. @throws CaravanError */
+export const saveSecrets = async (file: SecretsFile, plays: readonly Play[], input: Input): Promise<void> => {
+  const errors: unknown[] = []
+  const failed = (_: Host, error: unknown) => (error instanceof ConnectError ? 0 : errors.push(error))
+  const { fleet, options } = input
+  const opening = { connect: fleet.connect, ask: undefined, forks: options.forks, failed }
+  const marked = await openHosts(clusteredHosts(plays, input), opening, (host) => marksOf(host, input))
+  throwAll(errors)
+  const servers = marked.filter(({ established }) => established)
+  await file.save(new Map(servers.map(({ host, secrets }) => [host.name, secrets])))
+  const behind = servers.filter(({ secrets }) => file.keptInstead(secrets) !== undefined)
+  await openHosts(
+    behind.map(({ host }) => host),
+    opening,
+    (host) => succeed(host, keepSecrets(file.keptInstead('') ?? ''), input),
+  )
+  throwAll(errors)
+}
+
+const throwAll = (errors: readonly unknown[]): void => {
+  if (errors.length > 0) throw errors.length === 1 ? errors[0] : new AggregateError(errors)
+}
+
+const clusteredHosts = (plays: readonly Play[], { inventory }: Input): readonly Host[] => [
+  ...new Set(plays.filter(({ cluster }) => cluster !== undefined).flatMap((play) => hostsOfPlay(play, inventory))),
+]
+
+const marksOf = async (host: Host, input: Input): Promise<Marks & Readonly<{ host: Host }>> => {
+  const marks = parseMarks(await succeed(host, listMarks, input))
+  if (marks === undefined)
+    throw new ProbeError('the host did not report whether it is a server of an established cluster', {
+      host: host.name,
+    })
+  return { ...marks, host }
+}
+
+const succeed = async (host: Host, script: string, { fleet }: Input): Promise<string> => {
+  const { code, stdout, stderr } = await fleet.transport(host).run(script)
+  if (code !== 0)
+    throw new ProbeError(
+      `the cluster marks on the host cannot be read or written: ${stderr.trim().slice(-500)} (exit ${code})`,
+      { host: host.name, hint: 'ls -la /var/lib/caravan on the host' },
+    )
+  return stdout.toString('utf8', 0, 16_384)
+}
+
+export const secretsInputOf = (
+  plays: readonly Play[],
+  selected: ReadonlySet<number>,
+  input: PlaybookInput<Pick<CommonOptions, 'lab' | 'forks'>>,
+): SecretsInput => ({
+  ...secretsPlace(input),
+  roles: plays.map(({ role }) => role),
+  selected: plays.flatMap(({ role }, index) => (selected.has(index) ? [role] : [])),
+  established: () => establishedServer(plays, input),
+})

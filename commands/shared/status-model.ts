@@ -1,0 +1,286 @@
+import type { Health } from '../../core/converge/health.ts'
+import type { HealthCheck } from '../../core/declare/health.ts'
+import type { ErrorEvent, PlannedEvent } from '../../core/events/schema.ts'
+
+/**
+ * The state of a role on a host.
+ * `broken`: the cause is here. `follows`: it fails because of a cause elsewhere.
+ * `differs`: it works, but a site run would change something.
+ * `silent`: the host did not respond. `none`: the host does not have the role.
+ */
+export type Cell = 'well' | 'broken' | 'follows' | 'differs' | 'silent' | 'none'
+
+/** A root cause and the failures that follow from it. */
+export type Cause = Readonly<{
+  hosts: readonly string[]
+  /** Undefined if the cause is the host itself. */
+  role: string | undefined
+  /** Such as `docker is stopped`. */
+  problem: string
+  /** Roles that fail because of it, on any host. */
+  followers: readonly string[]
+  /** A command that fixes it, to be pasted into a shell. */
+  command: string | undefined
+  /** Advice for when no command fixes it. */
+  hint: string | undefined
+}>
+
+/** The cluster status as plain data, for any view. */
+export type Overview = Readonly<{
+  hosts: readonly string[]
+  roles: readonly string[]
+  /** Indexed by host, then role. */
+  cells: Readonly<Record<string, Readonly<Record<string, Cell>>>>
+  causes: readonly Cause[]
+  /** Failed checks that only warn. */
+  warnings: readonly Cause[]
+  /** Drift that causes no failure, such as `file /etc/hosts` on these hosts. */
+  drift: readonly Readonly<{ resource: string; role: string; hosts: readonly string[] }>[]
+  checks: number
+  failed: number
+}>
+
+/** The input for an overview. */
+export type Seen = Readonly<{
+  hosts: readonly string[]
+  /** In play order. `builtOn` lists the roles that a role requires. */
+  roles: readonly Readonly<{ name: string; builtOn: readonly string[]; hosts: readonly string[] }>[]
+  found: readonly Health[]
+  /** The planned changes per host. */
+  planned: Readonly<Record<string, readonly PlannedEvent[]>>
+  errors: readonly ErrorEvent[]
+  /** Hosts that did not answer. */
+  silent: readonly string[]
+  commands: Commands
+}>
+
+/** Builds the commands that fix problems, for the current inventory. */
+export type Commands = Readonly<{
+  site: string
+  /** A playbook with its arguments. */
+  playbook: (name: string, words: readonly string[]) => string
+  /** Turns a machine on. Undefined if Caravan cannot. */
+  turnOn: (host: string) => string | undefined
+  /** Shows all checks of a role on a host. */
+  details: (host: string, role: string) => string
+}>
+
+/** A cause on one host. `reach`: the scope of failures that it can explain. */
+type Found = Readonly<{
+  host: string
+  role: string | undefined
+  problem: string
+  reach: 'all' | 'host' | 'role' | 'none'
+  command?: string | undefined
+  /** Replaces `command`. `HOSTS` stands for all hosts with the same cause. */
+  remedy?: HealthCheck['remedy']
+  hint?: string | undefined
+}>
+
+export const isWarning = ({ well, check }: Health): boolean => !well && check.warns === true
+
+/** Separates root causes from the failures that follow from them. */
+export const overviewOf = (all: Seen): Overview => {
+  const seen = { ...all, found: all.found.filter((one) => !isWarning(one)) }
+  const warnings = all.found.filter(isWarning).map((one) => complaint(seen, [one]))
+  const { hosts, roles, found, silent } = seen
+  const causes = [
+    ...silent.map((host) => silence(seen, host)),
+    ...hosts.flatMap((host) => refusals(seen, host)),
+    ...stopped(seen),
+    ...drifted(seen),
+  ]
+  const cells: Record<string, Record<string, Cell>> = Object.fromEntries(hosts.map((host) => [host, {}]))
+  const followers = new Map<Found, Set<string>>()
+  const below = dependencies(roles)
+  // evaluate dependencies first, regardless of play order
+  for (const role of roles.toSorted((one, other) => needsOf(below, one).size - needsOf(below, other).size)) {
+    const judged = hosts.map((host) => ({ host, ...judge(seen, causes, host, role, below) }))
+    for (const { host, cell, because } of judged) {
+      Object.assign(cells[host] ?? {}, { [role.name]: cell })
+      if (because !== undefined && because.role !== role.name)
+        followers.set(because, (followers.get(because) ?? new Set()).add(role.name))
+    }
+    causes.push(...judged.flatMap(({ own }) => own ?? []))
+  }
+  return {
+    hosts,
+    roles: roles.map(({ name }) => name),
+    cells,
+    causes: joined(causes, followers, seen.commands),
+    warnings: joined(warnings, new Map(), seen.commands),
+    drift: harmless(seen, cells),
+    checks: found.length,
+    failed: found.filter(({ well }) => !well).length,
+  }
+}
+
+/** `because`: the known cause of a failure; `own`: a new one. */
+type Judged = Readonly<{ cell: Cell; because?: Found; own?: Found }>
+
+const judge = (
+  seen: Seen,
+  causes: readonly Found[],
+  host: string,
+  { name: role, hosts }: Seen['roles'][number],
+  below: Below,
+): Judged => {
+  if (!hosts.includes(host)) return { cell: 'none' }
+  if (seen.silent.includes(host)) return { cell: 'silent' }
+  if (causes.some((one) => one.host === host && one.role === role)) return { cell: 'broken' }
+  const bad = failedChecks(seen, host, role)
+  if (bad.length === 0) return { cell: driftOf(seen, host, role).length === 0 ? 'well' : 'differs' }
+  const isOfOthers = bad.every(({ check }) => check.ofOthers === true)
+  if (isOfOthers && causes.some((one) => one.host !== host && one.reach !== 'none')) return { cell: 'follows' }
+  const because = explaining(causes, host, role, below)
+  return because === undefined ? { cell: 'broken', own: complaint(seen, bad) } : { cell: 'follows', because }
+}
+
+const failedChecks = ({ found }: Seen, host: string, role: string): readonly Health[] =>
+  found.filter((one) => one.host === host && one.role === role && !one.well)
+
+const driftOf = ({ planned }: Seen, host: string, role: string): readonly PlannedEvent[] =>
+  (planned[host] ?? []).filter((one) => one.role === role && one.kind === 'firm')
+
+/** Roles with both failed checks and drift. Stopped services are a separate cause. */
+const drifted = (seen: Seen): readonly Found[] =>
+  seen.hosts.flatMap((host) =>
+    seen.roles.flatMap(({ name: role }) => {
+      const drift = driftOf(seen, host, role)
+      const isStopped = drift.some((one) => whyStopped(one) !== undefined)
+      if (drift.length === 0 || isStopped || failedChecks(seen, host, role).length === 0) return []
+      return [differing(seen, host, drift)]
+    }),
+  )
+
+const errorsOf = ({ errors }: Seen, name: string): readonly ErrorEvent[] => errors.filter(({ host }) => host === name)
+
+const silence = (seen: Seen, host: string): Found => {
+  const [error] = errorsOf(seen, host)
+  const [, address, port] = /^(\S+) does not answer on port (\d+)$/.exec(error?.message ?? '') ?? []
+  const isOff = address !== undefined
+  const problem = isOff ? `does not answer (${address}, port ${port})` : (error?.message ?? 'does not answer')
+  const command = isOff ? seen.commands.turnOn(host) : undefined
+  return { host, role: undefined, problem, reach: 'all', command, hint: isOff ? 'turn it on' : error?.hint }
+}
+
+/** Problems that block a site run on the host, such as a full disk. */
+const refusals = (seen: Seen, host: string): readonly Found[] => {
+  if (seen.silent.includes(host)) return []
+  const own = seen.found.filter((one) => one.host === host)
+  const isolated = own.find(({ well, check }) => !well && check.isolates)
+  if (isolated !== undefined) return [{ ...complaint(seen, [isolated]), reach: 'all' }]
+  return errorsOf(seen, host).flatMap(({ role, resource, message, hint }) => {
+    if (resource !== undefined && !resource.startsWith('precondition ')) return []
+    const check = own.find((one) => one.role === role && !one.well && one.check.remedy !== undefined)
+    const problem = check === undefined ? message : problemOf(check)
+    return [{ host, role, problem, reach: 'host', remedy: check?.check.remedy, hint }]
+  })
+}
+
+/** The state of a service that should be running but is not. */
+const whyStopped = ({ changes }: PlannedEvent): string | undefined =>
+  changes.find(({ property, to }) => property === 'running' && to === 'active')?.from
+
+/** Stopped services. A service is omitted if a role that it depends on is also stopped. */
+const stopped = ({ hosts, roles, planned, silent, commands }: Seen): readonly Found[] =>
+  hosts.flatMap((host) => {
+    if (silent.includes(host)) return []
+    const all = (planned[host] ?? []).flatMap((one): readonly Found[] => {
+      const from = whyStopped(one)
+      if (from === undefined) return []
+      const name = one.resource.replace(/^service |\.service$/g, '')
+      const problem = `${name} ${from === 'failed' ? 'has failed' : from === 'inactive' ? 'is stopped' : `does not run (${from})`}`
+      return [{ host, role: one.role, problem, reach: 'role', command: commands.site }]
+    })
+    const stops = new Set(all.map(({ role }) => role))
+    return all.filter(
+      ({ role }) => !roles.some(({ name, builtOn }) => name === role && builtOn.some((one) => stops.has(one))),
+    )
+  })
+
+type Below = ReadonlyMap<string, ReadonlySet<string>>
+
+/** Maps each role to itself and its transitive dependencies. */
+const dependencies = (roles: Seen['roles']): Below => {
+  const direct = new Map(roles.map(({ name, builtOn }) => [name, builtOn]))
+  const walk = (name: string, known: Set<string>): Set<string> => {
+    if (known.has(name)) return known
+    known.add(name)
+    for (const next of direct.get(name) ?? []) walk(next, known)
+    return known
+  }
+  return new Map(roles.map(({ name }) => [name, walk(name, new Set())]))
+}
+
+const needsOf = (below: Below, { name }: Readonly<{ name: string }>): ReadonlySet<string> =>
+  below.get(name) ?? new Set()
+
+/** Finds the cause of a role's failure on a host. Prefers a cause on the same host. */
+const explaining = (causes: readonly Found[], host: string, role: string, below: Below): Found | undefined => {
+  const needs = needsOf(below, { name: role })
+  const explains = ({ reach, host: where, role: what = '' }: Found): boolean =>
+    reach === 'all' || (reach === 'host' && where === host) || (reach === 'role' && needs.has(what))
+  return causes.find((one) => one.host === host && explains(one)) ?? causes.find(explains)
+}
+
+/** Reports drift as the cause of failed checks. */
+const differing = ({ commands }: Seen, host: string, drift: readonly PlannedEvent[]): Found => {
+  const [first, ...more] = drift
+  const problem = `${first === undefined ? '' : inWords(first)}${more.length === 0 ? '' : `, and ${more.length} more`}`
+  return { host, role: first?.role, problem, reach: 'role', command: commands.site }
+}
+
+/** `certificate /etc/x.pem has expired`, `file /etc/hosts is missing`, `sysctl vm.max_map_count is not as declared` */
+const inWords = ({ resource, changes }: PlannedEvent): string => {
+  const end = changes.find(({ property }) => property === 'valid until')
+  if (end !== undefined) return `${resource} ${Date.parse(end.from) < Date.now() ? 'has expired' : 'expires soon'}`
+  return `${resource} ${changes.some(({ from }) => from === 'absent') ? 'is missing' : 'is not as declared'}`
+}
+
+/** Reports a failed check that has no other known cause. */
+const complaint = ({ commands }: Seen, bad: readonly Health[]): Found => {
+  const [first] = bad as readonly [Health]
+  const { host, role, check } = first
+  const reach = check.ofOthers ? 'none' : 'role'
+  return { host, role, problem: problemOf(first), reach, remedy: check.remedy, command: commands.details(host, role) }
+}
+
+const problemOf = ({ role, check, answer }: Health): string => {
+  const { problem = `${role}: ${check.name}: ${answer.split('\n')[0] || 'no answer'}` } = check
+  return typeof problem === 'string' ? problem : problem(answer)
+}
+
+/** Merges identical causes from several hosts. */
+const joined = (
+  causes: readonly Found[],
+  followers: ReadonlyMap<Found, ReadonlySet<string>>,
+  { playbook }: Commands,
+): readonly Cause[] =>
+  [...Map.groupBy(causes, ({ role, problem }) => `${role} ${problem}`).values()].map((group) => {
+    const { role, problem, remedy, command, hint } = group[0] as Found
+    const hosts = group.map(({ host }) => host)
+    const [name, ...words] = remedy ?? []
+    const filled = words.map((word) => (word === 'HOSTS' ? hosts.join(',') : word))
+    return {
+      hosts,
+      role,
+      problem,
+      followers: [...new Set(group.flatMap((one) => [...(followers.get(one) ?? [])]))],
+      command: name === undefined ? command : playbook(name, filled),
+      hint,
+    }
+  })
+
+const harmless = ({ hosts, planned }: Seen, cells: Overview['cells']): Overview['drift'] => {
+  const all = hosts.flatMap((host) =>
+    (planned[host] ?? [])
+      .filter(({ role, kind }) => kind === 'firm' && cells[host]?.[role] === 'differs')
+      .map(({ role, resource }) => ({ host, role, resource })),
+  )
+  return [...Map.groupBy(all, ({ role, resource }) => `${role} ${resource}`).values()].map((group) => ({
+    resource: group[0]?.resource ?? '',
+    role: group[0]?.role ?? '',
+    hosts: group.map(({ host }) => host),
+  }))
+}

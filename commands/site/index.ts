@@ -1,0 +1,235 @@
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Opened, openReleases } from '../../core/artifacts/releases.ts'
+import { factsCache } from '../../core/converge/facts-cache.ts'
+import type { RunInput } from '../../core/converge/host-run.ts'
+import { type Exit, run } from '../../core/converge/run.ts'
+import { type Cluster, CONTROLLER, controllerHost, type Host } from '../../core/declare/host.ts'
+import { hostsNamed, type Play } from '../../core/declare/play.ts'
+import { UsageError } from '../../core/errors.ts'
+import { estimateOf } from '../../core/events/estimate.ts'
+import { readRuns } from '../../core/events/history.ts'
+import type { Emit, RunEvent } from '../../core/events/schema.ts'
+import type { Inventory } from '../../core/inventory/read.ts'
+import type { SecretsFile } from '../../core/secrets/file.ts'
+import type { SecretsOf } from '../../core/secrets/handles.ts'
+import { identityPath } from '../../core/secrets/identity.ts'
+import { openSecrets } from '../../core/secrets/open.ts'
+import { ownTemplates, unusedTemplates } from '../../core/templates/template-path.ts'
+import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
+import type { Ui } from '../../core/terminal/ui.ts'
+import { didYouMean } from '../../core/text/nearest.ts'
+import { installedOn } from '../shared/installed.ts'
+import { withKept } from '../shared/kept-releases.ts'
+import { saveSecrets, secretsInputOf } from '../shared/opening-secrets.ts'
+import { releasesInput } from '../shared/releases.ts'
+import { type Playbook, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
+import { retireServers } from './former-servers.ts'
+import { nextLines, nextStepsOf } from './next-steps.ts'
+import { withGuards } from './public-ports.ts'
+import { peopleIn, withRecipients } from './recipients.ts'
+import { reportFlag, withReport } from './report.ts'
+
+export type Site = Playbook & Readonly<{ plays: readonly Play[] }>
+
+/** Runs plays from the command line. Exit status: 0 converged, 1 failed, 2 drift under `--check`. */
+export const site = ({ plays, ...playbook }: Site): Promise<void> =>
+  runPlaybook(
+    { examples: playbook.lab === undefined ? examples : [...examples, ON_LAB], ...playbook, flags: reportFlag },
+    plays.map(({ role }) => role),
+    (input) => {
+      const { ui, options } = input
+      const work = (emit: Emit) => runSite({ playbook: playbook.playbook, plays }, { ...input, ui: { ...ui, emit } })
+      if (options.report === undefined) return work(ui.emit)
+      return withReport({ playbook: playbook.playbook, file: options.report, diff: options.diff, emit: ui.emit }, work)
+    },
+  )
+
+const examples = [
+  '--check --diff                      show what would change',
+  '--roles docker --limit node-1       converge one part',
+]
+const ON_LAB = '--lab                               on three machines on this computer'
+
+export type Converging = Pick<Site, 'playbook' | 'plays'> &
+  Readonly<{
+    /** Runs exactly these `plays` and ignores `--roles`. Each runs on all its hosts or on none. */
+    only?: readonly Play[]
+    /** Runs after all hosts are leased and before any host is changed. */
+    beforeApply?: (secrets: SecretsOf, file: SecretsFile | undefined) => Promise<void>
+  }>
+
+/** Runs the site with a parsed command line and inventory. `more` is for callers that make several runs. */
+export const runSite = async (
+  { playbook, plays, only, beforeApply }: Converging,
+  input: PlaybookInput,
+  more: Partial<Pick<RunInput, 'approve' | 'stop'>> = {},
+): Promise<Exit> => {
+  const { options, inventory, hosts, dir, fleet, ui } = input
+  const selected = selectedOf(plays, only, input)
+  const taking = withController(hosts, plays, selected, options.limit, inventory.cluster)
+  const chosen = plays.filter((_, index) => selected.has(index))
+  const { releases, image, ...lock } = await releasesOf(chosen, taking, input)
+  const templates = ownTemplatesOf(chosen, ui.emit)
+  let planned: NewPlan = {}
+  const people = only === undefined ? peopleIn(chosen, inventory) : {}
+  const { secrets, file: secretsFile } = await openSecrets({ ...secretsInputOf(plays, selected, input), ...people })
+  // `only` plays run alone, so their resources are not compared with the site's
+  const scope = { plays: only ?? plays, selected: only === undefined ? selected : new Set(only.keys()), hosts: taking }
+  const exit = await run({
+    id: runId(),
+    playbook,
+    inventory,
+    providers: { secrets, releases, image },
+    beforeApply: async () => {
+      if (only === undefined) await retireServers(chosen, secrets, input)
+      if (secretsFile !== undefined) await saveSecrets(secretsFile, plays, input)
+      await lock.save()
+      await beforeApply?.(secrets, secretsFile)
+    },
+    ...withRecipients(scope, secretsFile, options, ui.emit),
+    together: only !== undefined,
+    check: options.check,
+    forks: options.forks,
+    lockWait: options.lockWait,
+    fleet,
+    cache: factsCache(join(dir, 'facts')),
+    secretsFile,
+    emit: (event) => {
+      if (event.event === 'plan') planned = event.hosts
+      ui.emit(event.event === 'plan' ? completed(event, templates, dir) : event)
+    },
+    approve: more.approve ?? approval(input),
+    stop: more.stop ?? stopOnInterrupt(ui),
+  })
+  if (exit === 0 && !options.check) await lock.keep()
+  if (exit === 0 && !options.check && !options.json && only === undefined) await showNextSteps(planned, plays, input)
+  return exit
+}
+
+const selectedOf = (plays: readonly Play[], only: Converging['only'], input: PlaybookInput): ReadonlySet<number> =>
+  only === undefined
+    ? withGuards(plays, selectPlays(plays, input.options.roles, input.inventory), input)
+    : new Set(only.map((one) => plays.indexOf(one)))
+
+/** Resolves the releases that these plays install, and emits their warnings. */
+const releasesOf = async (chosen: readonly Play[], taking: readonly Host[], input: PlaybookInput): Promise<Opened> => {
+  const { inventory, options, ui } = input
+  // hosts outside --limit also decide a new host's release. The run itself reports unreachable hosts.
+  const ask = () => installedOn({ ...input, hosts: inventory.hosts, ui: { ...ui, emit: () => {} } })
+  const kept = inventory.kept === undefined ? await withKept(chosen, inventory, ask) : inventory
+  const opened = await openReleases(releasesInput(chosen, taking, { inventory: kept }))
+  const hint = `${commandOf('versions', options)} outdated`
+  for (const warning of opened.warnings) ui.emit({ event: 'warning', hint, ...warning })
+  return opened
+}
+
+type PlanEvent = Extract<RunEvent, { event: 'plan' }>
+type NewPlan = PlanEvent['hosts']
+
+/** The number of earlier runs used for a time estimate. */
+const RUNS = 10
+
+/** Adds the project's own templates and a time estimate to a plan. */
+const completed = (plan: PlanEvent, templates: readonly string[], dir: string): PlanEvent => {
+  const hasChanges = Object.values(plan.hosts).some((all) => all.length > 0)
+  const estimate = hasChanges ? estimateOf(plan.hosts, readRuns(join(dir, 'runs'), RUNS)) : undefined
+  return { ...plan, ...(estimate !== undefined && { estimate }), ...(templates.length > 0 && { templates }) }
+}
+
+/** Prints how to use the roles that the run added. */
+const showNextSteps = async (planned: NewPlan, plays: readonly Play[], input: PlaybookInput): Promise<void> => {
+  const { inventory, options, ui } = input
+  const path = identityPath(undefined)
+  const identity = options.lab || !existsSync(path) ? undefined : path
+  const next = nextStepsOf(planned, plays, inventory, options, identity)
+  if (next.steps.length === 0) return
+  await ui.close()
+  ui.print(...nextLines(next, ui.columns(), ui.style))
+}
+
+/** The project's templates that override Caravan's in these plays. Warns about outdated ones. */
+const ownTemplatesOf = (plays: readonly Play[], emit: Ui['emit']): readonly string[] => {
+  const isOfPlays = (name: string) => plays.some(({ role }) => name.startsWith(`${role.name}/`))
+  for (const name of unusedTemplates().filter(isOfPlays))
+    emit({
+      event: 'warning',
+      message: `templates/${name} has no effect, because Caravan no longer has that template`,
+      hint: 'move your changes to a template that npx caravan template lists, and delete the file',
+    })
+  const own = ownTemplates().filter(({ name }) => isOfPlays(name))
+  for (const { name, isBehind } of own)
+    if (isBehind)
+      emit({
+        event: 'warning',
+        message: `templates/${name} is yours, and Caravan's has changed since you took it`,
+        hint: `npx caravan template ${name} shows the difference`,
+      })
+  return own.map(({ name }) => name)
+}
+
+// adds this computer if a play runs on it, unless --limit excludes it
+const withController = (
+  hosts: readonly Host[],
+  plays: readonly Play[],
+  selected: ReadonlySet<number>,
+  limit: readonly string[],
+  cluster: Cluster,
+): readonly Host[] => {
+  const asked = plays.some(({ on, where }, index) => on === CONTROLLER && selected.has(index) && where(cluster))
+  return asked && (limit.length === 0 || limit.includes('all') || limit.includes(CONTROLLER))
+    ? [controllerHost, ...hosts]
+    : hosts
+}
+
+/** The plays that `--roles` selects. @throws UsageError for an unknown role, with the closest valid name. */
+export const selectPlays = (
+  plays: readonly Play[],
+  roles: readonly string[],
+  inventory: Inventory,
+): ReadonlySet<number> => {
+  const known = plays.map(({ role }) => role.name)
+  for (const name of roles) {
+    if (!known.includes(name)) throw new UsageError(`unknown role "${name}"${didYouMean(name, known)}`)
+  }
+  const selected = new Set(
+    plays.flatMap(({ role }, index) => (roles.length === 0 || roles.includes(role.name) ? [index] : [])),
+  )
+  for (const play of plays.filter((_, index) => selected.has(index))) {
+    const unknown = [play.on, play.except].find(
+      (name) => name !== undefined && name !== 'all' && hostsNamed(name, inventory).length === 0,
+    )
+    if (unknown !== undefined)
+      throw new UsageError(
+        `the play of ${play.role.name} names "${unknown}", which is neither a group nor a host of ${inventory.file}`,
+      )
+  }
+  return selected
+}
+
+/** `--yes` covers only the plan that was shown, not later changes to it. */
+export const approval =
+  ({ options, ui }: Readonly<{ options: Pick<CommonOptions, 'yes'>; ui: Ui }>): RunInput['approve'] =>
+  async (question) => {
+    if (question === 'plan') return options.yes || (await ui.confirm('Apply these changes?'))
+    return ui.canAsk && (await ui.confirm('It changed since the plan. Apply that too?'))
+  }
+
+/** Ctrl-C lets the current change finish. A second Ctrl-C exits immediately, as usual. */
+export const stopOnInterrupt = ({ emit, leave }: Ui): AbortSignal => {
+  const stop = new AbortController()
+  process.once('SIGINT', () => {
+    stop.abort()
+    emit({ event: 'stopping' })
+    process.once('SIGINT', () => {
+      leave('The change that was under way continues on its host. To resume, run the same command again.')
+      process.kill(process.pid, 'SIGINT')
+    })
+  })
+  return stop.signal
+}
+
+/** The start time plus random bytes. A PID is not unique, because containers that start together can share it. */
+export const runId = (): string =>
+  `${new Date().toISOString().replaceAll(/[-:]/g, '').slice(0, 15)}-${randomBytes(6).toString('hex')}`

@@ -1,0 +1,123 @@
+import { join } from 'node:path'
+import { imageIn } from '../../core/artifacts/image-digest.ts'
+import { readLock } from '../../core/artifacts/lock.ts'
+import { openReleases, type ReleasesInput } from '../../core/artifacts/releases.ts'
+import { factsCache } from '../../core/converge/facts-cache.ts'
+import { examining, type Health, type Question } from '../../core/converge/health.ts'
+import type { RunInput } from '../../core/converge/host-run.ts'
+import { run } from '../../core/converge/run.ts'
+import type { Host } from '../../core/declare/host.ts'
+import { type Play, playsOfHost, portsIn } from '../../core/declare/play.ts'
+import { noProviders, type Providers } from '../../core/declare/providers.ts'
+import { ownVarsOf } from '../../core/declare/role.ts'
+import type { Emit, ErrorEvent, PlannedEvent } from '../../core/events/schema.ts'
+import type { Inventory } from '../../core/inventory/read.ts'
+import type { Fleet } from '../../core/remote/ssh.ts'
+import type { SecretsOf } from '../../core/secrets/handles.ts'
+import type { CommonOptions } from '../../core/terminal/cli.ts'
+import { errorEvents } from '../../core/terminal/errors.ts'
+import type { PlaybookInput } from '../shared/runner.ts'
+import type { Seen } from '../shared/status-model.ts'
+import { runId } from '../site/index.ts'
+
+/** The result of checking all hosts once. */
+export type Looked = Pick<Seen, 'found' | 'planned' | 'errors' | 'silent'>
+
+export type Looking = Readonly<{
+  plays: readonly Play[]
+  selected: ReadonlySet<number>
+  secrets: SecretsOf
+  releases: ReleasesInput
+  /** Also runs slow checks. */
+  deep: boolean
+  /** Receives the phase events of each host. */
+  progress: Emit
+}>
+
+type Input = PlaybookInput<Pick<CommonOptions, 'forks'>>
+
+/** Runs the site like `--check`, and runs the roles' health checks in the same round trip. */
+export const lookAt = async (
+  { plays, selected, secrets, releases, deep, progress }: Looking,
+  { inventory, hosts, dir, fleet, options: { forks } }: Input,
+): Promise<Looked> => {
+  const { images } = await readLock(releases.lock)
+  const known = { secrets, image: (name: string) => ({ name: imageIn(images, name) }) }
+  const chosen = plays.filter((_, index) => selected.has(index))
+  const portsOf = portsIn(plays, inventory)
+  const asking = askingFleet(fleet, (host) =>
+    questionsFor(chosen, inventory, host, known, portsOf).filter(({ check }) => deep || check.deep !== true),
+  )
+  // without the releases, drift cannot be detected, but the health checks still run
+  const opened = await openReleases(releases).catch(() => undefined)
+  const providers = { ...noProviders, ...known, ...(opened && { releases: opened.releases, image: opened.image }) }
+  const site = { inventory, providers, plays, selected: opened === undefined ? new Set<number>() : selected, hosts }
+  const { planned, errors } = await checkSite(
+    { ...site, forks, fleet: asking.fleet, cache: factsCache(join(dir, 'facts')) },
+    progress,
+  )
+  errors.push(...(await asking.others()))
+  const found = hosts.flatMap(({ name }) => asking.answers.get(name) ?? [])
+  return { found, planned, errors, silent: hosts.flatMap(({ name }) => (asking.answers.has(name) ? [] : [name])) }
+}
+
+/** A fleet that adds the health checks to the first script on each host. */
+const askingFleet = (fleet: Fleet, questionsOf: (host: Host) => readonly Question[]) => {
+  const answers = new Map<string, readonly Health[]>()
+  const reached = new Set<Host>()
+  const transport: Fleet['transport'] = (host) =>
+    examining(host.name, fleet.transport(host), questionsOf(host), (found) => answers.set(host.name, found))
+  const connect: Fleet['connect'] = async (host) => {
+    await fleet.connect(host)
+    reached.add(host)
+  }
+  /** Checks the hosts that received no script because their declared resources conflict. */
+  const others = async (): Promise<readonly ErrorEvent[]> => {
+    const left = [...reached].filter(({ name }) => !answers.has(name))
+    const ends = await Promise.allSettled(left.map((host) => transport(host).run(':')))
+    return ends.flatMap((end) => (end.status === 'rejected' ? errorEvents(end.reason) : []))
+  }
+  return { fleet: { ...fleet, transport, connect }, answers, others }
+}
+
+type SiteInput = Pick<RunInput, 'inventory' | 'plays' | 'selected' | 'hosts' | 'forks' | 'fleet' | 'cache'> &
+  Readonly<{ providers: Providers }>
+
+const PHASES: readonly string[] = ['start', 'phase', 'phaseEnd']
+
+const checkSite = async (site: SiteInput, progress: Emit) => {
+  const planned: Record<string, readonly PlannedEvent[]> = {}
+  const errors: ErrorEvent[] = []
+  await run({
+    ...site,
+    id: runId(),
+    playbook: 'status',
+    check: true,
+    lockWait: 0,
+    approve: async () => false,
+    stop: new AbortController().signal,
+    emit: (event) => {
+      if (event.event === 'plan') Object.assign(planned, event.hosts)
+      else if (event.event === 'error') errors.push(event.error)
+      else if (PHASES.includes(event.event)) progress(event)
+    },
+  })
+  return { planned, errors }
+}
+
+type Known = Pick<Providers, 'secrets' | 'image'>
+
+/** The health checks of a host's roles. */
+export const questionsFor = (
+  plays: readonly Play[],
+  inventory: Inventory,
+  host: Host,
+  { secrets, image }: Known,
+  portsOf = portsIn(plays, inventory),
+): readonly Question[] =>
+  playsOfHost(plays, host, inventory).flatMap(({ role }) => {
+    const { hosts, cluster } = inventory
+    const vars = ownVarsOf(role, host)
+    const input = { host, hosts, cluster, vars, secrets: secrets(role, true), image, portsOf }
+    return role.health(input).map((check) => ({ role: role.name, check }))
+  })

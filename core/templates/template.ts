@@ -1,0 +1,179 @@
+import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { inspect } from 'node:util'
+import ejs from 'ejs'
+import { DeclarationError } from '../errors.ts'
+import { isSecret, revealed, Secret, secretsIn } from '../secrets/secret.ts'
+import { escaperFor } from './escape.ts'
+import { type Escaper, type Place, Refusal, VALUE } from './syntax.ts'
+import { templatePath } from './template-path.ts'
+
+/**
+ * Renders `templates/<name>` from the project if it has that file, else from Caravan. The extension before `.ejs`
+ * decides how `<%= %>` writes a value (`core/templates/escape.ts`):
+ * - `.hcl`, `.yaml`, `.json`, `.toml`, `.env`, `.sql`: as a whole value, a string with its quotes.
+ * - `.cfg`, `Corefile`: as a word.
+ * - `.service`, `.timer`, `.mount`, `.socket`: as the setting requires.
+ * - any other: as plain text.
+ *
+ * `<%- %>` writes text or a secret unescaped. If the data contains a secret, the whole result is a secret.
+ * Without data, a file that does not end in `.ejs` is returned as it is.
+ * @throws DeclarationError if the template is missing, or a value is undefined or cannot be written safely.
+ */
+export const template = <const Data extends Readonly<Record<string, unknown>> = Record<never, never>>(
+  name: string,
+  data?: Data,
+): Rendered<Data> => {
+  const source = readTemplate(name)
+  return (data === undefined && !name.endsWith('.ejs') ? source : render(name, source, data ?? {})) as Rendered<Data>
+}
+
+/** Text, or a secret if the data contains one. */
+export type Rendered<Data> =
+  HoldsSecret<Data> extends infer Holds
+    ? [Holds] extends [true]
+      ? Secret
+      : [Holds] extends [false]
+        ? string
+        : string | Secret
+    : never
+
+/** true, false, or boolean where it depends on the value. */
+type HoldsSecret<T> = T extends Secret
+  ? true
+  : T extends readonly (infer Item)[]
+    ? HoldsSecret<Item> extends false
+      ? false
+      : boolean
+    : T extends (...args: never) => unknown
+      ? false
+      : T extends object
+        ? Any<{ [Key in keyof T]-?: HoldsSecret<T[Key]> }>
+        : false
+
+type Any<Flags> =
+  Flags extends Record<keyof Flags, false>
+    ? false
+    : true extends { [Key in keyof Flags]: [Flags[Key]] extends [true] ? true : never }[keyof Flags]
+      ? true
+      : boolean
+
+const readTemplate = (name: string): string => {
+  try {
+    return readFileSync(templatePath(name), 'utf8')
+  } catch (error) {
+    throw renderError(name, error, false)
+  }
+}
+
+type Write = (value: unknown) => string
+type Compiled = (data: ejs.Data, write: Write) => string
+
+const known = new Map<string, Compiled>()
+
+// A secret cannot become text, and ejs lacks a hook for `<%- %>`. This prelude passes raw secrets to the escape function.
+const RAW_SECRETS =
+  '<% { const add = __append; __append = (value) => add(value?.revealBytes ? escapeFn({ [Symbol.for("raw")]: true, value }) : value) } %>'
+
+const isRaw = (one: unknown): one is Readonly<{ value: Secret }> => Symbol.for('raw') in Object(one)
+
+/** Compiles a template once for all hosts. ejs binds its escape function then, so each call passes its own. */
+const compiled = (filename: string, source: string): Compiled => {
+  const key = `${filename}\0${source}`
+  const found = known.get(key)
+  if (found !== undefined) return found
+  const writers: Write[] = []
+  const write: Write = (value) => (writers.at(-1) as Write)(value)
+  const run = ejs.compile(RAW_SECRETS + source, { filename, escape: write, strict: true, localsName: 'it' })
+  const made: Compiled = (data, own) => {
+    writers.push(own)
+    try {
+      return run(data)
+    } finally {
+      writers.pop()
+    }
+  }
+  known.set(key, made)
+  return made
+}
+
+/** Like `template`, but from this source text. */
+export const render = (name: string, source: string, data: Readonly<Record<string, unknown>>): string | Secret => {
+  const escaper = escaperFor(name)
+  const secrets = new Set(secretsIn(data))
+  const values: unknown[] = []
+  // Escaping depends on the surrounding text, so the first pass leaves a mark for each value.
+  const mark = `caravan-${randomBytes(8).toString('hex')}-`
+  const leaveMark = (value: unknown): string => `${mark}${values.push(value) - 1};`
+  const renderBy = (write: Write): string => compiled(templatePath(name), source)({ ...data }, write)
+  try {
+    const marked = renderBy(leaveMark)
+    for (const secret of secretsIn(values)) secrets.add(secret)
+    const text = fill(marked.split(mark), values, (value, place, index) => {
+      try {
+        const form = written(value, place, escaper, secrets)
+        for (const secret of asWritten(secretsIn(value), form)) secrets.add(secret)
+        return form
+      } catch (error) {
+        failAt(index, error, renderBy)
+        throw error
+      }
+    })
+    return secrets.size === 0 ? text : Secret.of(name, text, [...secrets])
+  } catch (error) {
+    throw renderError(name, error, secrets.size > 0, source)
+  }
+}
+
+/** Renders again up to the failing value, so that ejs reports its line. */
+const failAt = (index: number, error: unknown, renderBy: (write: () => string) => string): void => {
+  let left = index
+  renderBy(() => {
+    if (left-- === 0) throw error
+    return ''
+  })
+}
+
+// Each piece after the first begins with the index of the value before it.
+const fill = (
+  [first = '', ...pieces]: readonly string[],
+  values: readonly unknown[],
+  write: (...given: [...Parameters<Escaper>, index: number]) => string,
+): string => {
+  const texts = pieces.map((piece) => piece.slice(piece.indexOf(';') + 1))
+  return pieces.reduce((before, piece, position) => {
+    const index = Number.parseInt(piece, 10)
+    return before + write(values[index], { before, after: texts.slice(position).join(VALUE) }, index) + texts[position]
+  }, first)
+}
+
+const written = (value: unknown, place: Place, write: Escaper, secrets: ReadonlySet<Secret>): string => {
+  if (isRaw(value)) return value.value.reveal()
+  try {
+    return write(revealed(value), place)
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    // any value may be derived from a secret
+    const shown =
+      secrets.size === 0 || isSecret(value) ? inspect(value, { breakLength: Number.POSITIVE_INFINITY }) : 'a value'
+    throw new DeclarationError(`cannot write ${shown.length > 80 ? `${shown.slice(0, 80)}…` : shown} ${error.message}`)
+  }
+}
+
+// A host's error message may quote a secret in its escaped form.
+const asWritten = (secrets: readonly Secret[], form: string): readonly Secret[] =>
+  secrets
+    .filter((secret) => !form.includes(secret.reveal()))
+    .map(({ name }) => Secret.of(name, form.replaceAll(/^["']|["']$/g, '')))
+
+const renderError = (name: string, thrown: unknown, secret: boolean, source = ''): DeclarationError => {
+  const { message, name: kind } = thrown instanceof Error ? thrown : new Error(String(thrown))
+  // ejs puts the position and some template lines before the message
+  const line = /^[^\n]*:(\d+)\n/.exec(message)?.[1]
+  const last = message.trim().split('\n').at(-1) ?? ''
+  const reason = secret && !(thrown instanceof DeclarationError) ? `${kind}, whose message may hold a secret` : last
+  const at = `templates/${name}${line === undefined ? '' : `:${line}`}`
+  // the source line identifies the value
+  const written = thrown instanceof DeclarationError ? source.split('\n')[Number(line) - 1]?.trim() : undefined
+  return new DeclarationError(`template ${name}: ${reason}${written ? `, in line ${line}: ${written}` : ''}`, { at })
+}

@@ -1,0 +1,9 @@
+// The resource types of Nomad and Consul, for roles. Projects import them from `caravan` (index.ts).
+export { agent } from './agent/agent.ts'
+export { nameOfMember } from './agent/member.ts'
+export { named } from './agent/named.ts'
+export { noticedGone } from './agent/noticed.ts'
+export { adopt, raftMultiplier } from './agent/vars.ts'
+export { consulApi, consulPolicy, consulPut, consulToken, consulTokens, noConsulToken } from './consul/acl.ts'
+export { insideTask } from './nomad/container.ts'
+export { nomadJob, type SubmittedJob } from './nomad/nomad-job.ts'

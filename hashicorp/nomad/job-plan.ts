@@ -1,0 +1,123 @@
+import type { Change, Unknown } from '../../core/declare/resource.ts'
+import { quote } from '../../core/remote/shell.ts'
+import { noAnswer } from '../../core/resources/http/access.ts'
+import type { Answer } from '../../core/resources/http/client.ts'
+import { declaredDiff } from './added-by-nomad.ts'
+import { parseJob } from './namespace.ts'
+import { type JobDiff, jobChanges } from './nomad-diff.ts'
+
+/** A job, as Nomad returns it. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Read Job" */
+export type SubmittedJob = Readonly<{
+  /** The job was stopped and not started again. */
+  Stop?: boolean
+  TaskGroups?:
+    | readonly Readonly<{
+        Services?: readonly Readonly<{ Meta?: Readonly<Record<string, string>> | null }>[] | null
+      }>[]
+    | null
+}>
+
+/** Nomad's plan for a job. */
+export type JobPlan =
+  | Readonly<{ kind: 'unfit'; problem: string }>
+  | Readonly<{
+      kind: 'planned'
+      changes: readonly Change[]
+      /** The job's modify index at plan time. 0: the job does not exist. */
+      index: number
+      /** Whether Nomad reports an in-place update. Nomad may report nothing, for example right after it starts. */
+      inPlace: boolean
+    }>
+
+/**
+ * Requests a plan from Nomad. Sets `$answer` to the response and `$job` to the job as JSON.
+ * Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Create Job Plan", which is read-only
+ */
+export const planJob = (id: string, hcl: string): string => `
+step=parse
+${parseJob(hcl)}
+if [ "$code" = 200 ]; then
+  step=plan job=$answer
+  ask_job ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
+fi`
+
+/** The number of responses that `askJob` reports. */
+export const ANSWERS = 4
+
+/**
+ * Requests the running job, its submitted text, a plan for submitting it again, and a plan for the declared job.
+ * If the two texts are equal, one plan serves as both.
+ *
+ * Without the submitted text, it uses the job as Nomad stores it. There each group has an empty `consul` block,
+ * declared or not. Newer releases would treat that block as declared.
+ * Source: the same, "Read Job Submission", since 1.6; hashicorp/nomad, api/tasks.go, TaskGroup.Canonicalize, up to 1.9
+ */
+export const askJob = (id: string, hcl: string): string => `ask_job ${quote(`/v1/job/${id}`)}
+report
+same=
+if [ "$code" = 200 ]; then
+  job=$answer version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+')
+  ask_job ${quote(`/v1/job/${id}/submission?version=`)}"\${version##*:}"
+  report
+  case $code:$answer in
+    200:*${quote(`"Source":${JSON.stringify(hcl)}`)}*) same=yes ;;
+    *)
+      job=$(printf %s "$job" | sed -E 's/"Consul":[{]"Cluster":"(default)?","Namespace":""(,"Partition":"")?[}]/"Consul":null/g')
+      if [ "$code" = 200 ]; then
+        source=$(printf %s "$answer" | grep -oE '"Source":"([^"\\\\]|\\\\.)*"')
+        ask /v1/jobs/parse POST "{\\"Canonicalize\\":true,\\"JobHCL\\":\${source#*:}}"
+        [ "$code" != 200 ] || job=$answer
+      fi
+      ask_job ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
+      report
+      ;;
+  esac
+else
+  report
+  report
+fi
+${planJob(id, hcl)}
+report
+[ -z "$same" ] || report
+`
+
+/** The job, unless it is missing or stopped. */
+export const runningIn = (reported: Answer | undefined): SubmittedJob | undefined => {
+  if (reported?.status !== 200) return undefined
+  const job: SubmittedJob = JSON.parse(reported.text)
+  return job.Stop === true ? undefined : job
+}
+
+// A plan returns 500 both for an invalid job and for an unavailable cluster.
+const AWAY = /no cluster leader|no path to region|rpc error|connection|timeout|eof\b/i
+
+const STARTS: Change = { property: 'job', from: 'stopped', to: 'submitted' }
+
+type Plan = Readonly<{
+  Diff: JobDiff
+  JobModifyIndex: number
+  Annotations?: Readonly<{
+    DesiredTGUpdates?: Readonly<Record<string, Readonly<{ DestructiveUpdate?: number; InPlaceUpdate?: number }>>> | null
+  }> | null
+}>
+
+export const jobPlanIn = (answers: readonly Answer[], hcl: string): JobPlan | Unknown => {
+  const [job, submission, again, declared] = answers as readonly [Answer, Answer, Answer, Answer]
+  const { asked, status, text } = declared
+  if (status <= 127 || status === 401 || status === 403 || status === 429) return noAnswer(status, text)
+  if (status >= 500 && (asked.endsWith('/parse') || AWAY.test(text))) return noAnswer(status, text)
+  if (status !== 200) return { kind: 'unfit', problem: `Nomad refuses the job: ${text.trim().slice(0, 1000)}` }
+  try {
+    const { Diff, JobModifyIndex, Annotations } = JSON.parse(text) as Plan
+    const updates = Object.values(Annotations?.DesiredTGUpdates ?? {})
+    const inPlace =
+      updates.some(({ InPlaceUpdate }) => InPlaceUpdate) && !updates.some(({ DestructiveUpdate }) => DestructiveUpdate)
+    const nomads: JobDiff = again.status === 200 ? JSON.parse(again.text).Diff : { Type: 'None' }
+    const changes = jobChanges(declaredDiff(Diff, nomads, submission.status === 200 ? undefined : hcl))
+    // both plans start a stopped job, so their difference does not show it
+    const isStopped = job.status === 200 && runningIn(job) === undefined && changes.length === 0
+    return { kind: 'planned', changes: isStopped ? [STARTS] : changes, index: JobModifyIndex, inPlace }
+  } catch {
+    return { kind: 'unfit', problem: `the answer of Nomad is not a plan: ${text.slice(0, 300)}` }
+  }
+}

@@ -1,0 +1,28 @@
+import { quote } from '../../core/remote/shell.ts'
+import type { HttpAccess } from '../../core/resources/http/access.ts'
+import { ASK, accessOf } from '../../core/resources/http/client.ts'
+
+/** `ASK`, and `ask_job`, which is `ask` in the job's namespace. `report` prints the path without the namespace. */
+export const ASK_JOB = `${ASK}
+ask_job() {
+  _path=$1
+  shift
+  case $namespace:$_path in
+    :*) ask "$_path" "$@" ;;
+    *\\?*) ask "$_path&namespace=$namespace" "$@" ;;
+    *) ask "$_path?namespace=$namespace" "$@" ;;
+  esac
+  asked="\${1:-GET} $_path"
+}
+`
+
+/** Sets `$answer` to the job as JSON. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Parse Job" */
+export const parseJob = (hcl: string): string =>
+  `ask /v1/jobs/parse POST ${quote(JSON.stringify({ JobHCL: hcl, Canonicalize: true }))}`
+
+/** Sets the API and the namespace for later calls. Nomad reads the namespace, because it may come from a variable. */
+export const accessTo = (access: HttpAccess, hcl: string): string =>
+  `${accessOf(access)}namespace=\n${/\bnamespace"?\s*[=:]/.test(hcl) ? `${parseJob(hcl)}\n${NAMESPACE}\n` : ''}`
+
+// a `consul` block has a Namespace too, but never before the job's own
+const NAMESPACE = 'namespace=$(field Namespace)'

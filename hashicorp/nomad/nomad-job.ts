@@ -1,0 +1,129 @@
+import { checkOptions } from '../../core/declare/options.ts'
+import { declare, type Resource, type ResourceType, Unknown } from '../../core/declare/resource.ts'
+import { ForeignError, ProbeError } from '../../core/errors.ts'
+import { checkText, declarationError } from '../../core/resources/common/declared.ts'
+import { unexpectedOutput } from '../../core/resources/common/observe.ts'
+import { checkSeconds } from '../../core/resources/common/seconds.ts'
+import { checkStep, type Wanted } from '../../core/resources/common/step.ts'
+import type { HttpAccess } from '../../core/resources/http/access.ts'
+import { answersIn, requestsTo } from '../../core/resources/http/client.ts'
+import { isSecret, type Secret } from '../../core/secrets/secret.ts'
+import { ANSWERS, askJob, type JobPlan, jobPlanIn, runningIn, type SubmittedJob } from './job-plan.ts'
+import { ASK_JOB, accessTo } from './namespace.ts'
+import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from './nomad.ts'
+import { nomadDeployment } from './nomad-deployment.ts'
+import { registerJob } from './register-job.ts'
+
+export type { SubmittedJob }
+
+/** A Nomad job. */
+export type NomadJobOptions = NomadAccess &
+  Readonly<{
+    /** The job in HCL, as `nomad job run` accepts it. It must not contain secrets. */
+    hcl: string
+    /** The tasks whose logs are shown when a deployment fails. */
+    tasks: readonly string[]
+    /** The timeout for the whole deployment. */
+    within: `${number}s`
+    /** How the user can retry a failed deployment, such as `raise crate.attempt`. */
+    again: string
+    /**
+     * A script that must succeed before an allocation is replaced, or print why not.
+     * `$all` is `yes` if all allocations are replaced at once.
+     */
+    mayReplace?: string | Secret
+    /** Whether Caravan submitted the running job of this name. Default: any such job is replaced. */
+    isOurs?: (job: SubmittedJob) => boolean
+    /** The job's release, such as `image('crate')`. `of` reads a running job's version. Default: any upgrade step. */
+    release?: Wanted & Readonly<{ of: (job: SubmittedJob) => string | undefined }>
+    /** Properties not worth a restart, such as `web.MaxClientDisconnect`. They wait until something else changes. */
+    notWorthRestart?: readonly string[]
+    /** An argument that all allocations must share. A change that adds or removes it stops the whole job first. */
+    stopsFor?: string
+  }>
+
+export type NomadJobWant = Readonly<{ access: HttpAccess }> &
+  Pick<NomadJobOptions, 'hcl' | 'mayReplace' | 'isOurs' | 'release' | 'notWorthRestart' | 'stopsFor'>
+
+/** `from`: the running version, if known. `mustStop`: the running job differs in `stopsFor`. */
+export type NomadJobHave =
+  | Readonly<{ kind: 'foreign' }>
+  | (JobPlan & Readonly<{ from?: string | undefined; mustStop?: true }>)
+
+const OUTAGE = { property: 'outage', from: 'running', to: 'stopped on all hosts, then started again' }
+
+export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
+  name: 'nomadJob',
+  probe: (all) =>
+    `${ASK_JOB}${all.map(({ id, want }) => `${accessTo(want.access, want.hcl)}${askJob(id, want.hcl)}`).join('')}`,
+  parse: (output, all) => {
+    const answers = answersIn('nomadJob', output)
+    if (answers.length !== ANSWERS * all.length) unexpectedOutput('nomadJob', `${answers.length} answers`)
+    return all.map(({ want }, index) => {
+      const own = answers.slice(ANSWERS * index, ANSWERS * (index + 1))
+      const running = runningIn(own[0])
+      if (running !== undefined && want.isOurs?.(running) === false) return { kind: 'foreign' }
+      const have = jobPlanIn(own, want.hcl)
+      if (running === undefined || Unknown.is(have)) return have
+      const { stopsFor, hcl, release } = want
+      const has = (text = '') => stopsFor !== undefined && text.includes(JSON.stringify(stopsFor))
+      return { ...have, from: release?.of(running), ...(has(own[0]?.text) !== has(hcl) && { mustStop: true }) }
+    })
+  },
+  diff: ({ release, notWorthRestart = [] }, have) => {
+    if (have.kind === 'foreign')
+      throw new ForeignError('a foreign job of this name is running', {
+        hint: 'stop it, or take over its data: docs/adopt.md',
+      })
+    if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: 'change the job' })
+    const isMinor = (property: string) =>
+      notWorthRestart.some((name) => property === name || property.startsWith(`${name}.`))
+    if (!have.inPlace && have.changes.every(({ property }) => isMinor(property))) return []
+    if (release !== undefined && have.changes.length > 0) checkStep(release, have.from)
+    return have.mustStop ? [OUTAGE, ...have.changes] : have.changes
+  },
+  apply: ({ id, want, have }) =>
+    Unknown.is(have) || have.kind !== 'planned'
+      ? registerJob(id, want)
+      : registerJob(id, want, have.index, have.mustStop),
+  order: { asksProgram: true, installs: () => 'program' },
+  batches: { requests: (id, { access }) => requestsTo(access, [`/v1/job/${id}`]) },
+}
+
+/**
+ * A Nomad job and its outcome: two resources for `onOne`. The diff comes from Nomad's own plan.
+ * A failed deployment is an error until the job changes.
+ * @throws DeclarationError
+ */
+export const nomadJob = (name: string, options: NomadJobOptions): readonly Resource[] => {
+  const resource = `nomadJob ${name}`
+  checkOptions(resource, options, {
+    ...NOMAD_ACCESS,
+    hcl: 'content!',
+    tasks: 'list!',
+    within: 'text!',
+    again: 'text',
+    mayReplace: 'content',
+    isOurs: 'function',
+    release: 'any',
+    notWorthRestart: 'list',
+    stopsFor: 'text',
+  })
+  checkNomadName(resource, name)
+  if (isSecret(options.hcl))
+    throw declarationError(resource, 'the job contains a secret, which Nomad would show to every reader of jobs')
+  checkText(resource, 'the job', options.hcl)
+  const access = nomadAccess(resource, options)
+  for (const task of options.tasks) checkNomadName(resource, task)
+  const within = checkSeconds(resource, 'within', options.within)
+  const { hcl, mayReplace, isOurs, release, notWorthRestart, stopsFor } = options
+  const job = declare(nomadJobType, name, {
+    ...{ access, hcl },
+    ...(mayReplace && { mayReplace }),
+    ...(isOurs && { isOurs }),
+    ...(release && { release }),
+    ...(notWorthRestart && { notWorthRestart }),
+    ...(stopsFor && { stopsFor }),
+  })
+  return [job, nomadDeployment({ access, job, tasks: options.tasks, within, again: options.again })]
+}

@@ -1,0 +1,34 @@
+import { checkText, declarationError } from '../../core/resources/common/declared.ts'
+import { checkAccess, type HttpAccess } from '../../core/resources/http/access.ts'
+import type { Secret } from '../../core/secrets/secret.ts'
+
+/** Access to Nomad's API on a host. */
+export type NomadAccess = Readonly<{
+  /** Scheme, host and port on the host's loopback. Default `https://127.0.0.1:4646`. */
+  url?: string
+  /** A file on the host with the CA that signed the API's certificate. */
+  ca?: string
+  /** A token that may read and submit the job. It never appears in a program's arguments or environment. */
+  token?: Secret
+}>
+
+/** The kinds of `NomadAccess`, for `checkOptions`. `tokenHeader` comes with a spread `HttpAccess`. */
+export const NOMAD_ACCESS = { url: 'text', ca: 'text', token: 'any', tokenHeader: 'text' } as const
+
+export const nomadAccess = (resource: string, { url = 'https://127.0.0.1:4646', ca, token }: NomadAccess) => {
+  const access: HttpAccess = {
+    url,
+    tokenHeader: 'X-Nomad-Token',
+    ...(ca === undefined ? {} : { ca }),
+    ...(token === undefined ? {} : { token }),
+  }
+  checkAccess(resource, access)
+  return access
+}
+
+/** Validates a job or task name, which becomes part of paths and patterns. @throws DeclarationError */
+export const checkNomadName = (resource: string, name: string): string => {
+  if (!/^[A-Za-z0-9][A-Za-z0-9_-]{0,127}$/.test(checkText(resource, 'its name', name)))
+    throw declarationError(resource, `${JSON.stringify(name)} is not a name of a job: letters, digits, - and _`)
+  return name
+}

@@ -1,0 +1,80 @@
+import { quote } from '../../core/remote/shell.ts'
+import type { HttpAccess } from '../../core/resources/http/access.ts'
+import { revealed, type Secret } from '../../core/secrets/secret.ts'
+import { planJob } from './job-plan.ts'
+import { ASK_JOB, accessTo } from './namespace.ts'
+
+type Submission = Readonly<{ access: HttpAccess; hcl: string; mayReplace?: string | Secret }>
+
+/**
+ * Submits a job with its text, because the parsed job depends on Nomad's release and the text does not.
+ * Retries for a while: nodes may still be starting, or the last replacement may still be in progress.
+ * CARAVAN_PAUSE is for tests that cannot wait. Source of Nomad's task and update annotations: scheduler/annotate.go
+ * @param index the job's modify index at plan time
+ * @param mustStop old and new allocations cannot run together
+ */
+export const registerJob = (
+  id: string,
+  { access, hcl, mayReplace }: Submission,
+  index?: number,
+  mustStop = false,
+): string => `${ASK_JOB}${accessTo(access, hcl)}
+changed() {
+  printf 'the job changed after the plan, so it was not submitted: run again\\n' >&2
+  exit 1
+}
+may_replace() {
+${revealed(mayReplace ?? ':')}
+}
+# whether a deployment of it ever succeeded; where Nomad does not say, one did. Only a service always has deployments.
+worked() {
+  case $job in *'"Type":"batch"'* | *'"Type":"sys'*) return 0 ;; esac
+  ask_job ${quote(`/v1/job/${id}/versions`)}
+  [ "$code" != 200 ] || printf %s "$answer" | grep -q '"Stable":true'
+}
+# Nomad would replace allocations that still run one at a time. After the timeout the job is submitted anyway.
+all_ended() {
+  for _ in $(seq 900); do
+    down=
+    ask_job ${quote(`/v1/job/${id}/allocations`)}
+    [ "$code" != 200 ] || printf %s "$answer" | grep -qE '"ClientStatus":"(running|pending)"' || break
+    sleep "\${CARAVAN_PAUSE:-1}"
+  done
+}
+index=${index ?? ''} stop=${mustStop ? 'yes' : ''}
+tries=30
+while :; do
+${planJob(id, hcl)}
+  [ "$code" = 200 ] || { printf 'Nomad refuses the job (%s %s): %s\\n' "$step" "$code" "$(said)" >&2; exit 1; }
+  printf %s "$answer" | grep -qE '"Type":"(Added|Edited|Deleted)"' || exit 0
+  case $answer in *'forces create/destroy update'*) all=yes ;; *) all=no ;; esac
+  if printf %s "$answer" | grep -qE '"FailedTGAllocs":\\{'; then
+    why=$(printf %s "$answer" | grep -oE '"(ConstraintFiltered|DimensionExhausted|NodesAvailable)":\\{[^}]*\\}' | sort -u | tr '\\n' ' ')
+    why="Nomad could not place all of it, so it was not submitted (fix the nodes that are out, or ask for less): \${why:-$(said)}"
+  elif ! printf %s "$answer" | grep -qE '"DestructiveUpdate":[1-9]'; then
+    break
+  elif planned=$(field JobModifyIndex) && { [ -n "$stop" ] || ! worked; }; then
+    # replaced one after the other, the first one would wait for the others
+    [ "\${index:=$planned}" = "$planned" ] || changed
+    ask_job ${quote(`/v1/job/${id}`)} DELETE
+    [ "$code" = 200 ] || { printf 'Nomad did not stop the job (%s): %s\\n' "$code" "$(said)" >&2; exit 1; }
+    [ -z "$stop" ] || all_ended
+    ask_job ${quote(`/v1/job/${id}`)}
+    index=$(field JobModifyIndex)
+    break
+  elif why=$(may_replace 2>&1); then
+    break
+  else
+    why="nothing that runs may be replaced now, so the job was not submitted: $why"
+  fi
+  [ $tries -gt 0 ] || { printf '%s\\n' "$why" >&2; exit 1; }
+  tries=$((tries - 1))
+  sleep "\${CARAVAN_PAUSE:-2}"
+done
+submission=${quote(JSON.stringify({ Source: hcl, Format: 'hcl2' }))}
+ask_job /v1/jobs POST "{\\"Job\\":$job,\\"Submission\\":$submission\${index:+,\\"EnforceIndex\\":true,\\"JobModifyIndex\\":$index}}"
+case $code:$answer in
+  200:*) ;;
+  *'modify index'*) changed ;;
+  *) printf 'Nomad did not take the job (%s): %s\\n' "$code" "$(said)" >&2; exit 1 ;;
+esac`

@@ -1,0 +1,61 @@
+import test from 'ava'
+import type { Play } from '../../core/index.ts'
+import { plays } from '../../playbooks/plays.mjs'
+
+/** A role by its name, and by its number among the roles of that name. */
+const nameOf = (role: Play['role']): string => {
+  const namesakes = [...new Set(plays.map((one) => one.role))].filter(({ name }) => name === role.name)
+  return namesakes.length === 1 ? role.name : `${role.name}#${namesakes.indexOf(role) + 1}`
+}
+
+const lineOf = (one: Play): string =>
+  [
+    `${nameOf(one.role)} on ${one.on}`,
+    one.except && `except ${one.except}`,
+    one.cluster && `cluster ${one.cluster.name}`,
+    one.needs.length > 0 && `needs ${one.needs.join(' ')}`,
+    one.packagesWith && `packagesWith ${nameOf(one.packagesWith)}`,
+    one.atFirstBootAfter && `atFirstBootAfter ${nameOf(one.atFirstBootAfter)}`,
+    ...(['serial', 'guards', 'permanent'] as const).filter((flag) => one[flag]),
+  ]
+    .filter(Boolean)
+    .join(', ')
+
+// Projects insert their own plays by position, so the order is a promise.
+test('keeps the order and the options of the plays', (t) => {
+  t.deepEqual(plays.map(lineOf), [
+    'base#1 on all',
+    'firewall#1 on all',
+    'firewall#2 on controller, guards',
+    'people#1 on all, permanent',
+    'ssh on all, serial, permanent',
+    'updates on all',
+    'logs on all',
+    'docker on all, packagesWith base#1, atFirstBootAfter consul#1, serial',
+    'cni on all, atFirstBootAfter consul#1',
+    'consul#1 on servers, cluster consul',
+    'consul#1 on all, except servers, needs consul',
+    'consul#2 on servers, needs consul',
+    'consul#3 on all, needs consul',
+    'storage on all',
+    'crate#1 on all',
+    'coredns on all, atFirstBootAfter nomad#3',
+    'resolved on all, atFirstBootAfter nomad#3',
+    'netplan on all, atFirstBootAfter nomad#3, serial',
+    'nomad#1 on servers, needs consul',
+    'nomad#2 on servers, cluster nomad, needs consul',
+    'nomad#3 on servers, needs nomad',
+    'haproxy on all',
+    'nomad#4 on servers, needs nomad',
+    'nomad#2 on all, except servers, needs nomad',
+    'nomad#5 on servers, needs nomad',
+    'people#2 on servers, needs consul nomad, permanent',
+    'crate#2 on servers, needs nomad',
+    'backup#1 on servers, needs consul nomad',
+    'monitoring on all, needs consul',
+    'consul#4 on all, except servers, needs consul',
+    'nomad#6 on all, except servers, needs nomad',
+    'backup#2 on all, except servers',
+    'base#2 on all',
+  ])
+})
