@@ -10,6 +10,8 @@ sets:
     cni-plugins: 1.10.0
     coredns: 1.15.0
     dataplaneapi: 2.9.27
+    # for hosts with HAProxy 3
+    dataplaneapi-3: 3.0.23
     crate: 6.4.3
   # the newest Nomad and Consul under an open source licence, of the series that the lab proves; its known vulnerabilities are below
   open-source:
@@ -18,6 +20,7 @@ sets:
     cni-plugins: 1.9.1
     coredns: 1.14.7
     dataplaneapi: 2.9.27
+    dataplaneapi-3: 3.0.23
     crate: 6.4.3
   # those of the hand-written set-up that Caravan began with
   seed:
@@ -91,6 +94,7 @@ products:
     signer: hashicorp
     member: nomad
     service: nomad
+    testedWith: consul
     # the newest release of each series. Source: "a maximum of two minor-version jumps", and the path of its guide, in
     # developer.hashicorp.com/nomad/docs/upgrade/migrate-1-8-to-2-0; "does not support downgrading", in …/upgrade
     upgrades:
@@ -114,6 +118,7 @@ products:
     signer: hashicorp
     member: consul
     service: consul
+    testedWith: nomad
     # Source: "at most 2 major versions", in developer.hashicorp.com/consul/docs/upgrade/instructions
     upgrades:
       series: [1.14.11, 1.15.10, 1.16.6, 1.17.3, 1.18.2, 1.19.2, 1.20.6, 1.21.5, 1.22.7, 2.0.4, 2.1.0]

@@ -12,7 +12,7 @@ export { defineOptionalRole, isEnabled } from './declare/optional-role.ts'
 export { bareKey, type People } from './declare/people.ts'
 export { type Play, play } from './declare/play.ts'
 export type { Port } from './declare/ports.ts'
-export { dataPlaneApiFor, type Product, versionSchema } from './declare/products.ts'
+export { type Product, versionSchema } from './declare/products.ts'
 export type { Image, Release, Releases } from './declare/providers.ts'
 export { type ApiAccess, apiType, onOne, type Resource } from './declare/resource.ts'
 export {
@@ -25,6 +25,7 @@ export {
   type Vitals,
 } from './declare/role.ts'
 export { isServer, publicNamesOf, serversOf } from './declare/servers.ts'
+export type { Uses } from './declare/uses.ts'
 export { varsOf } from './declare/vars-of.ts'
 export { atLeast } from './declare/version.ts'
 export { CaravanError } from './errors.ts'

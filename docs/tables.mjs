@@ -3,7 +3,8 @@
 // the versions, the keys of the inventory), the help of each command, the recipes for CI, and the screen of the README. `--check` only compares.
 import '../core/start.mjs'
 
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
 
 const { portsTable } = await import('./tables/ports.ts')
 const { keysTable, varsTable } = await import('./tables/vars.ts')
@@ -20,7 +21,9 @@ const { withGenerated } = await import('./tables/generated.ts')
 const url = (/** @type {string} */ path) => new URL(`../${path}`, import.meta.url)
 const read = (/** @type {string} */ path) => (existsSync(url(path)) ? readFileSync(url(path), 'utf8') : '')
 
-const names = readdirSync(url('roles/'))
+const names = globSync('*/index.ts', { cwd: url('roles/') })
+  .map(dirname)
+  .sort()
   .filter((name) => !name.endsWith('.ts'))
   .sort()
 const roles = await Promise.all(names.map(async (name) => (await import(`../roles/${name}/index.ts`)).default))

@@ -8,7 +8,7 @@ const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'smol-tom
 const PROGRAMS = ['core/remote/launcher-main.ts', 'lab/apt-proxy.ts', 'lab/mirror/server.ts']
 
 /** A site run loads these and their imports. They become one file, because Node spends about 1 ms on each. */
-const SITE = /^(index\.ts|playbooks\/plays\.mjs|roles\/[^/]+\/index\.ts)$/
+const SITE = /^(index\.ts|playbooks\/plays\.mjs|roles\/([^/]+\/)?index\.ts)$/
 
 /** The bundler follows only the global `require`, which also keeps the loading lazy. */
 const globalRequire: Plugin = {

@@ -1,50 +1,41 @@
 // Plays that remove a host from the clusters, for replace.mjs, remove.mjs and rename.mjs.
 import { type Host, type Play, play } from '../core/index.ts'
-import { failedInConsul, namelessConsul, removedFromConsul, withoutConsul } from './consul/departure.ts'
-import { allCopies, sparedByCrate } from './crate/departure.ts'
-import { nomadCluster } from './nomad/cluster.ts'
-import {
-  clearedFromNomad,
-  drainedNode,
-  failedInNomad,
-  namelessNomad,
-  removedFromNomad,
-  withoutNomad,
-  withoutTasks,
-} from './nomad/departure.ts'
+import { departure as consul } from './consul/index.ts'
+import { departure as crate } from './crate/index.ts'
+import { departure as nomad, nomadCluster } from './nomad/index.ts'
 
 const others = (host: Host): Partial<Play> => ({ on: 'servers', except: host.name })
 
 /** Waits until the servers notice that a host's agents have stopped, then removes the host. */
 const forgotten = (host: Host, { keepsNode = false, comesBack = false } = {}): readonly Play[] => [
-  play(failedInNomad(host), others(host)),
-  play(failedInConsul(host), others(host)),
-  play(removedFromNomad(host, { keepsNode }), others(host)),
-  play(removedFromConsul(host, { comesBack }), others(host)),
+  play(nomad.failedInNomad(host), others(host)),
+  play(consul.failedInConsul(host), others(host)),
+  play(nomad.removedFromNomad(host, { keepsNode }), others(host)),
+  play(consul.removedFromConsul(host, { comesBack }), others(host)),
 ]
 
 /** A new machine replaces one that is gone. */
 export const replaced = (host: Host): readonly Play[] => forgotten(host, { comesBack: true })
 
 /** Runs after the new machine has joined. */
-export const whole = [play(allCopies, { on: 'servers', needs: ['nomad'] })]
+export const whole = [play(crate.allCopies, { on: 'servers', needs: ['nomad'] })]
 
 /** Runs before a whole cluster is removed from its hosts. */
-export const tasksEnded = [play(withoutTasks)]
+export const tasksEnded = [play(nomad.withoutTasks)]
 
 /** A host leaves permanently. */
 export const removed = (host: Host): readonly Play[] => [
-  play(sparedByCrate(host)),
-  play(drainedNode(host), others(host)),
-  play(withoutNomad, { on: host.name }),
-  play(withoutConsul, { on: host.name }),
+  play(crate.sparedByCrate(host)),
+  play(nomad.drainedNode(host), others(host)),
+  play(nomad.withoutNomad, { on: host.name }),
+  play(consul.withoutConsul, { on: host.name }),
   ...forgotten(host),
 ]
 
 /** A host leaves under its old name, to come back under a new one. */
 export const renamed = (host: Host): readonly Play[] => [
-  play(namelessNomad, { on: host.name }),
-  play(namelessConsul, { on: host.name }),
+  play(nomad.namelessNomad, { on: host.name }),
+  play(consul.namelessConsul, { on: host.name }),
   ...forgotten(host, { keepsNode: true }),
-  play(clearedFromNomad(host), { ...others(host), cluster: nomadCluster }),
+  play(nomad.clearedFromNomad(host), { ...others(host), cluster: nomadCluster }),
 ]

@@ -1,5 +1,5 @@
 import { globSync, readFileSync } from 'node:fs'
-import { dirname, join, normalize, sep } from 'node:path'
+import { basename, dirname, join, normalize, sep } from 'node:path'
 import test from 'ava'
 import { projectRoot } from '../core/local/project.ts'
 
@@ -26,7 +26,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'core/terminal': ['core/text', 'core/local', 'core/events'],
   hetzner: ['core/text', 'core/local', 'core/secrets', 'core/declare', 'core/remote', 'core/resources'],
-  hashicorp: ['core/secrets', 'core/declare', 'core/remote', 'core/resources'],
+  hashicorp: ['core/text', 'core/local', 'core/secrets', 'core/declare', 'core/remote', 'core/resources'],
   commands: [
     'core/text',
     'core/local',
@@ -125,18 +125,65 @@ test('no two files import each other, nor several in a circle', (t) => {
   )
 })
 
-test('roles know core/index.ts alone, and resource types', (t) => {
+test('roles import only the doors of core and of vendors, and resource types', (t) => {
   const isType = (file: string): boolean => file.startsWith('hetzner/') || file.includes('/resource/')
   const roles = arrowsIn('roles/**/*.ts')
   t.deepEqual(
-    roles.filter(({ from, to }) => !isType(from) && !isType(to) && !to.startsWith('roles') && to !== 'core/index.ts'),
+    roles.filter(
+      ({ from, to }) =>
+        !isType(from) && !isType(to) && !to.startsWith('roles') && !/^(core|hashicorp)\/index\.ts$/.test(to),
+    ),
     [],
   )
-  // a type that one role alone uses may import what those in core/resources may, and nothing of its role
+  // a type that one role alone uses may import what those of a vendor may, and nothing of its role
   t.deepEqual(
     roles
       .filter(({ from, to }) => isType(from) && dirname(from) !== dirname(to))
-      .flatMap(({ to }) => problemOf({ from: 'core/resources/type.ts', to }) ?? []),
+      .flatMap(({ to }) => problemOf({ from: 'hashicorp/type.ts', to }) ?? []),
+    [],
+  )
+})
+
+/** A role imports only roles before it here, whose plays come before those of its own that need them. */
+const ROLES =
+  `shared base firewall ssh updates logs docker cni consul storage coredns resolved netplan nomad people crate haproxy
+  backup monitoring`.split(/\s+/)
+
+/** Imports from one entry of a folder into another, as the names of both entries. */
+const acrossEntries = (folder: string) =>
+  arrowsIn(`${folder}/**/*.ts`).flatMap((arrow) => {
+    const [own = '', other = ''] = [arrow.from, arrow.to].map((path) => path.split(sep)[1])
+    const isDoor = other === 'shared' || /^[^/]+\/[^/]+(\/index)?\.ts$/.test(arrow.to)
+    return arrow.to.startsWith(folder + sep) && own !== other ? [{ ...arrow, own, other, isDoor }] : []
+  })
+
+test('a role imports only the index.ts of an earlier role', (t) => {
+  t.deepEqual(
+    sourcesIn('roles/*/').map((path) => basename(path)),
+    ROLES.toSorted(),
+  )
+  const isLater = (own: string, other: string) => ROLES.includes(own) && ROLES.indexOf(other) > ROLES.indexOf(own)
+  t.deepEqual(
+    acrossEntries('roles').filter(({ own, other, isDoor }) => !isDoor || isLater(own, other)),
+    [],
+  )
+})
+
+test('a command imports only shared/ and the index.ts of another command, without a circle', (t) => {
+  const across = acrossEntries('commands')
+  t.deepEqual(
+    across.filter(({ own, isDoor }) => !isDoor || own === 'shared'),
+    [],
+  )
+  t.is(circleIn(across.map(({ own, other }) => ({ from: own, to: other }))), undefined)
+})
+
+test('core names no product outside of its comments', (t) => {
+  const product = /nomad|consul|crate|coredns|dataplane|\bcni\b/i
+  const codeOf = (file: string) =>
+    readFileSync(join(projectRoot, file), 'utf8').replaceAll(/\/\*\*.*?\*\/|(^|\s)\/\/[^\n]*/gs, '')
+  t.deepEqual(
+    sourcesIn('core/**/*.ts').filter((file) => product.test(codeOf(file))),
     [],
   )
 })

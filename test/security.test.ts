@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join, matchesGlob } from 'node:path'
 import test from 'ava'
 import unit from '../ava.config.mjs'
-import lab from '../ava.lab.config.mjs'
 import { projectRoot } from '../core/local/project.ts'
+import lab from './lab/ava.mjs'
 
 type Shown = readonly [file: string, title: string]
 

@@ -28,7 +28,7 @@ export const hosts = [host('node-1', '10.33.0.2', 0), host('node-2', '10.33.0.3'
 
 /** The input for a role under test. Omitted fields have defaults that suit most tests. */
 export type Given = Partial<
-  Pick<RoleInput<unknown>, 'hosts' | 'cluster' | 'secrets' | 'releases' | 'portsOf' | 'image'>
+  Pick<RoleInput<unknown>, 'hosts' | 'cluster' | 'secrets' | 'releases' | 'portsOf' | 'usesOf' | 'image'>
 > &
   Readonly<{
     /** The host's facts. Default: `machines.debian12`. */
@@ -53,6 +53,7 @@ export const inputOf = <Vars>(
   secrets: secretsOf(role.secrets),
   releases: releasesOf('1.2.3'),
   portsOf: () => [],
+  usesOf: () => [],
   image: noProviders.image,
   ...more,
 })

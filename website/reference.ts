@@ -83,7 +83,7 @@ try {
   execFileSync('tsc', ['-p', join(import.meta.dirname, 'tsconfig.reference.json'), ...flags, '--outDir', types], {
     stdio: 'inherit',
   })
-  const offers = ['core/index.ts', 'index.ts'].flatMap((index) =>
+  const offers = ['core/index.ts', 'hashicorp/index.ts', 'index.ts'].flatMap((index) =>
     [...readFileSync(join(root, index), 'utf8').matchAll(/^export (?:type )?\{([^}]*)\} from '(\.[^']+)'/gm)].map(
       ([, list, from = '']) => ({ names: named(list), path: join(dirname(index), from) }),
     ),

@@ -6,9 +6,9 @@ import { projectRoot } from '../../core/local/project.ts'
 import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
 import type { Ui } from '../../core/terminal/ui.ts'
 import type { Thing } from '../../hetzner/things.ts'
-import { whileOff } from '../reboot/while-off.ts'
 import { clustersNow } from '../shared/members.ts'
 import { inventoryPaths, type PlaybookInput, withInventory } from '../shared/runner.ts'
+import { whileOff } from './while-off.ts'
 
 /** Protects the clusters when a machine is turned off or deleted. */
 export type Clusters = Readonly<{

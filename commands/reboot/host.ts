@@ -1,7 +1,7 @@
 import { examine, type Health, type Question } from '../../core/converge/health.ts'
 import type { HostRun, RunInput } from '../../core/converge/host-run.ts'
 import type { Leases } from '../../core/converge/leases.ts'
-import { hostsOfPlay, type Play, portsIn } from '../../core/declare/play.ts'
+import { declaredIn, hostsOfPlay, type Play } from '../../core/declare/play.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { ownVarsOf } from '../../core/declare/role.ts'
 import { ApplyError, WaitError } from '../../core/errors.ts'
@@ -10,7 +10,7 @@ import { BOOT } from '../../core/remote/lease.ts'
 import { unseenShell } from '../../core/remote/shell.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 import { revealed, type Secret } from '../../core/secrets/secret.ts'
-import { questionsFor } from '../status/look.ts'
+import { questionsFor } from '../shared/questions.ts'
 
 /** Seconds to wait until the cluster can lose the host, until the host is back, and until it is healthy again. */
 export type Timeouts = Readonly<{ spared: number; back: number; whole: number }>
@@ -53,7 +53,7 @@ const scriptsOf = (
   return plays.flatMap((play) => {
     const { role } = play
     if (!hostsOfPlay(play, inventory).includes(host)) return []
-    const given = { host, hosts, cluster, secrets: secrets(role, true), image, portsOf: portsIn(plays, inventory) }
+    const given = { host, hosts, cluster, secrets: secrets(role, true), image, ...declaredIn(plays, inventory) }
     const script = role[of]({ ...given, vars: ownVarsOf(role, host) })
     return script === undefined ? [] : [{ role: role.name, script }]
   })

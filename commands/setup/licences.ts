@@ -19,7 +19,7 @@ export const setLines = (catalogue: Catalogue, plays: readonly Play[]): readonly
     const used = usedBy(catalogue, plays, { set })
     const licences = used.map(({ product, version }) => licenceOf(catalogue, product, version).replace(/;.*/, ''))
     const known = used.flatMap((one) => vulnerabilitiesOf(catalogue, one)).length
-    const proved = used.filter(({ product, version }) => version in catalogue.proved[product]).length
+    const proved = used.filter(({ product, version }) => catalogue.proved[product]?.[version]).length
     return `  ${set.padEnd(11)}  ${[...new Set(licences)].join(', ')}; ${known === 0 ? 'no known vulnerabilities' : `${known} known ${known === 1 ? 'vulnerability' : 'vulnerabilities'}`}; ${SUPPORT[set]}; ${proved} of ${used.length} proved in the lab`
   })
 

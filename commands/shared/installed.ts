@@ -1,5 +1,6 @@
-import { IMAGES, PRODUCTS, PROGRAMS, type Program } from '../../core/declare/products.ts'
+import type { Program } from '../../core/declare/products.ts'
 import { asCaravanError, ProbeError } from '../../core/errors.ts'
+import { IMAGES, PRODUCTS, PROGRAMS } from '../../core/inventory/products.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import { releasesThere, releasesToldBy } from '../../core/resources/artifact/stamp.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'

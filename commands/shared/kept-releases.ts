@@ -1,9 +1,10 @@
 import { readLock } from '../../core/artifacts/lock.ts'
 import { ofImage } from '../../core/artifacts/vulnerabilities.ts'
 import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
-import { type Kept, PROGRAMS, type Program, undecidedIn } from '../../core/declare/products.ts'
+import type { Kept, Program } from '../../core/declare/products.ts'
 import { ownVarsOf } from '../../core/declare/role.ts'
 import { compareVersions } from '../../core/declare/version.ts'
+import { laterLineOf, PROGRAMS, pinOf, undecidedIn } from '../../core/inventory/products.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { lockFile } from './releases.ts'
 import type { Installed } from './steps.ts'
@@ -21,13 +22,14 @@ export const withKept = async (
   const { installed = {}, ...lock } = await readLock(lockFile(inventory))
   if (ask === undefined) {
     const images = Object.keys(lock.images ?? {}).flatMap(ofImage)
-    const verified = newestOf((program) =>
-      program === 'crate' ? images.map(({ version }) => version) : Object.keys(lock[program] ?? {}),
-    )
+    const verified = newestOf((program) => [
+      ...images.flatMap(({ product, version }) => (product === program ? [version] : [])),
+      ...Object.keys(lock[program] ?? {}),
+    ])
     return { ...inventory, kept: { ...verified, ...installed } }
   }
   const deciding = decidingHosts(plays, inventory)
-  const open = [...deciding.keys()].filter((program) => inventory.versions[program] === undefined)
+  const open = [...deciding.keys()].filter((program) => pinOf(inventory.versions, program) === undefined)
   if (open.every((program) => installed[program] !== undefined)) return { ...inventory, kept: installed }
   const there = await ask()
   const found = newestOf((program) =>
@@ -51,17 +53,14 @@ const decidingHosts = (plays: readonly Play[], inventory: Inventory): ReadonlyMa
   return new Map(groups.map(([program, own]) => [program, own.map(([, host]) => host)]))
 }
 
-/** Hosts with HAProxy 3 may have a separate Data Plane API version. */
+/** The newest release of each program, and of its later line. */
 const newestOf = (versionsOf: (program: Program) => readonly string[]): Kept => {
-  const newest = (versions: readonly string[]) => versions.toSorted(compareVersions).at(-1)
-  const isFor3 = (version: string): boolean => !version.startsWith('2.')
-  const all = PROGRAMS.map((program) => [program, newest(versionsOf(program))] as const)
-  const apis = versionsOf('dataplaneapi')
-  const two = {
-    dataplaneapi: newest(apis.filter((one) => !isFor3(one))),
-    'dataplaneapi-3': newest(apis.filter(isFor3)),
-  }
-  return Object.fromEntries(
-    Object.entries({ ...Object.fromEntries(all), ...two }).filter(([, one]) => one !== undefined),
-  )
+  const all = PROGRAMS.flatMap((program) => {
+    const line = laterLineOf(program)
+    const isLater = (version: string) => Number.parseInt(version, 10) >= Number(line?.split('-').at(-1))
+    return versionsOf(program)
+      .toSorted(compareVersions)
+      .map((version) => [isLater(version) ? line : program, version])
+  })
+  return Object.fromEntries(all)
 }

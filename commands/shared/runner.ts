@@ -161,7 +161,9 @@ export const withInventory = async <Given extends InventoryOptions>(
 
 /** The roles of Caravan and of the project. */
 export const roleNames = (): readonly string[] =>
-  [...new Set([caravanRoot, projectRoot])].flatMap((cwd) => globSync('roles/*/', { cwd }).map((path) => basename(path)))
+  [...new Set([caravanRoot, projectRoot])].flatMap((cwd) =>
+    globSync('roles/*/', { cwd, exclude: cwd === caravanRoot ? ['roles/shared'] : [] }).map((path) => basename(path)),
+  )
 
 const refuseExample = ({ file, hosts }: Inventory): void => {
   if (!hosts.some(({ address }) => address === 'example.com' || address.endsWith('.example.com'))) return

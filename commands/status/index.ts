@@ -160,7 +160,7 @@ const warnOfOldSecrets = (values: Values, { inventory, options, ui }: Input): vo
 const unproved = (releases: ReleasesInput, { ui }: Input): readonly string[] => {
   const catalogue = readCatalogue(releases.catalogue)
   const names = programsIn(releases, catalogue).flatMap(({ product, version }) =>
-    version in catalogue.proved[product] ? [] : [`${product} ${version}`],
+    catalogue.proved[product]?.[version] ? [] : [`${product} ${version}`],
   )
   return names.length === 0
     ? []

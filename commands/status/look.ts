@@ -7,15 +7,14 @@ import { examining, type Health, type Question } from '../../core/converge/healt
 import type { RunInput } from '../../core/converge/host-run.ts'
 import { run } from '../../core/converge/run.ts'
 import type { Host } from '../../core/declare/host.ts'
-import { type Play, playsOfHost, portsIn } from '../../core/declare/play.ts'
+import { declaredIn, type Play } from '../../core/declare/play.ts'
 import { noProviders, type Providers } from '../../core/declare/providers.ts'
-import { ownVarsOf } from '../../core/declare/role.ts'
 import type { Emit, ErrorEvent, PlannedEvent } from '../../core/events/schema.ts'
-import type { Inventory } from '../../core/inventory/read.ts'
 import type { Fleet } from '../../core/remote/ssh.ts'
 import type { SecretsOf } from '../../core/secrets/handles.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
 import { errorEvents } from '../../core/terminal/errors.ts'
+import { questionsFor } from '../shared/questions.ts'
 import type { PlaybookInput } from '../shared/runner.ts'
 import type { Seen } from '../shared/status-model.ts'
 import { runId } from '../site/index.ts'
@@ -44,9 +43,9 @@ export const lookAt = async (
   const { images } = await readLock(releases.lock)
   const known = { secrets, image: (name: string) => ({ name: imageIn(images, name) }) }
   const chosen = plays.filter((_, index) => selected.has(index))
-  const portsOf = portsIn(plays, inventory)
+  const declared = declaredIn(plays, inventory)
   const asking = askingFleet(fleet, (host) =>
-    questionsFor(chosen, inventory, host, known, portsOf).filter(({ check }) => deep || check.deep !== true),
+    questionsFor(chosen, inventory, host, known, declared).filter(({ check }) => deep || check.deep !== true),
   )
   // without the releases, drift cannot be detected, but the health checks still run
   const opened = await openReleases(releases).catch(() => undefined)
@@ -104,20 +103,3 @@ const checkSite = async (site: SiteInput, progress: Emit) => {
   })
   return { planned, errors }
 }
-
-type Known = Pick<Providers, 'secrets' | 'image'>
-
-/** The health checks of a host's roles. */
-export const questionsFor = (
-  plays: readonly Play[],
-  inventory: Inventory,
-  host: Host,
-  { secrets, image }: Known,
-  portsOf = portsIn(plays, inventory),
-): readonly Question[] =>
-  playsOfHost(plays, host, inventory).flatMap(({ role }) => {
-    const { hosts, cluster } = inventory
-    const vars = ownVarsOf(role, host)
-    const input = { host, hosts, cluster, vars, secrets: secrets(role, true), image, portsOf }
-    return role.health(input).map((check) => ({ role: role.name, check }))
-  })

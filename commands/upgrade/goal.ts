@@ -1,5 +1,6 @@
-import { PROGRAMS, type Program, SETS, versionSchema } from '../../core/declare/products.ts'
+import { type Program, SETS, versionSchema } from '../../core/declare/products.ts'
 import { UsageError } from '../../core/errors.ts'
+import { PROGRAMS } from '../../core/inventory/products.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
 import { didYouMean } from '../../core/text/nearest.ts'

@@ -2,8 +2,9 @@ import { programIn, readCatalogue } from '../../core/artifacts/catalogue.ts'
 import { openReleases, programsIn } from '../../core/artifacts/releases.ts'
 import type { Used } from '../../core/artifacts/vulnerabilities.ts'
 import type { Play } from '../../core/declare/play.ts'
-import { KEPT, type Program } from '../../core/declare/products.ts'
+import type { Program } from '../../core/declare/products.ts'
 import { asCaravanError, CaravanError } from '../../core/errors.ts'
+import { KEPT, pinOf } from '../../core/inventory/products.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { withKept } from '../shared/kept-releases.ts'
 import { releasesInput } from '../shared/releases.ts'
@@ -90,7 +91,7 @@ const missingBetween = ({ step }: Stage, steps: readonly Step[], thrown: unknown
 const versionOf = (product: Program, used: readonly Used[], versions: Inventory['versions']): readonly Used[] => {
   const own = used.filter((one) => one.product === product)
   const [first] = own
-  if (own.length > 1 || (first !== undefined && first.version !== (versions[product] ?? first.version)))
+  if (own.length > 1 || (first !== undefined && first.version !== (pinOf(versions, product) ?? first.version)))
     throw decidedElsewhere(product)
   return own
 }

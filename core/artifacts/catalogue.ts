@@ -3,18 +3,17 @@ import { z } from 'zod'
 import {
   fingerprintsSchema,
   forEach,
-  IMAGES,
-  PRODUCTS,
-  PROGRAMS,
   type Program,
   SETS,
-  SIGNERS,
   versionSchema,
   vulnerabilitySchema,
 } from '../declare/products.ts'
 import { atLeast, compareVersions, VERSION } from '../declare/version.ts'
+import { DeclarationError } from '../errors.ts'
+import { BUNDLED_PRODUCTS, IMAGES, LATER_LINES, OWN_PRODUCTS, SIGNERS } from '../inventory/products.ts'
 import { parseYamlFile } from '../inventory/yaml-file.ts'
 import { quote } from '../local/quote.ts'
+import { didYouMean } from '../text/nearest.ts'
 
 const url = z
   .string()
@@ -31,7 +30,7 @@ const range = z
 
 const program = {
   /** The first version under a licence → that licence. */
-  licences: z.record(versionSchema, z.string()),
+  licences: z.record(versionSchema, z.string()).default({}),
   /** The publisher's list of all releases. */
   index: url,
   /** The service that runs the program. A version change restarts it. */
@@ -47,6 +46,8 @@ const program = {
     .optional(),
   /** The program whose series this one must match. A newer series is then not an upgrade. */
   follows: z.string().optional(),
+  /** A program that is added later takes the set that is nearest to the release of this one. */
+  testedWith: z.string().optional(),
   /** Rejected versions, with the reason. */
   refused: z.record(range, z.string()).default({}),
 }
@@ -81,15 +82,27 @@ const vulnerability = z.strictObject({
   allows: z.string().min(1),
 })
 
+const bundled = [...BUNDLED_PRODUCTS, ...IMAGES]
+const setSchema = z.strictObject({
+  ...forEach(LATER_LINES, versionSchema.optional()),
+  ...forEach(bundled, versionSchema),
+})
+
 const catalogueSchema = z.strictObject({
-  sets: z.strictObject(forEach(SETS, z.strictObject(forEach(PROGRAMS, versionSchema)))),
-  holes: z.strictObject(forEach(PROGRAMS, z.record(vulnerabilitySchema, vulnerability).default({}))),
+  sets: z.strictObject(forEach(SETS, setSchema)),
+  holes: z.strictObject(forEach(bundled, z.record(vulnerabilitySchema, vulnerability).default({}))),
   signers: z.strictObject(forEach(SIGNERS, z.strictObject({ key: url, fingerprint: fingerprintsSchema }))),
-  products: z.strictObject(forEach(PRODUCTS, productSchema)),
+  products: z.strictObject(forEach(BUNDLED_PRODUCTS, productSchema)),
   images: z.strictObject(forEach(IMAGES, z.strictObject(program))),
   /** Version → the date and system on which a whole lab cluster was healthy with it. */
-  proved: z.strictObject(forEach(PROGRAMS, z.record(versionSchema, z.string().min(1)).default({}))),
+  proved: z.strictObject(forEach(bundled, z.record(versionSchema, z.string().min(1)).default({}))),
 })
+
+const TAKEN = [...bundled, ...LATER_LINES, 'set', 'accept', 'images', 'installed']
+const ownName = z.string().refine((name) => /^[a-z][a-z0-9-]*$/.test(name) && !TAKEN.includes(name), {
+  error: `must be a name in lower case, other than ${TAKEN.join(', ')}`,
+})
+const ownSchema = z.record(ownName, productSchema.safeExtend({ version: versionSchema }))
 
 /** `versions.yaml`: the available releases, their sources and how to verify them. */
 export type Catalogue = z.infer<typeof catalogueSchema>
@@ -108,11 +121,30 @@ export const prepareCatalogue = (file: string): void => {
 export const readCatalogue = (file: string): Catalogue => {
   const text = readFileSync(file, 'utf8')
   const prepared = existsSync(`${file}.json`) ? JSON.parse(readFileSync(`${file}.json`, 'utf8')) : undefined
-  return prepared?.text === text ? prepared.catalogue : parseCatalogue(text, file)
+  return withOwnProducts(prepared?.text === text ? prepared.catalogue : parseCatalogue(text, file))
 }
 
+/** A project's own product has the same version in every set. */
+const withOwnProducts = (catalogue: Catalogue): Catalogue => {
+  if (!existsSync(OWN_PRODUCTS)) return catalogue
+  const hint = 'docs/versions.md lists the keys of a product'
+  const own = parseYamlFile(readFileSync(OWN_PRODUCTS, 'utf8'), OWN_PRODUCTS, ownSchema, hint)
+  const versions = Object.fromEntries(Object.entries(own).map(([name, { version }]) => [name, version]))
+  const sets = Object.fromEntries(SETS.map((set) => [set, { ...catalogue.sets[set], ...versions }]))
+  return { ...catalogue, sets: sets as Catalogue['sets'], products: { ...catalogue.products, ...own } }
+}
+
+const entryOf = <T>(all: Readonly<Record<string, T | undefined>>, name: Program): T => {
+  if (all[name] !== undefined) return all[name]
+  throw new DeclarationError(`there is no product "${name}"${didYouMean(name, Object.keys(all))}`, {
+    hint: 'add it to products.yaml (docs/versions.md)',
+  })
+}
+
+export const productIn = ({ products }: Catalogue, name: Program) => entryOf(products, name)
 export const programIn = ({ products, images }: Pick<Catalogue, 'products' | 'images'>, name: Program) =>
-  ({ ...products, ...images })[name]
+  entryOf({ ...products, ...images }, name)
+export const versionIn = ({ sets }: Catalogue, set: keyof Catalogue['sets'], name: Program) => entryOf(sets[set], name)
 
 /** The licence of a version, and the next licence if it changes: `MPL-2.0; BUSL-1.1 from 1.6.6`. */
 export const licenceOf = (catalogue: Catalogue, name: Program, version: string): string => {
@@ -126,6 +158,6 @@ export const licenceOf = (catalogue: Catalogue, name: Program, version: string):
 
 /** The lab status of a release, such as `proved in the lab on 2026-12-17 with Debian 12`. */
 export const proofOf = ({ proved }: Catalogue, name: Program, version: string): string => {
-  const seen = proved[name][version]
+  const seen = proved[name]?.[version]
   return seen === undefined ? 'not proved in the lab' : `proved in the lab on ${seen}`
 }

@@ -1,11 +1,13 @@
-import { dataPlaneApiFor, IMAGES, type Kept, PRODUCTS, type Product, type Program, SETS } from '../declare/products.ts'
+import { type Kept, type Product, type Program, SETS } from '../declare/products.ts'
 import type { Pins } from '../declare/providers.ts'
 import { compareVersions, satisfies, VERSION } from '../declare/version.ts'
 import { CaravanError } from '../errors.ts'
+import { IMAGES, laterLineOf, PRODUCTS, pinOf } from '../inventory/products.ts'
 import type { Inventory } from '../inventory/read.ts'
-import { type Catalogue, programIn } from './catalogue.ts'
+import { type Catalogue, programIn, versionIn } from './catalogue.ts'
 
-export const productsOf = (pins: Pins): readonly Product[] => PRODUCTS.filter((product) => Object.hasOwn(pins, product))
+export const productsOf = (pins: Pins): readonly Product[] =>
+  Object.keys(pins).sort((one, other) => PRODUCTS.indexOf(one) - PRODUCTS.indexOf(other))
 
 /** The value of `by` when no version is set and hosts keep the one that they run. */
 export const RUNNING = 'what hosts run'
@@ -20,41 +22,39 @@ export const choose = (
   own?: string,
   role = '',
 ): Readonly<{ version: string; by: string }> => {
-  const pinned = versions[program]
+  const pinned = pinOf(versions, program)
   if (own !== undefined) return { version: own, by: `the vars of role ${role}` }
   if (pinned !== undefined) return { version: pinned, by: `versions of ${file}` }
   const running = kept[program]
   if (running !== undefined) return { version: running, by: RUNNING }
   const set = setBeside(catalogue, kept, program) ?? versions.set
-  return { version: catalogue.sets[set][program], by: `the set ${set} of versions.yaml` }
+  return { version: versionIn(catalogue, set, program), by: `the set ${set} of versions.yaml` }
 }
 
-/** Consul and Nomad are tested as a pair. The one added later uses the set nearest to the other's version. */
-const setBeside = ({ sets, products }: Catalogue, kept: Kept, program: Program): (typeof SETS)[number] | undefined => {
-  const other = program === 'nomad' ? 'consul' : program === 'consul' ? 'nomad' : undefined
+/** The set that is nearest to the running release of the program that this one is tested with. */
+const setBeside = (catalogue: Catalogue, kept: Kept, program: Program): (typeof SETS)[number] | undefined => {
+  const other = programIn(catalogue, program).testedWith
   const running = other && kept[other]
   if (other === undefined || running === undefined) return undefined
-  const { series = [] } = products[other].upgrades ?? {}
+  const { series = [] } = programIn(catalogue, other).upgrades ?? {}
   const place = (version: string): number => series.filter((one) => compareVersions(one, version) < 0).length
-  const distance = (set: (typeof SETS)[number]): number => Math.abs(place(sets[set][other]) - place(running))
+  const distance = (set: (typeof SETS)[number]) => Math.abs(place(versionIn(catalogue, set, other)) - place(running))
   return [...SETS].sort((one, another) => distance(one) - distance(another))[0]
 }
 
-/**
- * The release for hosts with HAProxy 3 when no version is set. The sets name the release for HAProxy 2.
- * The set `seed` is used unchanged. Hosts that already run the release for HAProxy 2 keep it.
- */
-export const withHaproxy3 = (
-  { versions, kept = {} }: Pick<Inventory, 'versions' | 'kept'>,
+/** The release of a product's later line, when no version is set. Hosts that already run the first line keep it. */
+export const laterRelease = (
+  { sets }: Catalogue,
+  { versions, kept = {} }: Asking,
   product: Product,
-  own: string | undefined,
-): string | undefined =>
-  product === 'dataplaneapi' && own === undefined && versions[product] === undefined
-    ? (kept['dataplaneapi-3'] ??
-      (versions.set === 'seed' || kept[product] !== undefined ? undefined : dataPlaneApiFor('3.0')))
-    : undefined
+  own?: string,
+): string | undefined => {
+  const line = laterLineOf(product)
+  if (line === undefined || own !== undefined || pinOf(versions, product) !== undefined) return undefined
+  return kept[line] ?? (kept[product] === undefined ? sets[versions.set][line] : undefined)
+}
 
-/** Adds the inventory's version to an image without tag or digest: `crate` → `crate:6.4.3`. */
+/** Adds the inventory's version to an image without tag or digest. */
 export const tagged = (catalogue: Catalogue, inventory: Asking, image: string): string => {
   const program = IMAGES.find((one) => image.split('/').at(-1) === one)
   return program === undefined ? image : `${image}:${choose(catalogue, inventory, program).version}`

@@ -98,4 +98,4 @@ export const resolveImages = async (
   }
 }
 
-const HINT = 'write the digest behind its name in the inventory, as in crate:5.10.16@sha256:…'
+const HINT = 'write the digest behind its name in the inventory, as in NAME:TAG@sha256:…'

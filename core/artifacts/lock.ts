@@ -1,9 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import { stringify } from 'yaml'
 import { z } from 'zod'
-import { forEach, KEPT, type Kept, PRODUCTS, type Product, versionSchema } from '../declare/products.ts'
+import { forEach, type Kept, type Product, versionSchema } from '../declare/products.ts'
 import { compareVersions } from '../declare/version.ts'
 import { CaravanError } from '../errors.ts'
+import { KEPT, PRODUCTS } from '../inventory/products.ts'
 import { parseYamlFile } from '../inventory/yaml-file.ts'
 import { locked } from '../local/locked.ts'
 import { quote } from '../local/quote.ts'
@@ -49,7 +50,7 @@ export const readLock = async (path: string): Promise<Lock> => {
     throw new CaravanError(`${path} cannot be read: ${error.code}`, { hint: `ls -l ${quote(path)}` })
   })
   if (text === undefined) return {}
-  return parseYamlFile<Lock>(text, path, lockSchema, 'restore it from your repository, or delete the invalid lines')
+  return parseYamlFile(text, path, lockSchema, 'restore it from your repository, or delete the invalid lines') as Lock
 }
 
 export const withLocked = (lock: Lock, product: Product, version: string, entry: Locked): Lock => ({
@@ -64,9 +65,9 @@ export const forgetInstalled = async (path: string): Promise<void> => {
 }
 
 /** Updates the file while other local processes are locked out. Rewrites it whole, in a fixed order. */
-export const changeLock = (path: string, change: (now: Lock) => Lock): Promise<void> =>
+export const changeLock = (path: string, change: (now: Lock) => object): Promise<void> =>
   locked(path, async () => {
-    const lock = change(await readLock(path))
+    const lock = change(await readLock(path)) as Lock
     const sorted = PRODUCTS.flatMap((product) => {
       const versions = Object.entries(lock[product] ?? {}).sort(([one], [other]) => compareVersions(one, other))
       return versions.length === 0 ? [] : [[product, Object.fromEntries(versions)]]

@@ -1,7 +1,7 @@
 import type { Product } from '../declare/products.ts'
 import { satisfies } from '../declare/version.ts'
 import type { Inventory } from '../inventory/read.ts'
-import type { Catalogue } from './catalogue.ts'
+import { type Catalogue, productIn } from './catalogue.ts'
 
 /** The URLs of a product version, at the publisher or the mirror. */
 export type Offer = Readonly<{
@@ -23,13 +23,8 @@ export const signedBy = (fingerprint: string): string => `signature ${fingerprin
 type Downloads = Inventory['downloads']
 
 /** Builds the URLs without checking that the version exists. */
-export const offerOf = (
-  { products, signers }: Catalogue,
-  downloads: Downloads,
-  product: Product,
-  version: string,
-): Offer => {
-  const { except, signature, signer, architectures, ...usual } = products[product]
+export const offerOf = (catalogue: Catalogue, downloads: Downloads, product: Product, version: string): Offer => {
+  const { except, signature, signer, architectures, ...usual } = productIn(catalogue, product)
   const own = except.find(({ versions }) => versions.some((range) => satisfies(version, range)))
   const at = (url: string, arch = ''): string =>
     mirrored(url.replaceAll('{version}', version).replaceAll('{arch}', arch), downloads.mirror)
@@ -38,8 +33,10 @@ export const offerOf = (
     return [arch, { url, name: url.slice(url.lastIndexOf('/') + 1), sums: at(usual.sums, theirs) }] as const
   })
   const shared = { product, version, archives: new Map(archives), member: own?.member ?? usual.member }
-  if (signature === undefined || signer === undefined) return { ...shared, proof: undefined, verified: [UNSIGNED] }
-  const { key, fingerprint: pinned } = signers[signer]
+  const trusted = catalogue.signers[signer ?? '']
+  if (signature === undefined || signer === undefined || trusted === undefined)
+    return { ...shared, proof: undefined, verified: [UNSIGNED] }
+  const { key, fingerprint: pinned } = trusted
   const fingerprints = [downloads.keys[signer] ?? pinned].flat().map((one) => one.replaceAll(/\s/g, '').toUpperCase())
   const proof = { signature: at(signature), key: at(key), signer, fingerprints }
   return { ...shared, proof, verified: fingerprints.map(signedBy) }

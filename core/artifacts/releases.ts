@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
-import { PROGRAMS, type Program, undecidedIn } from '../declare/products.ts'
+import type { Program } from '../declare/products.ts'
 import type { Pins, Providers, Release } from '../declare/providers.ts'
 import { atLeast } from '../declare/version.ts'
 import { CaravanError, DeclarationError } from '../errors.ts'
+import { laterLineOf, PROGRAMS, pinOf, undecidedIn } from '../inventory/products.ts'
 import type { Inventory } from '../inventory/read.ts'
 import { didYouMean } from '../text/nearest.ts'
-import { type Catalogue, programIn, readCatalogue } from './catalogue.ts'
-import { choose, productsOf, RUNNING, refuse, tagged, withHaproxy3 } from './choose.ts'
+import { type Catalogue, productIn, programIn, readCatalogue, versionIn } from './catalogue.ts'
+import { choose, laterRelease, productsOf, RUNNING, refuse, tagged } from './choose.ts'
 import { imageIn, resolveImages, type Warning } from './image-digest.ts'
 import { changeLock, type Lock, type Locked, readLock, withLocked } from './lock.ts'
 import { type Offer, offerOf } from './offer.ts'
@@ -47,13 +48,13 @@ export const openReleases = async (input: ReleasesInput): Promise<Opened> => {
   ])
   const missing = offers.filter((offer) => lockedIn(known, offer) === undefined)
   const others = offers
-    .filter((offer) => missing.includes(offer) || input.inventory.kept?.['dataplaneapi-3'] !== undefined)
-    .flatMap((offer) => offersForHaproxy3(input, catalogue, offer))
+    .filter((offer) => missing.includes(offer) || runsLaterLine(input, offer))
+    .flatMap((offer) => laterOffers(input, catalogue, offer))
     .filter((offer) => lockedIn(known, offer) === undefined)
   const [verified, images, ...more] = await Promise.all([
     withVerified(known, missing),
     resolveImages(names, known, input.inventory.downloads.mirror),
-    // a mirror may lack this release; all hosts then get the set's release, which also works with HAProxy 3
+    // a mirror may lack this release; all hosts then get the set's release
     ...others.map((offer) => withVerified({}, [offer]).catch((): Lock => ({}))),
   ])
   const lock = others.reduce((all, offer, index) => add(all, offer, more[index] ?? {}), verified)
@@ -94,8 +95,10 @@ const undecided = ({ asked }: Pick<ReleasesInput, 'asked'>): readonly Program[] 
 const staying = (input: ReleasesInput, catalogue: Catalogue): readonly Warning[] => {
   const { versions, kept = {} } = input.inventory
   const names = undecided(input).flatMap((program) => {
-    const [own, newer] = [kept[program], catalogue.sets[versions.set][program]]
-    return versions[program] !== undefined || own === undefined || atLeast(own, newer) ? [] : [`${program} ${own}`]
+    const [own, newer] = [kept[program], versionIn(catalogue, versions.set, program)]
+    return pinOf(versions, program) !== undefined || own === undefined || atLeast(own, newer)
+      ? []
+      : [`${program} ${own}`]
   })
   if (names.length === 0) return []
   const hint = `npx zx playbooks/upgrade.mjs installs the releases of the set ${versions.set}`
@@ -105,10 +108,12 @@ const staying = (input: ReleasesInput, catalogue: Catalogue): readonly Warning[]
 const keepInstalled = async (input: ReleasesInput, catalogue: Catalogue, lock: Lock): Promise<void> => {
   const { inventory } = input
   const own = undecided(input).map((program) => [program, choose(catalogue, inventory, program).version] as const)
-  const other = own.some(([name]) => name === 'dataplaneapi') && withHaproxy3(inventory, 'dataplaneapi', undefined)
-  const isOffered =
-    other && lockedIn(lock, offerOf(catalogue, inventory.downloads, 'dataplaneapi', other)) !== undefined
-  const now = { ...Object.fromEntries(own), ...(isOffered && { 'dataplaneapi-3': other }) }
+  const later = own.flatMap(([name]) => {
+    const version = laterRelease(catalogue, inventory, name)
+    const isOffered = version && lockedIn(lock, offerOf(catalogue, inventory.downloads, name, version))
+    return isOffered ? [[laterLineOf(name), version]] : []
+  })
+  const now = Object.fromEntries([...own, ...later])
   const { installed } = await readLock(input.lock)
   if (isDeepStrictEqual({ ...installed, ...now }, { ...installed })) return
   await changeLock(input.lock, (whole) => ({ ...whole, installed: { ...whole.installed, ...now } }))
@@ -159,10 +164,13 @@ const offersFor = ({ asked, inventory }: Asked, catalogue: Catalogue): readonly 
   return [...offers.values()]
 }
 
+const runsLaterLine = ({ inventory }: Asked, { product }: Offer): boolean =>
+  inventory.kept?.[laterLineOf(product) ?? ''] !== undefined
+
 /** Requested with the set's release while that is not locked yet, so that an older cluster keeps its release. */
-const offersForHaproxy3 = ({ asked, inventory }: Asked, catalogue: Catalogue, { product }: Offer): readonly Offer[] => {
+const laterOffers = ({ asked, inventory }: Asked, catalogue: Catalogue, { product }: Offer): readonly Offer[] => {
   const pins = asked.map((one) => one.pins).filter((one) => Object.hasOwn(one, product))
-  const versions = pins.flatMap((one) => withHaproxy3(inventory, product, one[product]) ?? [])
+  const versions = pins.flatMap((one) => laterRelease(catalogue, inventory, product, one[product]) ?? [])
   return [...new Set(versions)].map((version) => offerOf(catalogue, inventory.downloads, product, version))
 }
 
@@ -185,21 +193,24 @@ const withVerified = async (lock: Lock, offers: readonly Offer[]): Promise<Lock>
   }, lock)
 }
 
+const majorOf = (version = ''): number => Number.parseInt(version, 10)
+
 const handles =
   ({ inventory, lock: file }: ReleasesInput, catalogue: Catalogue, lock: Lock): Providers['releases'] =>
   (arch, pins, used) =>
-  (product, { haproxy = '2' } = {}) => {
+  (product, beside = {}) => {
     const declared = productsOf(pins)
     if (!declared.includes(product))
       throw new DeclarationError(`the role declares no product "${product}"${didYouMean(product, declared)}`)
     const offered = (one: string): Offer => offerOf(catalogue, inventory.downloads, product, one)
-    const other = haproxy.startsWith('2') ? undefined : withHaproxy3(inventory, product, pins[product])
+    const { upgrades, follows = '' } = productIn(catalogue, product)
+    const isLater = majorOf(beside[follows.toLowerCase()]) >= majorOf(laterLineOf(product)?.split('-').at(-1))
+    const other = isLater ? laterRelease(catalogue, inventory, product, pins[product]) : undefined
     const chosen = choose(catalogue, inventory, product, pins[product])
     const version = other !== undefined && lockedIn(lock, offered(other)) !== undefined ? other : chosen.version
     const offer = offered(version)
     const { url, sha256 } = archiveFor(offer, arch, lock, used ? file : undefined)
     const { by } = inventory.downloads
-    const { upgrades } = catalogue.products[product]
     return {
       ...{ product, version, url, sha256, by },
       ...(offer.member !== undefined && { member: offer.member }),

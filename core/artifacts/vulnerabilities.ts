@@ -1,6 +1,7 @@
-import { IMAGES, type Program } from '../declare/products.ts'
+import type { Program } from '../declare/products.ts'
 import { atLeast, compareVersions, seriesOf } from '../declare/version.ts'
 import { CaravanError } from '../errors.ts'
+import { IMAGES } from '../inventory/products.ts'
 import type { Inventory } from '../inventory/read.ts'
 import type { Catalogue } from './catalogue.ts'
 
@@ -21,7 +22,7 @@ export const ofImage = (image: string): readonly Used[] => {
 }
 
 export const vulnerabilitiesOf = ({ holes }: Catalogue, { product, version }: Used): readonly Vulnerability[] =>
-  Object.entries(holes[product]).flatMap(([id, { since, fixed, allows }]) => {
+  Object.entries(holes[product] ?? {}).flatMap(([id, { since, fixed, allows }]) => {
     const newer = fixed.filter((one) => !atLeast(version, one)).sort(compareVersions)
     const isFixed =
       newer.length === 0 || fixed.some((one) => seriesOf(one) === seriesOf(version) && atLeast(version, one))

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { amended } from '../declare/amended.ts'
 import type { Host, HostWithFacts } from '../declare/host.ts'
-import { type Play, playsOfHost, portsIn } from '../declare/play.ts'
+import { declaredIn, type Play, playsOfHost } from '../declare/play.ts'
 import { noProviders, type Providers } from '../declare/providers.ts'
 import { describe, identityOf, type Resource } from '../declare/resource.ts'
 import { ownVarsOf, type RoleInput } from '../declare/role.ts'
@@ -35,7 +35,7 @@ export const inputFor = (
     vars,
     secrets: providers.secrets(role, used),
     releases: providers.releases(host.facts.arch, role.products(vars), used),
-    portsOf: portsIn(plays, inventory),
+    ...declaredIn(plays, inventory),
     image: providers.image,
   }
 }

@@ -3,6 +3,7 @@ import type { Secret } from '../secrets/secret.ts'
 import type { Cluster, Host } from './host.ts'
 import type { Port } from './ports.ts'
 import type { ImageOf } from './providers.ts'
+import type { Uses } from './uses.ts'
 
 /** A read-only health check that runs on a host. */
 export type HealthCheck = Readonly<{
@@ -48,6 +49,8 @@ export type HealthInput<Vars> = Readonly<{
   vars: Vars
   /** The ports of a host, from all roles of the playbook. */
   portsOf: (host: Host) => readonly Port[]
+  /** What all roles of the playbook use on a host. */
+  usesOf: (host: Host) => readonly Uses[]
   /** The secrets that the role declared. */
   secrets: Secrets
   image: ImageOf

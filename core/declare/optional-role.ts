@@ -10,7 +10,10 @@ import { defineRole, type Role, type RoleInput, type RoleOptions } from './role.
 export const isEnabled = (schema: z.ZodType, vars: unknown): boolean =>
   (vars as { enabled?: unknown } | undefined)?.enabled === true && isDeepStrictEqual(schema.safeParse(vars).data, vars)
 
-type Options<Vars> = Pick<RoleOptions<Vars>, 'health' | 'ports' | 'propose' | 'builtOn' | 'secrets' | 'reads'> &
+type Options<Vars> = Pick<
+  RoleOptions<Vars>,
+  'health' | 'ports' | 'uses' | 'propose' | 'builtOn' | 'secrets' | 'reads'
+> &
   Readonly<{
     /** Removes the things that the role set up while it was enabled. */
     off: (input: Omit<RoleInput<Vars>, 'vars'>) => readonly Resource[]
@@ -21,12 +24,13 @@ export const defineOptionalRole = <Schema extends z.ZodType>(
   name: string,
   schema: Schema,
   resources: (input: RoleInput<z.infer<Schema>>) => readonly Resource[],
-  { off, health, ports, ...options }: Options<z.infer<Schema>>,
+  { off, health, ports, uses, ...options }: Options<z.infer<Schema>>,
 ): Role<z.infer<Schema>> =>
   defineRole(name, schema, (input) => (isEnabled(schema, input.vars) ? resources(input) : off(input)), {
     ...options,
     yieldsName: true,
     isOff: ({ vars }) => !isEnabled(schema, vars),
     health: (input) => (health && isEnabled(schema, input.vars) ? health(input) : []),
+    uses: (input) => (uses && isEnabled(schema, input.vars) ? uses(input) : {}),
     ports: (input) => (ports && isEnabled(schema, input.vars) ? ports(input) : []),
   })

@@ -3,6 +3,7 @@ import { type Cluster, CONTROLLER, controllerHost, type Host } from './host.ts'
 import { checkOptions } from './options.ts'
 import type { Port } from './ports.ts'
 import { ownVarsOf, type Role } from './role.ts'
+import type { Uses } from './uses.ts'
 
 /** A role on a set of hosts. All hosts finish a play before the next one begins. */
 export type Play = Readonly<{
@@ -104,12 +105,13 @@ export const hostsNamed = (on: string, { hosts }: WithHosts): readonly Host[] =>
     ? [controllerHost]
     : hosts.filter(({ name, groups }) => on === 'all' || name === on || groups.includes(on))
 
-/** A host's ports from the roles of all these plays, selected or not. */
-export const portsIn =
-  (plays: readonly Play[], inventory: WithHosts & Readonly<{ cluster: Cluster }>) =>
-  (host: Host): readonly Port[] => {
-    const own = playsOfHost(plays, host, inventory)
-    return [...new Set(own.map(({ role }) => role))].flatMap((role) =>
-      role.ports({ host, cluster: inventory.cluster, vars: ownVarsOf(role, host) }),
-    )
-  }
+/** What the roles of all these plays, selected or not, declare about a host. */
+export const declaredIn = (plays: readonly Play[], inventory: WithHosts & Readonly<{ cluster: Cluster }>) => {
+  const gathered =
+    <T>(part: (role: Role) => (input: Parameters<Role['ports']>[0]) => T | readonly T[]) =>
+    (host: Host): readonly T[] =>
+      [...new Set(playsOfHost(plays, host, inventory).map(({ role }) => role))].flatMap((role) =>
+        part(role)({ host, cluster: inventory.cluster, vars: ownVarsOf(role, host) }),
+      )
+  return { portsOf: gathered<Port>(({ ports }) => ports), usesOf: gathered<Uses>(({ uses }) => uses) }
+}

@@ -25,10 +25,8 @@ export type Release = Readonly<{
   kept?: true
 }>
 
-/**
- * Returns the release of a product that the role declared. `haproxy`: the version that the Data Plane API must match.
- */
-export type Releases = (product: Product, beside?: Readonly<{ haproxy?: string }>) => Release
+/** Returns the release of a product that the role declared. `beside`: the version of the program that it follows. */
+export type Releases = (product: Product, beside?: Readonly<Record<string, string | undefined>>) => Release
 
 /** The products that a role installs, with their versions. Undefined: the inventory's version. */
 export type Pins = Readonly<Partial<Record<Product, string | undefined>>>

@@ -10,6 +10,7 @@ import { checkOptions, type Known } from './options.ts'
 import type { Port } from './ports.ts'
 import type { ImageOf, Pins, Releases } from './providers.ts'
 import type { Resource } from './resource.ts'
+import type { Uses } from './uses.ts'
 import { noteOwner } from './vars-of.ts'
 
 /** The input from which a role declares its resources. */
@@ -27,6 +28,8 @@ export type RoleInput<Vars> = Readonly<{
   releases: Releases
   /** The ports of a host, from all roles of the playbook. */
   portsOf: (host: Host) => readonly Port[]
+  /** What all roles of the playbook use on a host. */
+  usesOf: (host: Host) => readonly Uses[]
   /** The images that the role declared. */
   image: ImageOf
 }>
@@ -101,6 +104,8 @@ export type Role<Vars = any> = Readonly<{
   access: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => readonly Access[]
   /** The ports that the role opens on a host. Default: none. */
   ports: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => readonly Port[]
+  /** What the role uses on a host, for roles that run before it. Default: nothing. */
+  uses: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => Uses
   /** The role's secrets by name, such as `consul-gossip-key`. Roles that use the same name share the secret. */
   secrets: Readonly<Record<string, SecretKind>>
   /** The products that the role installs, with the versions that its vars pin. */
@@ -128,6 +133,7 @@ export type RoleOptions<Vars> = Partial<
     | 'handsOver'
     | 'access'
     | 'ports'
+    | 'uses'
     | 'secrets'
     | 'products'
     | 'images'
@@ -152,6 +158,7 @@ const DEFAULTS: Omit<Role, 'name' | 'vars' | 'resources'> = {
   handsOver: () => undefined,
   access: () => [],
   ports: () => [],
+  uses: () => ({}),
   secrets: {},
   products: () => ({}),
   images: () => [],
@@ -165,7 +172,7 @@ const OPTIONS: Known<RoleOptions<unknown> & Role> = {
   ...{ name: 'any', vars: 'any', resources: 'any' },
   ...{ preflight: 'function', propose: 'function', health: 'function', access: 'function', ports: 'function' },
   ...{ spares: 'function', handsOver: 'function', canStop: 'function', beforeStop: 'function', isOff: 'function' },
-  ...{ products: 'function', images: 'function', builtOn: 'list', reads: 'list' },
+  ...{ products: 'function', images: 'function', uses: 'function', builtOn: 'list', reads: 'list' },
   ...{ sizing: 'any', secrets: 'any', yieldsName: 'flag' },
 }
 

@@ -115,7 +115,7 @@ export const runEvent = z.discriminatedUnion('event', [
       .describe('how long it takes to apply, by the records of earlier runs; absent without enough records'),
     templates: names
       .exactOptional()
-      .describe("templates of the project that stand for Caravan's, of the selected roles: `consul/consul.hcl.ejs`"),
+      .describe("templates of the project that stand for Caravan's, of the selected roles, as paths below templates/"),
   }),
   event('play', 'A play begins.', {
     play: z.string().describe('the name of its role'),
@@ -135,7 +135,7 @@ export const runEvent = z.discriminatedUnion('event', [
     'cluster',
     'The state of a cluster at the end, from the last probe of its servers. It is emitted if all were asked.',
     {
-      cluster: z.string().describe('its name, such as `consul`'),
+      cluster: z.string().describe('the name of its role'),
       leader: z.string().exactOptional().describe('the host that leads it; absent: none does'),
       inside: names.describe('the hosts whose servers take part with a vote'),
       outside: names.describe('the hosts whose servers do not'),

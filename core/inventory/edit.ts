@@ -26,7 +26,7 @@ const withEdits = (text: string, edits: Edits, file: string): string =>
         if (value !== undefined) document.setIn(['hosts', name, key], document.createNode(value))
   })
 
-type Versions = InventoryFile['versions']
+type Versions = InventoryFile['versions'] & Readonly<Record<string, unknown>>
 
 /** Replaces the inventory's versions `was` with `versions`. @throws CaravanError on a concurrent change */
 export const editVersions = (file: string, was: Versions, versions: Versions): Promise<void> =>
@@ -35,7 +35,7 @@ export const editVersions = (file: string, was: Versions, versions: Versions): P
       const now = versionsSchema.safeParse(document.toJS()?.versions ?? {}).data
       if (!isDeepStrictEqual(now, was)) throw changedSince(file, 'the versions')
       if (!isMap(document.get('versions'))) document.set('versions', document.createNode({}))
-      for (const key of new Set([...Object.keys(was), ...Object.keys(versions)]) as Set<keyof Versions>) {
+      for (const key of new Set([...Object.keys(was), ...Object.keys(versions)])) {
         const value = versions[key]
         if (value === undefined) document.deleteIn(['versions', key])
         else if (!isDeepStrictEqual(value, was[key])) document.setIn(['versions', key], document.createNode(value))

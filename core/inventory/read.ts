@@ -21,7 +21,7 @@ export type Inventory = Readonly<{
   cluster: Cluster
   hosts: readonly Host[]
   groups: Readonly<Record<string, readonly string[]>>
-  versions: InventoryFile['versions']
+  versions: InventoryFile['versions'] & Readonly<Record<string, unknown>>
   /** The versions that hosts run, if known. `versions` overrides them. */
   kept?: Kept
   downloads: InventoryFile['downloads']

@@ -5,13 +5,12 @@ import {
   DEFAULT_SET,
   fingerprintsSchema,
   forEach,
-  PROGRAMS,
   SETS,
-  SIGNERS,
   versionSchema,
   vulnerabilitySchema,
 } from '../declare/products.ts'
 import { peopleSchema } from './people.ts'
+import { PROGRAMS, SIGNERS } from './products.ts'
 
 const ipv4 = z.ipv4({ error: 'must be an IPv4 address such as 10.33.0.2' })
 const roleVars = z.record(z.string(), z.record(z.string(), z.unknown()))
@@ -74,7 +73,7 @@ export const clusterSchema = z.strictObject({
     .meta({ description: 'Distinguishes your clusters: each has its own secrets and records' }),
   datacenter: dnsLabel
     .default('dc1')
-    .meta({ description: 'The datacenter of Consul and Nomad. It cannot be changed after their first start' }),
+    .meta({ description: 'The datacenter of the cluster. It cannot be changed after the first start' }),
   network: z
     .cidrv4({ error: 'must be an IPv4 network such as 10.33.0.0/16' })
     .default('10.33.0.0/16')
@@ -129,7 +128,7 @@ export const downloadsSchema = z.strictObject({
       'must be an http or https URL such as https://mirror.example.com/files, without password and query',
     )
     .optional()
-    .meta({ description: 'URL prefix for all downloads, as in MIRROR/releases.hashicorp.com/nomad/…' }),
+    .meta({ description: 'URL prefix for all downloads, as in MIRROR/github.com/…' }),
   by: z
     .enum(['host', 'controller'])
     .default('host')
@@ -156,7 +155,7 @@ export const hetznerSchema = z
       }),
       location: hetznerName.default('nbg1').meta({ description: 'Where new machines are' }),
       volume: z.int().min(10).max(10_240).optional().meta({
-        description: "GB of a volume for each new machine, which holds CrateDB's data; default: the machine's own disk",
+        description: "GB of a volume for each new machine, which holds the database; default: the machine's own disk",
       }),
       network: hetznerName.optional().meta({
         description: "The private network; default: the cluster's name, or one with the range of cluster.network",

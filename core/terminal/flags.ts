@@ -74,7 +74,7 @@ export const commonFlags = {
   roles: {
     type: 'string',
     value: 'NAMES',
-    summary: 'only these roles, as in base,docker',
+    summary: 'only these roles, as in base,ssh',
     repeatable: true,
     list: true,
   },

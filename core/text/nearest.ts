@@ -1,3 +1,9 @@
+import { createRequire } from 'node:module'
+
+// Only an error needs the library. Words are cut so that hostile input stays cheap.
+const editDistance = (one: string, other: string): number =>
+  createRequire(import.meta.url)('fastest-levenshtein').distance(one.slice(0, 64), other.slice(0, 64))
+
 /** The candidate that was probably meant, or undefined when none is near. */
 export const nearest = (word: string, candidates: readonly string[]): string | undefined => {
   const ranked = candidates
@@ -14,19 +20,4 @@ export const didYouMean = (word: string, candidates: readonly string[]): string 
   if (candidates.length > 0 && candidates.length <= 12) return ` (valid: ${candidates.join(', ')})`
   const longer = candidates.filter((candidate) => candidate.includes(word))
   return longer.length > 0 && longer.length <= 3 ? ` (did you mean "${longer.join('" or "')}"?)` : ''
-}
-
-// Levenshtein's distance, one row at a time; words are cut so that hostile input stays cheap.
-const editDistance = (one: string, other: string): number => {
-  const [a, b] = [one.slice(0, 64), other.slice(0, 64)]
-  let row = Array.from({ length: b.length + 1 }, (_, index) => index)
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const change = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1)
-      next.push(Math.min(change, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1))
-    }
-    row = next
-  }
-  return row[b.length] ?? 0
 }

@@ -1,12 +1,13 @@
 import type { Catalogue } from '../../core/artifacts/catalogue.ts'
-import { PROGRAMS, SETS } from '../../core/declare/products.ts'
+import { SETS } from '../../core/declare/products.ts'
+import { PROGRAMS } from '../../core/inventory/products.ts'
 
 /** Each program's version in each set, and those that the lab proved, as a Markdown table. */
 export const versionsTable = ({ sets, proved }: Catalogue): string => {
   const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
   const rows = PROGRAMS.map((product) => {
-    const seen = Object.entries(proved[product]).map(([version, when]) => `${version} on ${when}`)
-    return row([product, ...SETS.map((set) => sets[set][product]), seen.join('; ') || 'none'])
+    const seen = Object.entries(proved[product] ?? {}).map(([version, when]) => `${version} on ${when}`)
+    return row([product, ...SETS.map((set) => sets[set][product] ?? ''), seen.join('; ') || 'none'])
   })
   return [row(['', ...SETS, 'proved in the lab']), `|${'---|'.repeat(SETS.length + 2)}`, ...rows].join('\n')
 }

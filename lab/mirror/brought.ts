@@ -5,7 +5,8 @@ import { basename, join } from 'node:path'
 import type { PrivateKey } from 'openpgp'
 import type { Catalogue } from '../../core/artifacts/catalogue.ts'
 import { offerOf } from '../../core/artifacts/offer.ts'
-import { PRODUCTS, type Product } from '../../core/declare/products.ts'
+import type { Product } from '../../core/declare/products.ts'
+import { PRODUCTS } from '../../core/inventory/products.ts'
 import { writeWhole } from '../../core/local/write-whole.ts'
 import { labPath } from '../config.ts'
 import { LabError } from '../errors.ts'
@@ -92,7 +93,7 @@ export const recognise = (catalogue: Catalogue, name: string): Published | undef
   const product = PRODUCTS.find(
     (one) => offerOf(catalogue, { by: 'controller', keys: {} }, one, version).archives.get(ARCH)?.name === name,
   )
-  return product && { product, version }
+  return product === undefined ? undefined : { product, version }
 }
 
 const imagesOf = async (file: string, log: Log): Promise<readonly string[]> => {

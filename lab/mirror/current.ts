@@ -1,7 +1,9 @@
 /** The set `current`, which a new user gets. The lab runs it if the publishers provide all of it. */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { versionIn } from '../../core/artifacts/catalogue.ts'
 import { writeWhole } from '../../core/local/write-whole.ts'
 import { catalogue, isThere, labKey, take } from './build.ts'
 import { PROGRAMS } from './programs.ts'
@@ -12,8 +14,11 @@ type Log = (line: string) => void
 
 /** The programs that every machine needs. */
 export const currentReleases = (): readonly Published[] => {
-  const { current } = catalogue().sets
-  return PROGRAMS.filter(({ use }) => use === 'lab').map(({ product }) => ({ product, version: current[product] }))
+  const known = catalogue()
+  return PROGRAMS.filter(({ use }) => use === 'lab').map(({ product }) => ({
+    product,
+    version: versionIn(known, 'current', product),
+  }))
 }
 
 /** The set that `chooseSet` recorded in a file. Undefined if there is none. */

@@ -2,7 +2,9 @@
  * The lab's mirror: release archives under their publishers' names, and container images.
  * For their sources, see docs/decisions/0006-the-lab-mirror.md.
  */
+
 import { rm } from 'node:fs/promises'
+import { versionIn } from '../../core/artifacts/catalogue.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { labPath, MIRROR_PORT, PUBLIC } from '../config.ts'
 import { LabError } from '../errors.ts'
@@ -40,7 +42,10 @@ export type Mirror = Readonly<{
 }>
 
 /** Available only from its publisher. */
-const dataplaneapi = (): Published => ({ product: 'dataplaneapi', version: catalogue().sets.current.dataplaneapi })
+const dataplaneapi = (): Published => ({
+  product: 'dataplaneapi',
+  version: versionIn(catalogue(), 'current', 'dataplaneapi'),
+})
 
 /** The inventory settings that make all downloads use the mirror. */
 export const labMirror = async (): Promise<Mirror> => {

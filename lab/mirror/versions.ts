@@ -1,6 +1,6 @@
 /** The versions in the lab's inventory. */
 import { choose } from '../../core/artifacts/choose.ts'
-import { PRODUCTS } from '../../core/declare/products.ts'
+import { PRODUCTS } from '../../core/inventory/products.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { catalogue } from './build.ts'
 import { PROGRAMS } from './programs.ts'

@@ -9,7 +9,7 @@ import {
   type Secrets,
   varsOf,
 } from '../../core/index.ts'
-import { CrateVars } from '../crate/vars.ts'
+import { CrateVars } from '../crate/index.ts'
 import { type BackupVars, partsOf } from './vars.ts'
 
 export const OWN = '/etc/caravan-backup'

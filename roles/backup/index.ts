@@ -7,15 +7,17 @@ import {
   type Finding,
   file,
   packages,
+  play,
   type Resource,
   type RoleInput,
   service,
   template,
   varsOf,
 } from '../../core/index.ts'
-import { CrateVars } from '../crate/vars.ts'
-import { NomadVars } from '../nomad/vars.ts'
+import { CrateVars } from '../crate/index.ts'
+import { NomadVars } from '../nomad/index.ts'
 import { access, OWN } from './access.ts'
+import { withoutBackups } from './departure.ts'
 import { backupHealth } from './health.ts'
 import { program, repositoryOf } from './program.ts'
 import { BackupVars, place } from './vars.ts'
@@ -29,7 +31,7 @@ const TIMERS = ['caravan-backup', 'caravan-backup-drill'] as const
  * location is set. Consul and Nomad both require a management token for snapshots.
  * Source: hashicorp/consul, agent/consul/snapshot_endpoint.go; hashicorp/nomad, nomad/operator_endpoint.go
  */
-export default defineRole('backup', BackupVars, (input) => (place(input.vars) === undefined ? off() : on(input)), {
+const backup = defineRole('backup', BackupVars, (input) => (place(input.vars) === undefined ? off() : on(input)), {
   secrets: {
     'consul-management-token': 'uuid',
     'nomad-management-token': 'uuid',
@@ -37,12 +39,19 @@ export default defineRole('backup', BackupVars, (input) => (place(input.vars) ==
     'backup-secret-key': 'given',
     'backup-encryption-key': 'key',
   },
+  uses: ({ vars }) => ({ directories: [vars.directory], backups: place(vars) !== undefined }),
   reads: [CrateVars, NomadVars],
   preflight: ({ host, vars }) => (vars.s3 !== undefined && host.facts.os.codename === 'jammy' ? [TOO_OLD] : []),
   builtOn: ['consul', 'nomad', 'crate'],
   health: ({ vars }) => backupHealth(PROGRAM, vars),
   isOff: ({ vars }) => place(vars) === undefined,
 })
+export default backup
+
+export const plays = {
+  servers: [play(backup, { on: 'servers', needs: ['consul', 'nomad'] })],
+  formerServers: [play(withoutBackups, { except: 'servers' })],
+}
 
 // unused tokens must not stay on the host
 const off = (): readonly Resource[] => [
@@ -114,3 +123,10 @@ const TOO_OLD: Finding = {
   message: 'its curl cannot sign requests to S3',
   hint: 'install a newer system, or name a directory as the place of backups',
 }
+
+/** @internal */
+export { OWN } from './access.ts'
+/** @internal */
+export { DRILL_HOURS } from './health.ts'
+/** @internal */
+export { BackupVars, place } from './vars.ts'

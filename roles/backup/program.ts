@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto'
 import { type RoleInput, template, varsOf } from '../../core/index.ts'
-import { httpsPort } from '../consul/vars.ts'
-import { BACKUP, CATALOG, ROLE } from '../crate/resource/statements.ts'
-import { CrateVars, mib } from '../crate/vars.ts'
-import { NomadVars } from '../nomad/vars.ts'
+import { httpsPort } from '../consul/index.ts'
+import { BACKUP, CATALOG, CrateVars, mib, ROLE } from '../crate/index.ts'
+import { NomadVars } from '../nomad/index.ts'
 import { type BackupVars, partsOf, place } from './vars.ts'
 
 type Input = Pick<RoleInput<BackupVars>, 'host' | 'cluster' | 'vars' | 'secrets'>

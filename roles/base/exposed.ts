@@ -1,6 +1,6 @@
 import { defineRole, type HealthInput, type Port, precondition } from '../../core/index.ts'
-import { BaseVars } from './index.ts'
 import { publicListeners } from './listeners.ts'
+import { BaseVars } from './vars.ts'
 
 type Input = Pick<HealthInput<{ keep: readonly string[] }>, 'host' | 'cluster' | 'vars' | 'portsOf'>
 

@@ -1,8 +1,5 @@
-import { command, defineRole, file, kernelModule, packages, service, template, z } from '../../core/index.ts'
-import { BackupVars } from '../backup/vars.ts'
-import { ConsulVars } from '../consul/vars.ts'
-import { DockerVars } from '../docker/vars.ts'
-import { NomadVars } from '../nomad/vars.ts'
+import { command, defineRole, file, kernelModule, packages, play, service, template } from '../../core/index.ts'
+import exposed from './exposed.ts'
 import { interfaceIsKnown, interfaceIsUp } from './interface.ts'
 import { forwarding, hasSettings, kernelSettings } from './kernel.ts'
 import { knowsNodes, namesOfNodes } from './names.ts'
@@ -11,34 +8,17 @@ import { machineChecks } from './preflight.ts'
 import { reachesNodes } from './reach.ts'
 import { hasSpace, spaceLeft } from './space.ts'
 import { baseHealth } from './updates.ts'
-
-const TOOLS = ['ca-certificates', 'curl', 'gnupg', 'iptables', 'iproute2', 'bind9-dnsutils', 'unzip']
-
-export const BaseVars = z.strictObject({
-  packages: z.array(z.string()).default(TOOLS).meta({ description: 'Debian packages that every host has' }),
-  maxMapCount: z
-    .int()
-    .min(65530)
-    .default(262144)
-    .meta({ description: 'vm.max_map_count at least; CrateDB does not start below 262144' }),
-  keep: z
-    .array(z.string().regex(/^(tcp|udp)\/[1-9]\d{0,4}$/, 'must be a port such as tcp/443'))
-    .default([])
-    .meta({
-      description: 'Ports that other programs of the host may have open to everybody, such as [tcp/80, tcp/443]',
-    }),
-  maxSkew: z.number().positive().default(1).meta({ description: 'Seconds by which a clock may be wrong' }),
-})
+import { BaseVars, TOOLS } from './vars.ts'
 
 /** Prerequisites for every host of the cluster. Source: Nomad's "post-installation steps". */
-export default defineRole(
+const base = defineRole(
   'base',
   BaseVars,
-  ({ host, hosts, cluster, vars }) => {
+  ({ host, hosts, cluster, vars, usesOf }) => {
     const modules = ['bridge', 'br_netfilter', 'overlay'].map((name) => kernelModule(name))
     return [
-      hasSpace(host),
-      letsNodesIn(host, cluster),
+      hasSpace(usesOf(host)),
+      letsNodesIn(host, cluster, usesOf(host)),
       // Docker may come with the packages. If it has to enable forwarding itself, it drops all other forwarded packets
       forwarding(),
       ...packages(vars.packages.map((name) => ({ name, minimal: TOOLS.includes(name) }))),
@@ -52,10 +32,9 @@ export default defineRole(
   },
   {
     preflight: machineChecks,
-    reads: [BackupVars, ConsulVars, DockerVars, NomadVars],
     health: (input) => [
       // these three find the cause of many other failures
-      spaceLeft(input.host),
+      spaceLeft(input.usesOf(input.host)),
       interfaceIsKnown(input.host),
       interfaceIsUp(input.host),
       ...baseHealth,
@@ -65,6 +44,9 @@ export default defineRole(
     ],
   },
 )
+export default base
+
+export const plays = { system: [play(base)], publicPorts: [play(exposed)] }
 
 /** At boot, holds back the services that bind the private address. Docker and HAProxy give up after a few seconds. */
 const waitForAddress = (address: string) => {
@@ -92,3 +74,7 @@ const clamp = (name: string | undefined) => {
     }),
   ]
 }
+
+/** @internal */
+export { CLEAN_UP } from './space.ts'
+export { BaseVars }

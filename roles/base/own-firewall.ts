@@ -4,9 +4,8 @@ import {
   type HostWithFacts,
   precondition,
   type Resource,
-  varsOf,
+  type Uses,
 } from '../../core/index.ts'
-import { containersOf, NomadVars } from '../nomad/vars.ts'
 
 /**
  * Detects a foreign firewall, such as ufw, without rules for the cluster. It would block other nodes from the agents,
@@ -14,8 +13,8 @@ import { containersOf, NomadVars } from '../nomad/vars.ts'
  * as correct. `status.mjs` tests from the other side.
  * Source: nft(8), iptables(8)
  */
-export const letsNodesIn = (host: HostWithFacts, { network }: Cluster): Resource => {
-  const containers = containersOf(varsOf(host, NomadVars))
+export const letsNodesIn = (host: HostWithFacts, { network }: Cluster, uses: readonly Uses[]): Resource => {
+  const containers = uses.find((one) => one.containers !== undefined)?.containers ?? network
   return precondition('its firewall lets the cluster in', {
     check: `
 by=

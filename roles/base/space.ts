@@ -1,21 +1,4 @@
-import { type HealthCheck, type Host, precondition, type Resource, varsOf } from '../../core/index.ts'
-import { BackupVars } from '../backup/vars.ts'
-import { ConsulVars } from '../consul/vars.ts'
-import { DockerVars } from '../docker/vars.ts'
-import { NomadVars } from '../nomad/vars.ts'
-
-/** Directories from the inventory, which may not be on the system disk. */
-const ownDirectories = (host: Host): readonly string[] => {
-  const { hostVolumes, settings } = varsOf(host, NomadVars)
-  const paths = [
-    varsOf(host, DockerVars).settings['data-root'],
-    settings.data_dir,
-    varsOf(host, ConsulVars).settings.data_dir,
-    varsOf(host, BackupVars).directory,
-    ...Object.values(hostVolumes).flatMap(({ path, readOnly }) => (readOnly ? [] : [path])),
-  ]
-  return paths.filter((path) => typeof path === 'string')
-}
+import { type HealthCheck, precondition, type Resource, type Uses } from '../../core/index.ts'
 
 /**
  * Prints the file systems that roles write to and that are low on space or inodes. Fails if there are any. Skips
@@ -23,12 +6,13 @@ const ownDirectories = (host: Host): readonly string[] => {
  * `limit` is an awk condition on `used` and `inodes` (percent), `left` (MB) and `at` (mount point).
  * Source: df(1)
  */
-const shortOf = (host: Host, limit: string): string => `
+const shortOf = (uses: readonly Uses[], limit: string): string => `
 list() { timeout 4 df -k --output=avail,pcent,ipcent,target "$@" 2>/dev/null; }
 short=$({
   list -l -x squashfs -x iso9660 -x erofs
   echo own
-  ${ownDirectories(host)
+  ${uses
+    .flatMap(({ directories = [] }) => directories.filter((path) => typeof path === 'string'))
     .map((path) => `list -- '${path.replaceAll("'", "'\\''")}'`)
     .join('\n  ')}
 } | awk '
@@ -51,16 +35,16 @@ const FREE_SPACE: HealthCheck['remedy'] = ['exec', '--limit', 'HOSTS', CLEAN_UP]
 const REMEDY = 'free space (docs/roles/base.md, "A full disk"), or enlarge the disk'
 
 /** A run cannot write to a full disk. Installing the programs takes about 500 MB in /usr and /var. */
-export const hasSpace = (host: Host): Resource =>
+export const hasSpace = (uses: readonly Uses[]): Resource =>
   precondition('no disk is full', {
-    check: shortOf(host, 'inodes >= 99 || (used >= 95 && left < (at ~ /^\\/(usr|var(\\/lib)?)?$/ ? 500 : 50))'),
+    check: shortOf(uses, 'inodes >= 99 || (used >= 95 && left < (at ~ /^\\/(usr|var(\\/lib)?)?$/ ? 500 : 50))'),
     hint: REMEDY,
   })
 
 /** Fails long before programs do, because logs and images grow overnight. */
-export const spaceLeft = (host: Host): HealthCheck => ({
+export const spaceLeft = (uses: readonly Uses[]): HealthCheck => ({
   name: 'space on disks',
-  ask: `${shortOf(host, 'used >= 85 || inodes >= 85')}
+  ask: `${shortOf(uses, 'used >= 85 || inodes >= 85')}
 echo enough`,
   expect: `less than 85 % used; else ${REMEDY}`,
   problem: (answer) => `a disk is nearly full: ${answer.split('\n').join('; ')}`,

@@ -1,5 +1,5 @@
-import { artifact, defineRole, directory, ready, versionSchema, z } from '../../core/index.ts'
-import { downloadFindings } from '../base/downloads.ts'
+import { artifact, defineRole, directory, play, ready, versionSchema, z } from '../../core/index.ts'
+import { downloadFindings } from '../shared/downloads.ts'
 
 export const CniVars = z.strictObject({
   version: versionSchema
@@ -14,7 +14,7 @@ export const CniVars = z.strictObject({
 const PLUGINS = ['loopback', 'bridge', 'host-local', 'firewall', 'portmap']
 
 /** The CNI plugins, which Nomad uses for the networks of allocations. Source: https://www.cni.dev/plugins/current/ */
-export default defineRole(
+const cni = defineRole(
   'cni',
   CniVars,
   ({ releases }) => [
@@ -39,3 +39,6 @@ done`,
     products: ({ version }) => ({ 'cni-plugins': version }),
   },
 )
+export default cni
+
+export const plays = [play(cni)]

@@ -1,6 +1,6 @@
 import { defineRole, onOne } from '../../core/index.ts'
 import { consulPolicy, consulTokens } from '../../hashicorp/index.ts'
-import { isMonitored, METRICS_SERVICE } from '../monitoring/vars.ts'
+import { METRICS_SERVICE, servesMetrics } from '../shared/metrics.ts'
 import { managed } from './cluster.ts'
 import { gossipKeys, managementTokens } from './rotation.ts'
 import { agentTokens } from './tokens.ts'
@@ -15,9 +15,9 @@ const READS_NAMES = 'caravan-dns'
 export default defineRole(
   'consul',
   ConsulVars,
-  ({ hosts, cluster: { datacenter }, secrets }) => {
+  ({ hosts, cluster: { datacenter }, secrets, usesOf }) => {
     const api = managed(secrets)
-    const policies = hosts.some(isMonitored) ? [METRICS_SERVICE] : []
+    const policies = hosts.some((host) => servesMetrics({ host, usesOf })) ? [METRICS_SERVICE] : []
     return onOne(
       ...policies.map((name) =>
         consulPolicy(name, {

@@ -14,11 +14,11 @@ import {
   serversOf,
   template,
 } from '../../core/index.ts'
-import { isMonitored } from '../monitoring/vars.ts'
+import { servesMetrics } from '../shared/metrics.ts'
 import type { Installation } from './install.ts'
 import { type ConsulVars, httpsPort } from './vars.ts'
 
-type Input = Pick<RoleInput<ConsulVars>, 'host' | 'hosts' | 'cluster' | 'vars' | 'secrets'>
+type Input = Pick<RoleInput<ConsulVars>, 'host' | 'hosts' | 'cluster' | 'vars' | 'secrets' | 'usesOf'>
 
 export const CONFIG = '/etc/consul.d'
 export const JOIN = `${CONFIG}/consul-join.hcl`
@@ -115,14 +115,14 @@ const certificateFor = ({ host, cluster, secrets }: Input) => {
   })
 }
 
-const settingsOf = ({ host, cluster, vars }: Input) => ({
+const settingsOf = ({ host, cluster, vars, usesOf }: Input) => ({
   datacenter: cluster.datacenter,
   name: host.name,
   server: isServer(host),
   address: host.privateIp,
   https: { port: httpsPort(cluster), addresses: httpsAddresses(host, cluster) },
   raftMultiplier: vars.raftMultiplier,
-  metrics: isMonitored(host),
+  metrics: servesMetrics({ host, usesOf }),
 })
 
 /** With `expose: management`, loopback serves the same port without TLS. */

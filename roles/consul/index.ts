@@ -3,22 +3,26 @@ import {
   type Finding,
   file,
   type Host,
+  play,
   ready,
   serversOf,
   servesCertificate,
   service,
   template,
 } from '../../core/index.ts'
-import { guarded } from '../firewall/guarded.ts'
-import { FirewallVars } from '../firewall/vars.ts'
+import { FirewallVars, guarded } from '../firewall/index.ts'
+import acl from './acl.ts'
+import { consulCluster } from './cluster.ts'
+import { noServerOfConsul } from './departure.ts'
 import { agentFiles, CERTIFICATE, peersOf } from './files.ts'
 import { consulHealth } from './health.ts'
 import { install } from './install.ts'
 import { agentIdentity, agentOwnership } from './ownership.ts'
+import tokens from './tokens.ts'
 import { ConsulVars, consulPorts, consulSecrets, httpsPort } from './vars.ts'
 
 /** The Consul agent, with TLS and default-deny ACLs. Hosts in the group `servers` are servers, the rest are clients. */
-export default defineRole(
+const consul = defineRole(
   'consul',
   ConsulVars,
   (input) => {
@@ -62,10 +66,22 @@ export default defineRole(
     preflight: ({ host, hosts }) => oddServers(host, serversOf(hosts)),
     health: consulHealth,
     ports: consulPorts,
+    uses: ({ vars }) => ({ directories: [vars.settings.data_dir] }),
     access: () => [{ topic: 'Consul', open: ['tunnel'] }],
     reads: [FirewallVars],
   },
 )
+export default consul
+
+export const plays = {
+  cluster: [
+    play(consul, { on: 'servers', cluster: consulCluster }),
+    play(consul, { except: 'servers', needs: ['consul'] }),
+    play(acl, { on: 'servers', needs: ['consul'] }),
+    play(tokens, { needs: ['consul'] }),
+  ],
+  formerServers: [play(noServerOfConsul, { except: 'servers', needs: ['consul'] })],
+}
 
 const oddServers = (host: Host, servers: readonly Host[]): readonly Finding[] =>
   servers.length % 2 === 1 || servers[0]?.name !== host.name
@@ -77,3 +93,10 @@ const oddServers = (host: Host, servers: readonly Host[]): readonly Finding[] =>
           hint: 'use 1, 3 or 5 servers; the remaining hosts are clients',
         },
       ]
+
+/** @internal */
+export { managed } from './cluster.ts'
+/** @internal */
+export * as departure from './departure.ts'
+/** @internal */
+export { httpsPort } from './vars.ts'

@@ -15,7 +15,7 @@ import {
   template,
   withApi,
 } from '../../core/index.ts'
-import { isMonitored, METRICS_SERVICE, PORTS } from '../monitoring/vars.ts'
+import { METRICS_SERVICE, PORTS, servesMetrics } from '../shared/metrics.ts'
 import { managed } from './cluster.ts'
 import { CONFIG, keptBy, OURS, TOKENS } from './files.ts'
 import { install } from './install.ts'
@@ -44,7 +44,7 @@ export default defineRole(
     const { host, secrets, vars } = input
     const { program, dnsToken } = install(input)
     const tokens = { agent: agentTokens(host.name, secrets).secret, [dnsToken]: secrets.value('consul-dns-token') }
-    const metrics = isMonitored(host) && { name: METRICS_SERVICE, port: PORTS.node }
+    const metrics = servesMetrics(input) && { name: METRICS_SERVICE, port: PORTS.node }
     const generation = generationOf([
       secrets.ca('consul-ca').trusted,
       ...Object.entries(tokens).flatMap(([name, token]) => [name, token.reveal()]),

@@ -1,9 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type HealthCheck, type HealthInput, type Host, onlyIfActive } from '../../core/index.ts'
-import { metricsAddress } from '../monitoring/vars.ts'
+import { type HealthCheck, type HealthInput, onlyIfActive } from '../../core/index.ts'
+import { metricsAddress } from '../shared/metrics.ts'
 import { addressesOf } from './ask.ts'
 
-export const corednsHealth = ({ host, hosts, vars }: HealthInput<{ publicName: string }>): readonly HealthCheck[] => {
+type Input = HealthInput<{ publicName: string }>
+
+export const corednsHealth = (input: Input): readonly HealthCheck[] => {
+  const { host, hosts, vars } = input
   const servers = hosts.filter(({ groups }) => groups.includes('servers')).map(({ privateIp }) => privateIp)
   return [
     {
@@ -30,15 +33,21 @@ export const corednsHealth = ({ host, hosts, vars }: HealthInput<{ publicName: s
     {
       name: 'listens privately',
       ask: `ss -Hlntup | awk '/"coredns"/ { print $1, $5 }' | sort -u`,
-      expect: listening(host).join(', '),
+      expect: listening(input).join(', '),
       problem: (answer) =>
         answer === '' ? 'CoreDNS does not listen' : 'CoreDNS listens on other addresses than it should',
-      judge: (answer) => isDeepStrictEqual(answer.split('\n').sort(), listening(host)),
+      judge: (answer) => isDeepStrictEqual(answer.split('\n').sort(), listening(input)),
     },
   ]
 }
 
-const listening = (host: Host): readonly string[] => {
-  const tcp = [`${host.privateIp}:53`, '127.0.0.1:8054', '127.0.0.1:8055', metricsAddress(host, 'coredns') ?? []].flat()
+const listening = (input: Input): readonly string[] => {
+  const { host } = input
+  const tcp = [
+    `${host.privateIp}:53`,
+    '127.0.0.1:8054',
+    '127.0.0.1:8055',
+    metricsAddress(input, 'coredns') ?? [],
+  ].flat()
   return [`udp ${host.privateIp}:53`, ...tcp.map((address) => `tcp ${address}`)].sort()
 }

@@ -5,6 +5,7 @@ import {
   file,
   keptFiles,
   packages,
+  play,
   ready,
   service,
   template,
@@ -12,8 +13,8 @@ import {
   versionSchema,
   z,
 } from '../../core/index.ts'
-import { downloadFindings } from '../base/downloads.ts'
-import { metricsAddress } from '../monitoring/vars.ts'
+import { downloadFindings } from '../shared/downloads.ts'
+import { metricsAddress } from '../shared/metrics.ts'
 import { addressesOf } from './ask.ts'
 import { corednsHealth } from './health.ts'
 import { OF_HETZNER, upstreamFindings, upstreamsFor, upstreamsSchema } from './upstreams.ts'
@@ -49,17 +50,17 @@ export const CorednsVars = z.strictObject({
  * The node's DNS server. It forwards Consul names to the local agent, and all other names to the upstreams.
  * Source: coredns.io/manual.
  */
-export default defineRole(
+const coredns = defineRole(
   'coredns',
   CorednsVars,
-  ({ host, vars, releases }) => {
+  ({ host, vars, releases, usesOf }) => {
     const binary = artifact('coredns', { ...releases('coredns'), to: '/usr/local/bin/coredns' })
     const corefile = file('/etc/coredns/Corefile', {
       content: template('coredns/Corefile.ejs', {
         address: host.privateIp,
         upstreams: vars.upstreams,
         log: vars.log,
-        metrics: metricsAddress(host, 'coredns'),
+        metrics: metricsAddress({ host, usesOf }, 'coredns'),
       }),
       group: 'coredns',
       mode: '0640',
@@ -94,3 +95,6 @@ export default defineRole(
     products: (vars) => ({ coredns: vars.version }),
   },
 )
+export default coredns
+
+export const plays = [play(coredns)]

@@ -1,22 +1,21 @@
-import { CaravanError, defineRole, type Host, onOne } from '../../core/index.ts'
+import { CaravanError, defineRole, type Host, onOne, play } from '../../core/index.ts'
 import { nomadJob } from '../../hashicorp/index.ts'
-import { NomadVars } from '../nomad/vars.ts'
+import { NomadVars } from '../nomad/index.ts'
 import { apiOf } from './api.ts'
 import { mayLeave, mayReplace } from './copies.ts'
 import { handOver } from './entrypoint.ts'
 import { crateHealth } from './health.ts'
 import { crateJob, isOurJob, sparesCopies, versionOf } from './job.ts'
+import { crateKeys } from './keys.ts'
 import { crateUser } from './resource/crate-user.ts'
 import { crateSizing, memoryFindings, sizesFor } from './sizes.ts'
 import { HTTPS, TLS_ARGUMENT, usesTls } from './tls.ts'
 import { type CrateSettings, CrateVars } from './vars.ts'
 
-export { crateKeys } from './keys.ts'
-
 const TASK = 'crate'
 
 /** CrateDB as a Nomad job: one node per host with a slot, and a user with all privileges. */
-export default defineRole(
+const crate = defineRole(
   'crate',
   CrateVars,
   ({ host, hosts, cluster, vars, secrets, releases, image, portsOf }) => {
@@ -81,6 +80,9 @@ export default defineRole(
     beforeStop: ({ host, vars }) => (host.slot === undefined || host.slot >= vars.nodes ? undefined : handOver(TASK)),
   },
 )
+export default crate
+
+export const plays = { keys: [play(crateKeys)], database: [play(crate, { on: 'servers', needs: ['nomad'] })] }
 
 /** Node N keeps its data in the volume of slot N, so each slot below the node count needs a host. */
 const checkSlots = (hosts: readonly Host[], { nodes }: CrateSettings): void => {
@@ -91,3 +93,12 @@ const checkSlots = (hosts: readonly Host[], { nodes }: CrateSettings): void => {
     hint: 'give a host this slot in the inventory, or set crate.nodes',
   })
 }
+
+/** @internal */
+export * as departure from './departure.ts'
+/** @internal */
+export { BACKUP, CATALOG, ROLE } from './resource/statements.ts'
+/** @internal */
+export { CA, HTTPS, namesOf, usesTls } from './tls.ts'
+/** @internal */
+export { type CrateSettings, CrateVars, mib, USED_AFTER_LEAVING } from './vars.ts'

@@ -14,7 +14,7 @@ import {
   varsOf,
 } from '../../core/index.ts'
 import { insideTask } from '../../hashicorp/index.ts'
-import { NomadVars } from '../nomad/vars.ts'
+import { NomadVars } from '../nomad/index.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
 import { CA, HTTPS, namesOf, POLL, STORE_PASSWORD, STORES, TLS_ARGUMENT, usesTls } from './tls.ts'
 import { trustStore } from './trust-store.ts'

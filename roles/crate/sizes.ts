@@ -1,5 +1,5 @@
 import { type Facts, type Finding, type RoleInput, type Sizing, varsOf } from '../../core/index.ts'
-import { NomadVars } from '../nomad/vars.ts'
+import { NomadVars } from '../nomad/index.ts'
 import { type CrateSettings, CrateVars, mib } from './vars.ts'
 
 /** The minimum memory to propose for a node, in MiB. */

@@ -1,5 +1,5 @@
-import { type HostWithFacts, json, precondition, type Resource } from '../../core/index.ts'
-import { metricsAddress } from '../monitoring/vars.ts'
+import { json, precondition, type Resource, type RoleInput } from '../../core/index.ts'
+import { metricsAddress } from '../shared/metrics.ts'
 import type { DockerVars } from './vars.ts'
 
 const DAEMON = '/etc/docker/daemon.json'
@@ -49,8 +49,8 @@ else
 fi`
 
 /** daemon.json, with foreign keys preserved, and the checks that dockerd can start with it. */
-export const daemonFile = (host: HostWithFacts, vars: DockerVars) => {
-  const settings = settingsOf(host, vars)
+export const daemonFile = (input: RoleInput<DockerVars>) => {
+  const settings = settingsOf(input)
   const config = json(DAEMON, {
     merge: settings,
     belongsTo: { 'log-opts': 'log-driver' },
@@ -61,8 +61,8 @@ export const daemonFile = (host: HostWithFacts, vars: DockerVars) => {
   return { before: notTwice(keys), config, validate: `set -- ${DAEMON}\n${VALIDATE}` }
 }
 
-const settingsOf = (host: HostWithFacts, { logMaxSize, logMaxFiles, settings }: DockerVars) => {
-  const metrics = metricsAddress(host, 'docker')
+const settingsOf = ({ host, usesOf, vars: { logMaxSize, logMaxFiles, settings } }: RoleInput<DockerVars>) => {
+  const metrics = metricsAddress({ host, usesOf }, 'docker')
   const { 'log-driver': driver = 'json-file' } = settings
   // other drivers do not support these options, and an unsupported option prevents dockerd from starting
   const rotates = driver === 'json-file' || driver === 'local'

@@ -1,5 +1,6 @@
-import { defineRole, directory, ready, service, withApi } from '../../core/index.ts'
-import { API, LEADER } from '../nomad/api.ts'
+import { defineRole, directory, play, ready, service, withApi } from '../../core/index.ts'
+import base from '../base/index.ts'
+import { API, LEADER } from '../shared/nomad-api.ts'
 import { daemonFile } from './daemon.ts'
 import { dockerHealth } from './health.ts'
 import { install } from './install.ts'
@@ -21,13 +22,14 @@ esac`,
 )
 
 /** Docker, with restarts that do not touch running containers. Source: dockerd(8), daemon.json. */
-export default defineRole(
+const docker = defineRole(
   'docker',
   DockerVars,
-  ({ host, vars }) => {
+  (input) => {
+    const { host, vars } = input
     const { keep } = vars
     const { before, helpers, installed } = install(host, vars)
-    const daemon = daemonFile(host, vars)
+    const daemon = daemonFile(input)
     return [
       ...before,
       daemon.before,
@@ -65,5 +67,8 @@ export default defineRole(
       }),
     ]
   },
-  { health: () => dockerHealth },
+  { health: () => dockerHealth, uses: ({ vars }) => ({ directories: [vars.settings['data-root']] }) },
 )
+export default docker
+
+export const plays = [play(docker, { serial: true, packagesWith: base })]

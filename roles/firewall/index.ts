@@ -5,12 +5,14 @@ import {
   file,
   nftTable,
   packages,
+  play,
   type Resource,
   service,
   template,
   underDeadMan,
 } from '../../core/index.ts'
 import { guardsPorts, refusesStrangers } from './health.ts'
+import hetznerFirewall from './hetzner.ts'
 import { rulesFor, TABLE, unguarded } from './rules.ts'
 import { FirewallVars } from './vars.ts'
 
@@ -28,7 +30,7 @@ const deadMan = {
  * The host's firewall, because Hetzner's filters only public addresses. It changes only its own table.
  * Source: nft(8); docs.hetzner.com/cloud/firewalls/faq
  */
-export default defineRole(
+const firewall = defineRole(
   'firewall',
   FirewallVars,
   (input) => {
@@ -52,6 +54,12 @@ export default defineRole(
     health: (input) => (input.vars.enabled ? [...refusesStrangers(input), ...guardsPorts(input)] : []),
   },
 )
+export default firewall
+
+export const plays = [
+  play(firewall),
+  play(hetznerFirewall, { on: 'controller', where: (cluster) => cluster.firewall === 'hetzner', guards: true }),
+]
 
 // stopping the unit removes the table
 const nothing = (): readonly Resource[] => [
@@ -59,3 +67,8 @@ const nothing = (): readonly Resource[] => [
   absent(UNIT),
   absent(RULES),
 ]
+
+/** @internal */
+export { guarded } from './guarded.ts'
+/** @internal */
+export { FirewallVars } from './vars.ts'

@@ -1,16 +1,7 @@
 import { createHash } from 'node:crypto'
-import {
-  type Cluster,
-  type Host,
-  passwordHash,
-  type Resource,
-  Secret,
-  type Secrets,
-  template,
-  varsOf,
-} from '../../core/index.ts'
-import { CrateVars, USED_AFTER_LEAVING } from '../crate/vars.ts'
-import { metricsAddress } from '../monitoring/vars.ts'
+import { type HealthInput, passwordHash, type Resource, Secret, template, varsOf } from '../../core/index.ts'
+import { CrateVars, USED_AFTER_LEAVING } from '../crate/index.ts'
+import { metricsAddress } from '../shared/metrics.ts'
 import { HTTPS_CERTIFICATE, httpsBinds } from './https.ts'
 import { aliveAs, endpointOf, listeningOf, STATS_PORT } from './listen.ts'
 import { publishSections } from './publish/config.ts'
@@ -23,7 +14,7 @@ export const CONFIG = '/etc/haproxy/haproxy.cfg'
 export const PASSWORD = 'dataplaneapi-password'
 export const SALT = 'dataplaneapi-salt'
 
-type Input = Readonly<{ host: Host; cluster: Cluster; vars: HaproxyVars; secrets: Secrets }>
+type Input = Omit<HealthInput<HaproxyVars>, 'image'>
 
 /** The text of haproxy.cfg, and the revision that HAProxy reports once it has loaded it. */
 export type ConfigText = Readonly<{ content: string | Secret; revision: string }>
@@ -38,7 +29,7 @@ export const configText = (input: Input): ConfigText => {
     https: httpsBinds(input).map((bind) => `${bind} ssl crt ${HTTPS_CERTIFICATE}`),
     httpService: vars.httpService ?? crate.httpService,
     pgService: vars.pgService ?? crate.pgService,
-    metrics: metricsAddress(host, 'haproxy'),
+    metrics: metricsAddress(input, 'haproxy'),
     alive: aliveAs(crate).join(),
     // CrateDB may take the client's address from X-Real-IP, and trusts its own host
     trustHeaders: TRUST_HEADERS,

@@ -7,7 +7,7 @@ import {
   varsOf,
   withApi,
 } from '../../core/index.ts'
-import { CrateVars } from '../crate/vars.ts'
+import { CrateVars } from '../crate/index.ts'
 import { CONFIG, configText, PASSWORD, runsConfig } from './config.ts'
 import { httpsLasts } from './https.ts'
 import { API_PORT, aliveAs, listeningOf, reachedAt, STATS_PORT } from './listen.ts'

@@ -7,8 +7,7 @@ import {
   type Resource,
   varsOf,
 } from '../../core/index.ts'
-import { CA, HTTPS, namesOf, usesTls } from '../crate/tls.ts'
-import { CrateVars } from '../crate/vars.ts'
+import { CA, CrateVars, HTTPS, namesOf, usesTls } from '../crate/index.ts'
 import type { HaproxyVars } from './vars.ts'
 
 // CrateDB serves either HTTP or HTTPS, and HAProxy must read a request to retry it. So HAProxy terminates TLS.

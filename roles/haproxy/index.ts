@@ -4,18 +4,16 @@ import {
   directory,
   file,
   packages,
+  play,
   precondition,
   type Resource,
   ready,
   service,
   template,
 } from '../../core/index.ts'
-import { BackupVars } from '../backup/vars.ts'
-import { downloadFindings } from '../base/downloads.ts'
-import { CA } from '../crate/tls.ts'
-import { CrateVars } from '../crate/vars.ts'
-import { guarded } from '../firewall/guarded.ts'
-import { FirewallVars } from '../firewall/vars.ts'
+import { CA, CrateVars } from '../crate/index.ts'
+import { FirewallVars, guarded } from '../firewall/index.ts'
+import { downloadFindings } from '../shared/downloads.ts'
 import { config, configText, PASSWORD, runsConfig, SALT } from './config.ts'
 import { dataplaneapi, noDataplaneapi } from './dataplaneapi.ts'
 import { haproxyHealth } from './health.ts'
@@ -34,7 +32,7 @@ const DROP_INS = '/etc/systemd/system/haproxy.service.d'
  * API may also change the configuration.
  * Source: HAProxy configuration manual.
  */
-export default defineRole(
+const haproxy = defineRole(
   'haproxy',
   HaproxyVars,
   (input) => {
@@ -84,7 +82,7 @@ export default defineRole(
       ...findings(input),
       ...(input.vars.dataplaneapi ? downloadFindings(input, 'dataplaneapi') : []),
     ],
-    reads: [CrateVars, FirewallVars, BackupVars],
+    reads: [CrateVars, FirewallVars],
     builtOn: ['crate'],
     health: haproxyHealth,
     ports: haproxyPorts,
@@ -105,6 +103,9 @@ export default defineRole(
     products: ({ dataplaneapi, dataplaneapiVersion }) => (dataplaneapi ? { dataplaneapi: dataplaneapiVersion } : {}),
   },
 )
+export default haproxy
+
+export const plays = [play(haproxy)]
 
 // The unit runs with -f $CONFIG, and /etc/default/haproxy overrides the unit's value. Source: Debian's haproxy.service
 const readsOurFile = precondition('haproxy reads haproxy.cfg', {
@@ -118,3 +119,12 @@ const repository = (source: HaproxyVars['aptSource']): readonly Resource[] => {
   const { uri, suite, components, key, fingerprint } = source
   return [aptRepository('haproxy', { uris: [uri], suites: [suite], components, key: { source: key, fingerprint } })]
 }
+
+/** @internal */
+export { HTTPS_CERTIFICATE } from './https.ts'
+/** @internal */
+export { backendOf } from './publish/backends.ts'
+/** @internal */
+export { SERVED } from './publish/config.ts'
+/** @internal */
+export { domainsOf, idOf, type Publish, sitesOf } from './publish/vars.ts'

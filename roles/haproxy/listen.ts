@@ -1,6 +1,5 @@
 import { type Cluster, type Finding, type Host, type Port, type RoleInput, varsOf } from '../../core/index.ts'
-import { HTTPS } from '../crate/tls.ts'
-import { type CrateSettings, CrateVars } from '../crate/vars.ts'
+import { type CrateSettings, CrateVars, HTTPS } from '../crate/index.ts'
 import { publicBinds } from './extra-binds.ts'
 import { httpsBinds, httpsWithoutTls } from './https.ts'
 import { publishBinds, publishPorts } from './publish/ports.ts'

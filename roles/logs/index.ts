@@ -1,4 +1,4 @@
-import { defineOptionalRole, directory, file, leftovers, notOverruled, service } from '../../core/index.ts'
+import { defineOptionalRole, directory, file, leftovers, notOverruled, play, service } from '../../core/index.ts'
 import { droppedHealth, forwarding, forwardingHealth, isForwarding, noForwarding } from './forward.ts'
 import { LogsVars } from './vars.ts'
 
@@ -6,7 +6,7 @@ const DROP_INS = '/etc/systemd/journald.conf.d'
 const CONF = `${DROP_INS}/90-caravan-logs.conf`
 
 /** The journal's size limits, and log forwarding. Source: journald.conf(5) */
-export default defineOptionalRole(
+const logs = defineOptionalRole(
   'logs',
   LogsVars,
   (input) => {
@@ -33,3 +33,9 @@ MaxFileSec=1day
     secrets: { 'logs-password': 'given' },
   },
 )
+export default logs
+
+export const plays = [play(logs)]
+
+/** @internal */
+export { jobsLogToJournal } from './vars.ts'

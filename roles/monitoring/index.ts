@@ -1,19 +1,20 @@
-import { defineOptionalRole, type HealthCheck, type HealthInput, type Host } from '../../core/index.ts'
-import { BackupVars } from '../backup/vars.ts'
-import { CrateVars } from '../crate/vars.ts'
+import { defineOptionalRole, type HealthCheck, type HealthInput, type Host, play } from '../../core/index.ts'
+import { BackupVars } from '../backup/index.ts'
+import { CrateVars } from '../crate/index.ts'
+import { PORTS } from '../shared/metrics.ts'
 import { StorageVars } from '../storage/index.ts'
 import { curl } from './daemon.ts'
 import { exporter, noExporter } from './exporter.ts'
 import { noPrometheus, prometheus, scrapes } from './prometheus.ts'
 import { ALERTMANAGER, deliveryHealth } from './receivers.ts'
 import { noScrapeToken, scrapeToken, TOKEN } from './token.ts'
-import { MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
+import { MonitoringVars, prometheusHosts } from './vars.ts'
 
 const runsPrometheus = (host: Host, hosts: readonly Host[]): boolean =>
   prometheusHosts(hosts).some(({ name }) => name === host.name)
 
 /** Metrics and alerts. The consul, coredns, docker and haproxy roles enable their own metrics. */
-export default defineOptionalRole(
+const monitoring = defineOptionalRole(
   'monitoring',
   MonitoringVars,
   (input) => [
@@ -23,6 +24,7 @@ export default defineOptionalRole(
   ],
   {
     off: (input) => [noPrometheus(), noExporter(), ...noScrapeToken(input)],
+    uses: () => ({ metrics: true }),
     reads: [BackupVars, CrateVars, StorageVars],
     builtOn: ['docker', 'consul', 'coredns', 'nomad', 'haproxy'],
     health: (input) => health(input),
@@ -45,6 +47,9 @@ export default defineOptionalRole(
     },
   },
 )
+export default monitoring
+
+export const plays = [play(monitoring, { needs: ['consul'] })]
 
 const health = ({ host, hosts, vars }: HealthInput<MonitoringVars>): readonly HealthCheck[] => [
   ...prometheusHosts(hosts).map(

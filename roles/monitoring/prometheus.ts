@@ -11,13 +11,14 @@ import {
   template,
   varsOf,
 } from '../../core/index.ts'
-import { httpsPort } from '../consul/vars.ts'
+import { httpsPort } from '../consul/index.ts'
+import { PORTS } from '../shared/metrics.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
 import { CONFIG, curl, daemon, READABLE } from './daemon.ts'
 import { ALERTMANAGER, ALERTMANAGER_YML, DELIVERIES, LAUNCHER, receiverFiles } from './receivers.ts'
 import { rulesOf } from './rules.ts'
 import { FINDER, TOKEN_FILE, targetFinder } from './targets.ts'
-import { type MonitoringVars, PORTS, prometheusHosts } from './vars.ts'
+import { type MonitoringVars, prometheusHosts } from './vars.ts'
 
 type Input = RoleInput<MonitoringVars>
 

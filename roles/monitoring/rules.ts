@@ -1,9 +1,8 @@
 import { type HealthInput, serversOf, varsOf } from '../../core/index.ts'
-import { DRILL_HOURS } from '../backup/health.ts'
-import { BackupVars, place } from '../backup/vars.ts'
-import { CLEAN_UP } from '../base/space.ts'
-import { CrateVars } from '../crate/vars.ts'
-import { SERVED } from '../haproxy/publish/config.ts'
+import { BackupVars, DRILL_HOURS, place } from '../backup/index.ts'
+import { CLEAN_UP } from '../base/index.ts'
+import { CrateVars } from '../crate/index.ts'
+import { SERVED } from '../haproxy/index.ts'
 import { sitesWithService } from './sites.ts'
 import { isMonitored, type MonitoringVars } from './vars.ts'
 

@@ -1,6 +1,5 @@
 import type { Host } from '../../core/index.ts'
-import { backendOf } from '../haproxy/publish/backends.ts'
-import { idOf, type Publish, sitesOf } from '../haproxy/publish/vars.ts'
+import { backendOf, idOf, type Publish, sitesOf } from '../haproxy/index.ts'
 
 export const publishedOn = ({ vars }: Host): Publish => (vars.haproxy?.publish ?? {}) as Publish
 

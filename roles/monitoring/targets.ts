@@ -1,7 +1,8 @@
 import { file, packages, type Resource, type RoleInput, service, template } from '../../core/index.ts'
+import { METRICS_SERVICE } from '../shared/metrics.ts'
 import { CONFIG, READABLE, unitOf } from './daemon.ts'
 import { TOKEN } from './token.ts'
-import { METRICS_SERVICE, type MonitoringVars } from './vars.ts'
+import type { MonitoringVars } from './vars.ts'
 
 export const FINDER = '/usr/local/lib/caravan/find-targets'
 export const TOKEN_FILE = `${CONFIG}/consul-token`

@@ -1,6 +1,6 @@
 import { isServer, onOne, type Resource, type RoleInput } from '../../core/index.ts'
 import { consulPolicy, consulTokens, noConsulToken } from '../../hashicorp/index.ts'
-import { managed } from '../consul/cluster.ts'
+import { managed } from '../consul/index.ts'
 import { isMonitored } from './vars.ts'
 
 type Input = Pick<RoleInput<unknown>, 'host' | 'hosts' | 'secrets'>

@@ -53,17 +53,7 @@ export const MonitoringVars = z.strictObject({
 })
 export type MonitoringVars = z.infer<typeof MonitoringVars>
 
-/** Source: Prometheus' wiki, "Default port allocations" */
-export const PORTS = { node: 9100, coredns: 9153, docker: 9323, haproxy: 8405, prometheus: 9090, gossip: 9094 } as const
-
-/** The service that each monitored host has in Consul, and the policy that lets its agent register it. */
-export const METRICS_SERVICE = 'caravan-metrics'
-
 export const isMonitored = (host: Host): boolean => isEnabled(MonitoringVars, host.vars.monitoring)
-
-/** Undefined if the host is not monitored. */
-export const metricsAddress = (host: Host, program: keyof typeof PORTS): string | undefined =>
-  isMonitored(host) ? `${host.privateIp}:${PORTS[program]}` : undefined
 
 export const prometheusHosts = (hosts: readonly Host[]): readonly Host[] => {
   const choice = (host: Host) => host.vars.monitoring?.prometheus

@@ -1,4 +1,4 @@
-import { defineRole, type Finding, netplan, z } from '../../core/index.ts'
+import { defineRole, type Finding, netplan, play, z } from '../../core/index.ts'
 
 const NetplanVars = z.strictObject({
   nameservers: z.array(z.ipv4()).optional().meta({
@@ -11,7 +11,7 @@ const NetplanVars = z.strictObject({
  * Sets the public interface's name servers in netplan, for programs that read them there and not from systemd-resolved.
  * Source: netplan-yaml(5), "nameservers"
  */
-export default defineRole(
+const role = defineRole(
   'netplan',
   NetplanVars,
   ({ host, vars: { nameservers } }) => {
@@ -28,6 +28,10 @@ export default defineRole(
         : [...(facts.resolved ? [] : [notRead]), ...(facts.publicInterface === undefined ? [noInterface] : [])],
   },
 )
+export default role
+
+// can cut a host off, so it runs one host at a time and stops at the first failure
+export const plays = [play(role, { serial: true })]
 
 const HINT = 'vars of this host: netplan: { nameservers: [] }'
 

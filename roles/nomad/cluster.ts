@@ -1,5 +1,6 @@
 import { type ClusterRole, type Host, type Member, withApi } from '../../core/index.ts'
-import { asManager, LEADER } from './api.ts'
+import { LEADER } from '../shared/nomad-api.ts'
+import { asManager } from './api.ts'
 import { templatesWithoutIdentity } from './consul-readers.ts'
 import { JOIN } from './files.ts'
 

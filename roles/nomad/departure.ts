@@ -13,9 +13,10 @@ import {
   withApi,
 } from '../../core/index.ts'
 import { noticedGone } from '../../hashicorp/index.ts'
+import { CA_FILE } from '../shared/nomad-api.ts'
 import { asManager } from './api.ts'
 import { PORT } from './cluster.ts'
-import { CA_FILE, CONFIG, DATA } from './files.ts'
+import { CONFIG, DATA } from './files.ts'
 import { END, TASKS } from './ownership.ts'
 import { nomadSecrets } from './secrets.ts'
 import { NomadVars } from './vars.ts'

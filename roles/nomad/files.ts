@@ -11,14 +11,14 @@ import {
   serversOf,
   template,
 } from '../../core/index.ts'
-import { jobsLogToJournal } from '../logs/vars.ts'
+import { jobsLogToJournal } from '../logs/index.ts'
+import { CA_FILE } from '../shared/nomad-api.ts'
 import { AFTER_BOOT } from './after-boot.ts'
 import { hasIdentities } from './consul.ts'
 import { totalCompute } from './cpu.ts'
 import { consulTokenOf } from './secrets.ts'
 import type { NomadVars } from './vars.ts'
 
-export const CA_FILE = '/etc/nomad.d/tls/ca.pem'
 export const CERTIFICATE = '/etc/nomad.d/tls/agent.pem'
 
 export const CONFIG = '/etc/nomad.d/nomad.hcl'

@@ -6,6 +6,7 @@ import {
   file,
   isServer,
   packages,
+  play,
   type Resource,
   ready,
   servesCertificate,
@@ -13,11 +14,14 @@ import {
   symlink,
   withApi,
 } from '../../core/index.ts'
-import { guarded } from '../firewall/guarded.ts'
-import { FirewallVars } from '../firewall/vars.ts'
+import { FirewallVars, guarded } from '../firewall/index.ts'
+import { API, LEADER } from '../shared/nomad-api.ts'
+import { accessControl } from './acl.ts'
 import { afterBoot } from './after-boot.ts'
-import { API, LEADER } from './api.ts'
+import { nomadCluster } from './cluster.ts'
+import inConsul from './consul.ts'
 import { cpuTools } from './cpu.ts'
+import { noFormerNodes, noServerOfNomad } from './departure.ts'
 import {
   CERTIFICATE,
   certificates,
@@ -29,18 +33,18 @@ import {
   volumeDirectories,
 } from './files.ts'
 import { findings, nomadHealth } from './health.ts'
-import { nodeIsReady } from './node.ts'
+import { nodeIsReady, nodesOfServers } from './node.ts'
 import { agentIdentity, agentOwnership } from './ownership.ts'
 import { nomadPorts } from './ports.ts'
 import { registeredByToken } from './rotation.ts'
 import { consulTokenOf, nomadSecrets } from './secrets.ts'
-import { NomadVars } from './vars.ts'
+import { containersOf, NomadVars } from './vars.ts'
 
 /**
  * A Nomad agent: a server in the group `servers`, and a client unless `client` is off. Its ports, and those of
  * allocations, are on the private interface. Source: Nomad's agent configuration reference.
  */
-export default defineRole(
+const nomad = defineRole(
   'nomad',
   NomadVars,
   (input) => {
@@ -92,12 +96,35 @@ export default defineRole(
       { topic: 'Nomad', open: ['tunnel'] },
       { topic: 'Your first job', open: ['docs', 'nomad-job'] },
     ],
+    uses: ({ vars }) => ({
+      directories: [
+        vars.settings.data_dir,
+        ...Object.values(vars.hostVolumes).map(({ path, readOnly }) => readOnly || path),
+      ],
+      containers: containersOf(vars),
+    }),
     reads: [FirewallVars],
     secrets: nomadSecrets,
     products: ({ version }) => ({ nomad: version }),
     images: ({ infraImage, checkImage }) => [infraImage, checkImage],
   },
 )
+export default nomad
+
+export const plays = {
+  servers: [
+    play(inConsul, { on: 'servers', needs: ['consul'] }),
+    play(nomad, { on: 'servers', cluster: nomadCluster, needs: ['consul'] }),
+    play(accessControl, { on: 'servers', needs: ['nomad'] }),
+  ],
+  nodes: [
+    play(nodesOfServers, { on: 'servers', needs: ['nomad'] }),
+    play(nomad, { except: 'servers', needs: ['nomad'] }),
+    // before the jobs, which may need the slot of a removed node
+    play(noFormerNodes, { on: 'servers', needs: ['nomad'] }),
+  ],
+  formerServers: [play(noServerOfNomad, { except: 'servers', needs: ['nomad'] })],
+}
 
 // package upgrades stop and start Docker instead of restarting it
 const startedWithDocker = (): readonly Resource[] => [
@@ -120,3 +147,12 @@ ${servesCertificate('127.0.0.1:4646', CERTIFICATE)}`,
     within: '60s',
     unit: 'nomad.service',
   })
+
+/** @internal */
+export { asManager } from './api.ts'
+/** @internal */
+export { nomadCluster } from './cluster.ts'
+/** @internal */
+export * as departure from './departure.ts'
+/** @internal */
+export { NomadVars } from './vars.ts'

@@ -1,6 +1,7 @@
 import { http, type Resource, type Secrets } from '../../core/index.ts'
 import { consulApi, consulPolicy, consulPut } from '../../hashicorp/index.ts'
-import { API, asManager } from './api.ts'
+import { API } from '../shared/nomad-api.ts'
+import { asManager } from './api.ts'
 import { keyRules } from './consul.ts'
 
 const METHOD = 'nomad-workloads'

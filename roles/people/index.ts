@@ -5,16 +5,17 @@ import {
   leftovers,
   type People,
   packages,
+  play,
   type Resource,
-  type RoleOptions,
   underDeadMan,
-  z,
 } from '../../core/index.ts'
-import { DROP_INS, dropIn, RELOAD, readsDropIns, restoring } from '../ssh/drop-in.ts'
+import { DROP_INS, dropIn, RELOAD, readsDropIns, restoring } from '../shared/sshd-drop-in.ts'
 import { accounts, GROUP } from './resource/accounts.ts'
 import { KEYS, loginKeys, SUDOERS } from './resource/login-keys.ts'
 import { logins } from './resource/logins.ts'
 import { withKeyFiles } from './resource/other-accounts.ts'
+import tokens from './tokens.ts'
+import { optional, PeopleVars } from './vars.ts'
 
 const DROP_IN = 'zzz-caravan-people.conf'
 
@@ -27,19 +28,10 @@ Match Group ${GROUP}
 
 const deadMan = withKeyFiles(restoring('people', [KEYS, SUDOERS, `${DROP_INS}/${DROP_IN}`]))
 
-export const PeopleVars = z.strictObject({
-  excluded: z.array(z.string()).default([]).meta({ description: 'People whom sshd may reject on this host' }),
-  readmit: z.array(z.string()).default([]).meta({
-    description: 'People whose revoked keys and age recipient are accepted again. Set it for one run, with `--vars`',
-  }),
-})
-
-export const optional: RoleOptions<unknown> = { yieldsName: true, isOff: ({ cluster }) => cluster.people === undefined }
-
 /**
  * Logins for the inventory's `people`. Accounts come last, because the dead man's switch cannot restore a deleted one.
  */
-export default defineRole(
+const people = defineRole(
   'people',
   PeopleVars,
   ({ host, cluster: { people = {} }, vars }) => {
@@ -59,6 +51,12 @@ export default defineRole(
   },
   optional,
 )
+export default people
+
+export const plays = {
+  logins: [play(people, { permanent: true })],
+  tokens: [play(tokens, { on: 'servers', needs: ['consul', 'nomad'], permanent: true })],
+}
 
 // A project may have its own role `ssh`, or none, so the vars can have any shape.
 const sshSettingsOf = ({ vars }: Host): Readonly<Record<string, string>> => {
@@ -76,3 +74,5 @@ const sudoers = (people: People): Resource => {
     validate: '/usr/sbin/visudo -cf "$1"',
   })
 }
+
+export { optional, PeopleVars }

@@ -1,9 +1,9 @@
 import { defineRole, http, onOne, type Resource, type Secrets } from '../../core/index.ts'
 import { consulPolicy } from '../../hashicorp/index.ts'
-import { managed } from '../consul/cluster.ts'
-import { asManager } from '../nomad/api.ts'
-import { optional, PeopleVars } from './index.ts'
+import { managed } from '../consul/index.ts'
+import { asManager } from '../nomad/index.ts'
 import { personalTokens, READER } from './resource/tokens.ts'
+import { optional, PeopleVars } from './vars.ts'
 
 /** A Consul token and a Nomad token for each person. */
 export default defineRole(

@@ -5,6 +5,7 @@ import {
   file,
   keptFiles,
   notOverruled,
+  play,
   ready,
   service,
   template,
@@ -30,7 +31,7 @@ export const ResolvedVars = z.strictObject({
  * node's CoreDNS.
  * Source: resolved.conf(5), systemd-resolved.service(8) "Protocols and routing".
  */
-export default defineRole(
+const resolved = defineRole(
   'resolved',
   ResolvedVars,
   ({ host, vars }) => {
@@ -63,6 +64,9 @@ export default defineRole(
     health: resolvedHealth,
   },
 )
+export default resolved
+
+export const plays = [play(resolved)]
 
 const notManaged: Finding = {
   level: 'warning',

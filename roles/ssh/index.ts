@@ -6,13 +6,14 @@ import {
   file,
   keptFiles,
   leftovers,
+  play,
   precondition,
   type Resource,
   ready,
   underDeadMan,
   z,
 } from '../../core/index.ts'
-import { DROP_INS, dropIn, RELOAD, readsDropIns, restoring } from './drop-in.ts'
+import { DROP_INS, dropIn, RELOAD, readsDropIns, restoring } from '../shared/sshd-drop-in.ts'
 
 // sshd uses the first value that it reads, so foreign files take precedence over this one
 const NAME = 'zz-caravan.conf'
@@ -39,7 +40,7 @@ export const SshVars = z.strictObject({
 type SshVars = z.infer<typeof SshVars>
 
 /** Logins with keys only. Source: sshd_config(5) */
-export default defineOptionalRole(
+const ssh = defineOptionalRole(
   'ssh',
   SshVars,
   ({ vars }) => {
@@ -67,6 +68,9 @@ export default defineOptionalRole(
     propose: () => ({ enabled: true }),
   },
 )
+export default ssh
+
+export const plays = [play(ssh, { serial: true, permanent: true })]
 
 const linesOf = ({ root, settings }: SshVars): readonly string[] =>
   Object.entries({

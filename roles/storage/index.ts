@@ -6,6 +6,7 @@ import {
   file,
   mount,
   packages,
+  play,
   type Resource,
   template,
   z,
@@ -53,7 +54,7 @@ type Volume = Readonly<{ name: string } & z.infer<typeof volume>>
  * Source: https://developer.hashicorp.com/nomad/docs/configuration/client#host_volume-block and
  * …/job-specification/volume#per_alloc
  */
-export default defineRole(
+const storage = defineRole(
   'storage',
   StorageVars,
   ({ host, vars }) => {
@@ -78,6 +79,9 @@ export default defineRole(
       ),
   },
 )
+export default storage
+
+export const plays = [play(storage)]
 
 const placeOf = ({ name, path }: Volume): string => path ?? `${VOLUMES}/${name}`
 

@@ -1,4 +1,14 @@
-import { defineOptionalRole, directory, file, leftovers, packages, service, template, z } from '../../core/index.ts'
+import {
+  defineOptionalRole,
+  directory,
+  file,
+  leftovers,
+  packages,
+  play,
+  service,
+  template,
+  z,
+} from '../../core/index.ts'
 
 const UNIT = '/etc/systemd/system/caravan-updates'
 const NEEDRESTART = '/etc/needrestart/conf.d'
@@ -23,7 +33,7 @@ export const UpdatesVars = z.strictObject({
 })
 
 /** Security updates at night. Source: unattended-upgrade(8), needrestart(1) */
-export default defineOptionalRole(
+const updates = defineOptionalRole(
   'updates',
   UpdatesVars,
   ({ vars }) => {
@@ -61,3 +71,6 @@ export default defineOptionalRole(
     ],
   },
 )
+export default updates
+
+export const plays = [play(updates)]

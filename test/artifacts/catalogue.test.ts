@@ -6,12 +6,14 @@ import {
   prepareCatalogue,
   programIn,
   readCatalogue,
+  versionIn,
 } from '../../core/artifacts/catalogue.ts'
 import { refuse } from '../../core/artifacts/choose.ts'
 import { offerOf } from '../../core/artifacts/offer.ts'
 import { vulnerabilitiesOf } from '../../core/artifacts/vulnerabilities.ts'
-import { PRODUCTS, PROGRAMS, SETS } from '../../core/declare/products.ts'
+import { SETS } from '../../core/declare/products.ts'
 import { CaravanError } from '../../core/errors.ts'
+import { PRODUCTS, PROGRAMS } from '../../core/inventory/products.ts'
 import { sandbox } from '../resources/law.ts'
 
 const text = readFileSync('versions.yaml', 'utf8')
@@ -31,9 +33,9 @@ test('reads a prepared catalogue without parsing, unless its file was edited', (
 test('the sets contain no refused version, and all their URLs are complete', (t) => {
   for (const set of SETS) {
     for (const program of PROGRAMS)
-      t.notThrows(() => refuse(catalogue, program, catalogue.sets[set][program], `the set ${set}`))
+      t.notThrows(() => refuse(catalogue, program, versionIn(catalogue, set, program), `the set ${set}`))
     for (const product of PRODUCTS) {
-      const version = catalogue.sets[set][product]
+      const version = versionIn(catalogue, set, product)
       const { archives, proof } = offerOf(catalogue, { by: 'host', keys: {} }, product, version)
       t.deepEqual([...archives.keys()], ['amd64', 'arm64'])
       for (const url of [...archives.values()].flatMap((one) => [one.url, one.sums]).concat(proof?.signature ?? [])) {
@@ -68,9 +70,8 @@ test('returns the licence for each version', (t) => {
 
 test('the open-source set has open source licences, and the current set has no known problems', (t) => {
   for (const product of PROGRAMS) {
-    const { current, 'open-source': open } = catalogue.sets
-    t.notRegex(licenceOf(catalogue, product, open[product]), /^[^;]*(BUSL|unknown)/)
-    t.deepEqual(vulnerabilitiesOf(catalogue, { product, version: current[product] }), [])
+    t.notRegex(licenceOf(catalogue, product, versionIn(catalogue, 'open-source', product)), /^[^;]*(BUSL|unknown)/)
+    t.deepEqual(vulnerabilitiesOf(catalogue, { product, version: versionIn(catalogue, 'current', product) }), [])
   }
 })
 

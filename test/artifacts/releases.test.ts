@@ -38,7 +38,7 @@ test('fetches signed sums once, and reads them from the lock afterwards', async 
     sha256: sha256(archiveOf('nomad', '1.6.1', 'amd64')),
     member: 'nomad',
     by: 'host',
-    upgrades: readCatalogue('versions.yaml').products.nomad.upgrades,
+    upgrades: readCatalogue('versions.yaml').products.nomad?.upgrades,
   })
   t.is(releases('arm64', pins, true)('nomad').sha256, sha256(archiveOf('nomad', '1.6.1', 'arm64')))
   t.false(existsSync(lock), 'nothing is written before the run changes anything')

@@ -2,8 +2,9 @@ import test from 'ava'
 import { type Catalogue, readCatalogue } from '../../core/artifacts/catalogue.ts'
 import { openReleases } from '../../core/artifacts/releases.ts'
 import { checkVulnerabilities, ofImage, vulnerabilitiesOf } from '../../core/artifacts/vulnerabilities.ts'
-import { PRODUCTS, type Product } from '../../core/declare/products.ts'
+import type { Product } from '../../core/declare/products.ts'
 import { CaravanError } from '../../core/errors.ts'
+import { PRODUCTS } from '../../core/inventory/products.ts'
 import crate from '../../roles/crate/index.ts'
 import { makeKey, publisher, publishSigned } from './publisher.ts'
 
@@ -39,9 +40,9 @@ for (const [version, ...holes] of TABLE)
     )
   })
 
-const used = (products: Partial<Record<Product, string>>) =>
-  Object.entries(products).map(([product, version]) => ({ product: product as Product, version }))
-const check = (accept: readonly string[], products: Partial<Record<Product, string>>) =>
+const used = (products: Record<Product, string>) =>
+  Object.entries(products).map(([product, version]) => ({ product, version }))
+const check = (accept: readonly string[], products: Record<Product, string>) =>
   checkVulnerabilities(
     catalogue,
     { file: 'inventory.yaml', versions: { set: 'seed', accept: [...accept] } },

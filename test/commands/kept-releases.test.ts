@@ -15,7 +15,7 @@ import { EVERY_HOLE } from '../artifacts/publisher.ts'
 import { note, type ToyHost, toyHost, toyInput } from '../converge/toy.ts'
 
 const { signers, sets } = readCatalogue('versions.yaml')
-const signature = `signature ${[signers.hashicorp.fingerprint].flat()[0]?.replaceAll(' ', '')}`
+const signature = `signature ${[signers.hashicorp?.fingerprint].flat()[0]?.replaceAll(' ', '')}`
 const verified = (product: Product, ...versions: readonly string[]) =>
   Object.fromEntries(
     versions.map((version) => {
@@ -26,8 +26,8 @@ const verified = (product: Product, ...versions: readonly string[]) =>
 
 /** A lock as an older Caravan wrote it, which verified these and says nothing of what runs. */
 const OLD_LOCK = {
-  nomad: verified('nomad', '1.6.5', '1.10.5', sets.current.nomad),
-  consul: verified('consul', '1.15.8', sets.current.consul),
+  nomad: verified('nomad', '1.6.5', '1.10.5', sets.current.nomad ?? ''),
+  consul: verified('consul', '1.15.8', sets.current.consul ?? ''),
 }
 
 const install = ({ dir }: ToyHost, product: Product, version: string): void => {

@@ -81,7 +81,7 @@ test('derives the target versions from the command line arguments', (t) => {
 test('each stage changes one program and leaves later ones unchanged, even in a shared play', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'caravan-upgrade-'))
   t.teardown(() => rmSync(dir, { recursive: true }))
-  const signature = `signature ${[catalogue.signers.hashicorp.fingerprint].flat()[0]?.replaceAll(' ', '')}`
+  const signature = `signature ${[catalogue.signers.hashicorp?.fingerprint].flat()[0]?.replaceAll(' ', '')}`
   const archives = { 'nomad_linux_amd64.zip': '0'.repeat(64) }
   const entry = { verified: signature, archives }
   writeFileSync(join(dir, 'versions.lock'), stringify({ nomad: { '2.0.7': entry, '2.1.1': entry } }))

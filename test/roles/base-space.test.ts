@@ -1,26 +1,25 @@
 import test from 'ava'
-import type { Host } from '../../core/declare/host.ts'
+import { declaredIn } from '../../core/declare/play.ts'
+import { plays } from '../../playbooks/plays.mjs'
+import { BackupVars } from '../../roles/backup/vars.ts'
 import base from '../../roles/base/index.ts'
 import { interfaceIsKnown } from '../../roles/base/interface.ts'
 import { hasSpace, spaceLeft } from '../../roles/base/space.ts'
+import { DockerVars } from '../../roles/docker/vars.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
-import { byId, declared, facts, hosts, input } from './fixtures.ts'
+import { byId, declared, facts, hosts, inventoryOf } from './fixtures.ts'
 
-const docker = { settings: { 'data-root': "/srv/it's docker" } }
-const { host } = input(
-  base,
-  { ...hosts[0], vars: { docker, backup: { directory: '/mnt/backups' } } } as Host,
-  facts.debian12,
-  {},
-)
+const vars = { docker: { settings: { 'data-root': "/srv/it's docker" } }, backup: { directory: '/mnt/backups' } }
+const own = { ...hosts[0], vars: { docker: DockerVars.parse(vars.docker), backup: BackupVars.parse(vars.backup) } }
+const uses = declaredIn(plays, { ...inventoryOf([], 1), hosts: [own] }).usesOf(own)
 
 test('warns early about disks that roles fill, and stops a run that could not write', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
   const run = (script: string) => sh(script, world.options)
-  const status = async () => (await run(String(spaceLeft(host).ask))).stdout.trim()
-  const plan = async () => (await run(String(hasSpace(host).want.check))).stdout.trim()
+  const status = async () => (await run(String(spaceLeft(uses).ask))).stdout.trim()
+  const plan = async () => (await run(String(hasSpace(uses).want.check))).stdout.trim()
   const inUse = async (path: string, size: number, used: number) => {
     const { code, stderr } = await run(`set -e
 mkdir -p "${path}"; mount -t tmpfs -o size=${size}m tmpfs "${path}"
@@ -57,7 +56,7 @@ dd if=/dev/zero of="${path}/data" bs=1M count=${used} status=none`)
 })
 
 test('fails the disk check when the output is empty or reports a full disk', (t) => {
-  const { judge } = spaceLeft(host)
+  const { judge } = spaceLeft(uses)
   t.deepEqual(
     ['enough', '', '/ has 0 MB left (100 % used), and 5 % of its inodes are used'].map((answer) => judge(answer, 0)),
     [true, false, false],
@@ -67,12 +66,12 @@ test('fails the disk check when the output is empty or reports a full disk', (t)
 test('reports a private interface whose name changed since the setup', async (t) => {
   const world = await privateHost(t)
   if (world === undefined) return
-  const check = interfaceIsKnown(host)
+  const check = interfaceIsKnown(hosts[0])
   const answer = async (prepare: string) => {
     const { stdout, code } = await sh(`{ ${prepare}; } >/dev/null\n${check.ask}`, world.options)
     return [check.judge(stdout.trim(), code), stdout.trim()]
   }
-  const unit = byId(declared(base, host, facts.debian12), '/etc/systemd/system/caravan-mss-clamp.service')
+  const unit = byId(declared(base, hosts[0], facts.debian12), '/etc/systemd/system/caravan-mss-clamp.service')
   t.deepEqual(await answer('true'), [false, 'no interface has 10.33.0.2'])
   t.deepEqual(
     await answer(`cat >/etc/systemd/system/caravan-mss-clamp.service <<'END'

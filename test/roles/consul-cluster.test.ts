@@ -109,6 +109,7 @@ const checks = (own: Host, expose: 'private' | 'management' = 'private') =>
     vars: consul.vars.parse({}),
     secrets: secretsOf(consul.secrets),
     portsOf: () => [],
+    usesOf: () => [],
     image: noProviders.image,
   })
 const judge = (name: string, answer: string, own = server, expose: 'private' | 'management' = 'private') => {

@@ -36,6 +36,7 @@ const declared = (vars: Record<string, unknown> = {}, nomad = '1.6.1', all = hos
     cluster: { name: 'caravan', datacenter: 'dc1', network: '10.33.0.0/16', expose: 'private' },
     vars: crate.vars.parse(vars),
     portsOf: () => [],
+    usesOf: () => [],
     secrets,
     releases: (product) => ({ product, version: nomad, url: '', sha256: '', by: 'host' }),
     image: noProviders.image,
@@ -258,6 +259,7 @@ const asked = (host: Host, nodes = 3) =>
     cluster: { name: 'c', datacenter: 'dc1', network: '10.0.0.0/8', expose: 'private' },
     vars: crate.vars.parse({ nodes }),
     portsOf: () => [],
+    usesOf: () => [],
     secrets,
     image: noProviders.image,
   })

@@ -1,7 +1,7 @@
 // What opens ports on public addresses must know whether the firewall guards them, whichever roles a run selects.
 import test from 'ava'
 import type { Host } from '../../core/declare/host.ts'
-import { portsIn } from '../../core/declare/play.ts'
+import { declaredIn } from '../../core/declare/play.ts'
 import type { Port } from '../../core/declare/ports.ts'
 import { preconditionType } from '../../core/resources/run/precondition.ts'
 import { plays } from '../../playbooks/plays.mjs'
@@ -23,7 +23,7 @@ const managed = { ...inventory.cluster, expose: 'management', management: ['203.
 const more = (cluster: More['cluster'] = managed): More => ({
   cluster,
   hosts: inventory.hosts,
-  portsOf: portsIn(plays, { ...inventory, cluster: cluster ?? managed }),
+  ...declaredIn(plays, { ...inventory, cluster: cluster ?? managed }),
   releases: releasesOf('1.10.5'),
 })
 

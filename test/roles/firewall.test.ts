@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { Host } from '../../core/declare/host.ts'
-import { portsIn } from '../../core/declare/play.ts'
+import { declaredIn } from '../../core/declare/play.ts'
 import type { CloudRule } from '../../hetzner/firewall.ts'
 import { plays } from '../../playbooks/plays.mjs'
 import hetznerFirewall from '../../roles/firewall/hetzner.ts'
@@ -22,7 +22,7 @@ const own = inventory.hosts[0] as Host
 
 const rules = (vars = {}, cluster: More['cluster'] = inventory.cluster, known = facts.debian12): string =>
   textOf(
-    declared(firewall, own, known, vars, { cluster, hosts, portsOf: portsIn(plays, { ...inventory, cluster }) }),
+    declared(firewall, own, known, vars, { cluster, hosts, ...declaredIn(plays, { ...inventory, cluster }) }),
     RULES,
   )
 
@@ -70,7 +70,7 @@ test('only management addresses reach web UIs and APIs on public addresses', (t)
 test('at Hetzner: opens SSH and exposed web UIs to management addresses, and public binds to all', (t) => {
   const opened = (cluster: More['cluster'], vars = {}) => {
     const all = inventory.hosts.map((one) => ({ ...one, vars: { ...one.vars, haproxy: haproxy.vars.parse(vars) } }))
-    const portsOf = portsIn(plays, { hosts: all, cluster: cluster ?? inventory.cluster })
+    const { portsOf } = declaredIn(plays, { hosts: all, cluster: cluster ?? inventory.cluster })
     return declared(hetznerFirewall, own, facts.debian12, {}, { cluster, hosts: all, portsOf } as More)
       .flatMap(({ want }): CloudRule[] => want.rules)
       .map(({ port, from }) => `${port ?? 'icmp'} from ${from.join(' ')}`)

@@ -21,6 +21,7 @@ const checksOf = (own: Host, vars = {}): readonly HealthCheck[] =>
     vars: nomad.vars.parse(vars),
     secrets: secretsOf(nomad.secrets),
     portsOf: () => [],
+    usesOf: () => [],
     image: noProviders.image,
   })
 

@@ -407,6 +407,7 @@ test('reports a missing private interface, and a host that is neither server nor
     hosts: servers,
     cluster,
     portsOf: () => [],
+    usesOf: () => [],
     vars: nomad.vars.parse({ client: false }),
     secrets,
     releases: releasesOf('1.6.1'),

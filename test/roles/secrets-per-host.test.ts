@@ -1,5 +1,5 @@
 import test from 'ava'
-import { questionsFor } from '../../commands/status/look.ts'
+import { questionsFor } from '../../commands/shared/questions.ts'
 import { compile } from '../../core/converge/compile.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { hostsOfPlay } from '../../core/declare/play.ts'

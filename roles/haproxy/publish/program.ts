@@ -1,5 +1,4 @@
 import { type Host, type HostWithFacts, isServer, type RoleInput, serversOf, template } from '../../../core/index.ts'
-import { type BackupVars, place } from '../../backup/vars.ts'
 import type { HaproxyVars } from '../vars.ts'
 import { CERTIFICATES_KEY } from './config.ts'
 import { accountKeyFrom } from './keys.ts'
@@ -24,7 +23,7 @@ export const program = (input: Input): string => {
     email: vars.acme.email ?? `hostmaster@${first}`,
     thumbprint: accountKeyFrom(secrets.value(CERTIFICATES_KEY)).thumbprint,
     deactivates: hasOldLego(host) ? '' : 'yes',
-    backup: takesBackups(host) ? '/usr/local/lib/caravan/backup' : '',
+    backup: takesBackups(host, input) ? '/usr/local/lib/caravan/backup' : '',
     leftToServers: isServer(host) ? '' : requestedByServers(input).join(' '),
   })
   // the first line of a part lets shellcheck read it alone
@@ -36,13 +35,13 @@ export const program = (input: Input): string => {
 const hasOldLego = ({ facts }: HostWithFacts): boolean => facts.os.codename === 'jammy'
 
 /** Only such a host can detect that a new cluster has yet to be restored, with its certificates. */
-const takesBackups = (host: Host): boolean =>
-  isServer(host) && place((host.vars.backup ?? {}) as BackupVars) !== undefined
+const takesBackups = (host: Host, { usesOf }: Input): boolean => usesOf(host).some(({ backups }) => backups)
 
 /** The domains whose certificate a server with backups requests from this host's CA. */
-const requestedByServers = ({ hosts, vars }: Input): readonly string[] => {
+const requestedByServers = (input: Input): readonly string[] => {
+  const { hosts, vars } = input
   const theirs = serversOf(hosts)
-    .filter(takesBackups)
+    .filter((server) => takesBackups(server, input))
     .map((server) => (server.vars.haproxy ?? {}) as Partial<HaproxyVars>)
     .filter(({ acme = vars.acme }) => acme.directory === vars.acme.directory)
     .map(({ publish = {} }) => domainsOf(publish))

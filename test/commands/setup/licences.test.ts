@@ -8,7 +8,7 @@ const current = readCatalogue('versions.yaml')
 const { coredns } = current.sets[SET]
 const catalogue = {
   ...current,
-  proved: { ...current.proved, nomad: {}, consul: {}, coredns: { [coredns]: '2026-12-17 with Debian 12' } },
+  proved: { ...current.proved, nomad: {}, consul: {}, coredns: { [`${coredns}`]: '2026-12-17 with Debian 12' } },
 }
 const vars = z.strictObject({ version: z.string().optional() })
 const docker = defineRole('docker', vars, () => [])

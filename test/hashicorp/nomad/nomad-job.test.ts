@@ -224,7 +224,7 @@ needs('curl')('does not replace a running foreign job', async (t) => {
 
 needs('curl')('rejects an upgrade that the publisher does not support, unless the job was stopped', async (t) => {
   const nomad = await fakeNomad(t)
-  const { upgrades } = readCatalogue('versions.yaml').images.crate
+  const upgrades = readCatalogue('versions.yaml').images.crate?.upgrades
   const found = async (raw: string, version: string) => {
     nomad.change('toy', raw)
     const of = ({ TaskGroups }: SubmittedJob) => TaskGroups?.[0]?.Services?.[0]?.Meta?.version

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { dataPlaneApiFor } from '../../core/declare/products.ts'
+import { dataPlaneApiFor } from '../../roles/haproxy/series.ts'
 
 const TABLE: readonly [haproxy: string, api: string | undefined][] = [
   ['2.4.24-0ubuntu0.22.04.1', '2.9.20'],
