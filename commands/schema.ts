@@ -12,8 +12,8 @@ import { runCommand } from './shared/runner.ts'
 const usage = {
   playbook: 'schema',
   summary: 'Writes inventory.schema.json, by which editors check and complete the inventory.',
-  examples: ['--check     only checks that it matches the roles; exit 1 if not'],
-  common: ['check'],
+  common: [],
+  flags: { check: { type: 'boolean', summary: 'only compare it with the roles; exit 1 if it differs' } },
 } as const
 
 /** The playbook `schema`: writes the inventory's JSON schema, including the vars of these plays' roles. */

@@ -4,8 +4,7 @@ import { takeLeases } from '../../core/converge/leases.ts'
 import type { Host } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
-import { prepareReboot } from '../reboot/host.ts'
-import { runInput, TIMEOUTS } from '../reboot/index.ts'
+import { prepareReboot, runInput, TIMEOUTS } from '../reboot/index.ts'
 import type { PlaybookInput } from '../shared/runner.ts'
 
 /** Keeps a host off while `work` runs. `work` must turn it on again. @throws CaravanError */

@@ -181,3 +181,5 @@ const rebootOne = async (
     }
   }
 }
+
+export { prepareReboot } from './host.ts'

@@ -20,16 +20,28 @@ const helpOf = async (script: string, ...words: readonly string[]): Promise<stri
 
 test('each playbook in the docs exists and accepts the documented flags', async (t) => {
   // up to the end of the command: a comment, or what `lab.mjs ssh` runs on a machine
-  const commands = found(/playbooks\/([a-z-]+)\.mjs((?: (?!-- |#|\|)[^\s`]+)*)/g).map(({ page, match }) => {
-    const [, playbook = '', rest = ''] = match
-    return { page, playbook, flags: rest.match(/(?<= )--[a-z-]+/g) ?? [] }
-  })
+  const commands = found(/(?:playbooks\/|npx caravan )([a-z][a-z-]*)(?:\.mjs)?((?: (?!-- |#|\|)[^\s`]+)*)/g).map(
+    ({ page, match }) => {
+      const [, playbook = '', rest = ''] = match
+      return { page, playbook, flags: rest.match(/(?<= )--[a-z-]+/g) ?? [] }
+    },
+  )
   // these are examples to copy
   const playbooks = [...new Set(commands.map(({ playbook }) => playbook))].filter(
-    (name) => !['uptime', 'hello'].includes(name),
+    (name) => !['uptime', 'hello', 'plays'].includes(name),
   )
   const helps = new Map(
-    await Promise.all(playbooks.map(async (name) => [name, await helpOf(`playbooks/${name}.mjs`)] as const)),
+    await Promise.all(
+      playbooks.map(
+        async (name) =>
+          [
+            name,
+            await (existsSync(`playbooks/${name}.mjs`)
+              ? helpOf(`playbooks/${name}.mjs`)
+              : helpOf('commands/caravan.mjs', name)),
+          ] as const,
+      ),
+    ),
   )
   const wrong = commands.flatMap(({ page, playbook, flags }) =>
     flags

@@ -18,7 +18,14 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'troubleshooting',
     'faults',
   ].map((page) => `docs/${page}`),
-  'Your own': ['docs/playbooks', 'CONTRIBUTING', 'docs/nomad-job', 'docs/publish', 'docs/certificates'],
+  'Your own': [
+    'docs/project',
+    'docs/write-a-role',
+    'docs/playbooks',
+    'docs/nomad-job',
+    'docs/publish',
+    'docs/certificates',
+  ],
   Reference: [
     'docs/commands',
     'docs/resources',
@@ -27,11 +34,9 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'docs/benchmarks',
     'docs/compatibility',
     'CHANGELOG',
+    'CONTRIBUTING',
   ],
 }
-
-/** Where the title of a page does not say why somebody would look there. */
-const TITLES: Readonly<Record<string, string>> = { CONTRIBUTING: 'Roles and resource types' }
 
 const pages = (pattern: string): readonly string[] =>
   globSync(pattern, { cwd: root })
@@ -39,7 +44,7 @@ const pages = (pattern: string): readonly string[] =>
     .map((page) => page.replace(/\.md$/, ''))
 
 const link = (page: string): DefaultTheme.SidebarItem => ({
-  text: TITLES[page] ?? /^# (.+)$/m.exec(readFileSync(join(root, `${page}.md`), 'utf8'))?.[1] ?? page,
+  text: /^# (.+)$/m.exec(readFileSync(join(root, `${page}.md`), 'utf8'))?.[1] ?? page,
   link: page === 'README' ? '/' : `/${page}`,
 })
 
