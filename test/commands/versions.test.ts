@@ -12,7 +12,7 @@ import { runHere } from './in-process.ts'
 
 const key = await makeKey()
 const catalogue = readCatalogue('versions.yaml')
-const used = (program: string) => versionIn(catalogue, 'current', program)
+const used = (program: string) => versionIn(catalogue, 'open-source', program)
 const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value))
 const hashicorp = (...versions: readonly string[]) =>
   json({ versions: Object.fromEntries(versions.map((version) => [version, { builds: [] }])) })
