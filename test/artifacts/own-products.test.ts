@@ -23,7 +23,7 @@ const lock = async (t: ExecutionContext, products: string, pins = '{}') => {
   const sums = Buffer.from(`${SUM}  exporter_x86_64.tar.gz\n`)
   const { url } = await serve(t, new Map(['1.2.0', '1.3.0'].map((one) => [`/example.com/v${one}/checksums.txt`, sums])))
   const inventory = `cluster: { name: a, network: 10.0.0.0/16 }\nversions: ${pins}\ndownloads: { mirror: '${url}' }
-hosts: { a: { address: a.example.com, privateIp: 10.0.0.2, slot: 0 } }`
+hosts: { a: { address: 127.0.0.1, privateIp: 10.0.0.2, slot: 0 } }`
   for (const [name, text] of Object.entries({
     'inventory.yaml': inventory,
     'products.yaml': products,
