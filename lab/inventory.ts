@@ -82,16 +82,27 @@ export const onMachines = (
   lab: Inventory,
 ): Inventory => {
   const machines = Object.values(lab.hosts)
+  // a host that is yet to be made at Hetzner has neither address
+  const isPlain = (host: Layer | undefined) => host?.address !== undefined && host.privateIp === undefined
+  const machineFor = (host: Layer | undefined, index: number): Layer => {
+    const { privateIp: _, slot: __, ...plain } = machines[index] ?? {}
+    return isPlain(host) ? plain : { ...machines[index] }
+  }
+  const { network: _, ...withoutNetwork } = lab.cluster
+  const arePlain = Object.values(hosts).every(isPlain)
   return {
     ...lab,
-    cluster: { ...lab.cluster, ...(cluster?.datacenter !== undefined && { datacenter: cluster.datacenter }) },
+    cluster: {
+      ...(arePlain ? withoutNetwork : lab.cluster),
+      ...(cluster?.datacenter !== undefined && { datacenter: cluster.datacenter }),
+    },
     vars: over(vars ?? {}, lab.vars),
-    groups: groups ?? lab.groups,
+    groups: groups ?? (arePlain ? {} : lab.groups),
     ...(people !== undefined && { people }),
     hosts: Object.fromEntries(
       Object.entries(hosts).map(([name, host], index) => [
         name,
-        { ...machines[index], ...(host?.vars !== undefined && { vars: host.vars }) },
+        { ...machineFor(host, index), ...(host?.vars !== undefined && { vars: host.vars }) },
       ]),
     ),
   }

@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { CONTROLLER } from '../../core/declare/host.ts'
+import { hostsMatching, namesInPatterns } from '../../core/declare/patterns.ts'
 import type { Role } from '../../core/declare/role.ts'
 import { InventoryError, UsageError } from '../../core/errors.ts'
 import { clusterNameIn, namesIn } from '../../core/inventory/cluster-name.ts'
@@ -173,12 +174,14 @@ const refuseExample = ({ file, hosts }: Inventory): void => {
 }
 
 /** The hosts that `--limit` selects. @throws UsageError for an unknown name, with the closest valid name. */
-export const selectHosts = ({ hosts, groups }: Inventory, limit: readonly string[]): Inventory['hosts'] => {
+export const selectHosts = (inventory: Inventory, limit: readonly string[]): Inventory['hosts'] => {
+  const { hosts, groups } = inventory
+  if (limit.length === 0) return hosts
   const known = [...hosts.map(({ name }) => name), ...Object.keys(groups), CONTROLLER, 'all']
-  for (const name of limit) {
+  // an empty pattern must not mean "all", as it would in --limit "$ONE:$OTHER"
+  if (!/[^\s,:]/.test(limit.join())) throw new UsageError('--limit names no host')
+  for (const name of namesInPatterns(limit)) {
     if (!known.includes(name)) throw new UsageError(`unknown host or group "${name}"${didYouMean(name, known)}`)
   }
-  return limit.length === 0 || limit.includes('all')
-    ? hosts
-    : hosts.filter((host) => limit.some((name) => name === host.name || host.groups.includes(name)))
+  return hostsMatching(limit, inventory)
 }

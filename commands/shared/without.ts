@@ -17,7 +17,10 @@ export const withoutIt = (
 
 /** Removes all roles that use secrets from one host, including their services. Their data is kept. */
 export const withoutSecrets = (plays: readonly Play[], host: Host): readonly Play[] => {
-  const isOwn = (play: Play) => play.on !== CONTROLLER && hostsOfPlay(play, { hosts: [host] }).length > 0
+  // a pattern such as web[0] depends on the other hosts, so it may have included this one
+  const isOwn = (play: Play) =>
+    play.on !== CONTROLLER &&
+    (`${play.on}${play.except}`.includes('[') || hostsOfPlay(play, { hosts: [host] }).length > 0)
   const own = plays.filter((play) => isOwn(play) && Object.keys(play.role.secrets).length > 0).toReversed()
   const opposites = [(all: readonly Resource[]) => oppositesOf(all, false), withoutDirectories]
   return opposites.flatMap((opposite) =>

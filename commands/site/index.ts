@@ -6,6 +6,7 @@ import { factsCache } from '../../core/converge/facts-cache.ts'
 import type { RunInput } from '../../core/converge/host-run.ts'
 import { type Exit, run } from '../../core/converge/run.ts'
 import { type Cluster, CONTROLLER, controllerHost, type Host } from '../../core/declare/host.ts'
+import { namesInPatterns } from '../../core/declare/patterns.ts'
 import { hostsNamed, type Play } from '../../core/declare/play.ts'
 import { UsageError } from '../../core/errors.ts'
 import { estimateOf } from '../../core/events/estimate.ts'
@@ -193,19 +194,25 @@ export const selectPlays = (
   for (const name of roles) {
     if (!known.includes(name)) throw new UsageError(`unknown role "${name}"${didYouMean(name, known)}`)
   }
+  const isAsked = (name: string) => roles.length === 0 || roles.includes(name)
+  // a role may have a play for the cluster, which does not apply to hosts without one
+  const isForOthers = ({ needs, on }: Play) =>
+    needs.length > 0 && !needs.some(isAsked) && hostsNamed(on, inventory).length === 0
   const selected = new Set(
-    plays.flatMap(({ role }, index) => (roles.length === 0 || roles.includes(role.name) ? [index] : [])),
+    plays.flatMap((play, index) => (isAsked(play.role.name) && !isForOthers(play) ? [index] : [])),
   )
-  for (const play of plays.filter((_, index) => selected.has(index))) {
-    const unknown = [play.on, play.except].find(
-      (name) => name !== undefined && name !== 'all' && hostsNamed(name, inventory).length === 0,
-    )
-    if (unknown !== undefined)
-      throw new UsageError(
-        `the play of ${play.role.name} names "${unknown}", which is neither a group nor a host of ${inventory.file}`,
-      )
-  }
+  for (const play of plays.filter((_, index) => selected.has(index))) refuseUnknownNames(play, inventory)
   return selected
+}
+
+const refuseUnknownNames = ({ role, on, except }: Play, inventory: Inventory): void => {
+  const unknown = namesInPatterns([on, except ?? 'all']).find(
+    (name) => hostsNamed(name, inventory).length === 0 && name !== 'all',
+  )
+  if (unknown !== undefined || on.trim() === '')
+    throw new UsageError(
+      `the play of ${role.name} names "${unknown ?? on}", which is neither a group nor a host of ${inventory.file}`,
+    )
 }
 
 /** `--yes` covers only the plan that was shown, not later changes to it. */

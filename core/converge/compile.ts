@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { amended } from '../declare/amended.ts'
 import type { Host, HostWithFacts } from '../declare/host.ts'
 import { declaredIn, type Play, playsOfHost } from '../declare/play.ts'
+import { ifAvailable } from '../declare/private-network.ts'
 import { noProviders, type Providers } from '../declare/providers.ts'
 import { describe, identityOf, type Resource } from '../declare/resource.ts'
 import { ownVarsOf, type RoleInput } from '../declare/role.ts'
@@ -56,9 +57,11 @@ export const compile = (
   const own = playsOfHost(plays, host, inventory)
   for (const [index, play] of plays.entries()) {
     if (!own.includes(play)) continue
-    const input = inputFor(plays, play, host, inventory, selected.has(index), providers)
+    const declare = () => resourcesOf(play, inputFor(plays, play, host, inventory, selected.has(index), providers))
+    const resources = selected.has(index) ? declare() : ifAvailable(declare)
+    if (resources === undefined) continue
     const isOffHere = isOff(play, [host], inventory)
-    for (const resource of resourcesOf(play, input)) {
+    for (const resource of resources) {
       const entry = { play: index, role: play.role.name, identity: identityOf(resource), resource }
       // a cluster resource may serve another host, where the role is on
       if (!isOffHere || (resource.one && !isOff(play, inventory.hosts, inventory))) wanted.add(entry.identity)

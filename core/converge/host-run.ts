@@ -1,4 +1,4 @@
-import { CONTROLLER, type Host } from '../declare/host.ts'
+import { type Host, isController } from '../declare/host.ts'
 import type { Play } from '../declare/play.ts'
 import type { Providers } from '../declare/providers.ts'
 import type { Reach } from '../declare/resource.ts'
@@ -80,7 +80,7 @@ export type HostRun = {
 /** `all` returns the run's hosts once they are all created. */
 export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun[]): HostRun => ({
   host,
-  ...(host.name === CONTROLLER
+  ...(isController(host)
     ? { transport: localTransport(), api: { ...countingFetch(), ...reachOf(all) } }
     : { transport: fleet.transport(host), api: undefined }),
   compiled: [],

@@ -172,9 +172,9 @@ const settle = (hostRun: HostRun, { observed, vitals, haves }: Probe, input: Run
 
 // Other hosts are configured with this address, so it must be true.
 const verifyInventory = (host: Host, { facts, addresses }: ObservedFacts): void => {
-  if (facts.privateInterface !== undefined) return
+  if (host.privateIp === '' || facts.privateInterface !== undefined) return
   const found = addresses.filter(([name]) => name !== 'lo').map(([name, address]) => `${name} ${address}`)
   throw new ProbeError(`no interface has the private address ${host.privateIp} that the inventory gives this host`, {
-    hint: `found: ${found.slice(0, 8).join(', ') || 'none'}; correct privateIp, or attach the machine to the private network`,
+    hint: `found: ${found.slice(0, 8).join(', ') || 'none'}; correct or remove privateIp, or attach the machine to the private network`,
   })
 }

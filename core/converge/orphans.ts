@@ -2,6 +2,7 @@ import { dirname } from 'node:path'
 import { CONTROLLER, type HostWithFacts } from '../declare/host.ts'
 import { markPath } from '../declare/mark.ts'
 import { type Play, playsOfHost } from '../declare/play.ts'
+import { ifAvailable } from '../declare/private-network.ts'
 import type { Providers } from '../declare/providers.ts'
 import { writtenBy } from '../declare/resource.ts'
 import { ProbeError } from '../errors.ts'
@@ -56,6 +57,6 @@ export const orphansIn = (
   const left = lines.slice(0, -2).filter((path) => !declared.has(path) && !declared.has(dirname(path)))
   if (left.length === 0) return []
   const others = plays.filter((play) => play.on !== CONTROLLER && !own.includes(play))
-  const known = others.map((play) => ({ role: play.role.name, paths: pathsBy(play, false) }))
+  const known = others.map((play) => ({ role: play.role.name, paths: ifAvailable(() => pathsBy(play, false)) ?? [] }))
   return left.map((path) => ({ host: host.name, path, role: known.find(({ paths }) => paths.includes(path))?.role }))
 }

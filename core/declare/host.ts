@@ -37,6 +37,7 @@ export type Host = Readonly<{
   name: string
   /** The SSH destination: an address, a name, or an alias from the user's ssh configuration. */
   address: string
+  /** On a host without one, a role that reads it fails, and `privateIpOf` returns undefined. Outside of roles: empty. */
   privateIp: string
   /** The host's position in a stateful job. It is assigned once and never changes. */
   slot: number | undefined
@@ -68,7 +69,7 @@ export type Cluster = Readonly<{
   name: string
   /** A DNS label. */
   datacenter: string
-  /** The private network, such as `10.33.0.0/16`. */
+  /** The private network, such as `10.33.0.0/16`. Without one, a role that reads it fails. Outside of roles: empty. */
   network: string
   /** Where web UIs and APIs listen: privately, or also publicly for the firewall's management addresses. */
   expose: 'private' | 'management'
@@ -84,7 +85,7 @@ export type Cluster = Readonly<{
   people?: People
 }>
 
-/** The name of this computer in plays, for resources behind a vendor's API. No host may have this name. */
+/** The name of this computer in plays, for resources behind a vendor's API. No host of inventory.yaml may have it. */
 export const CONTROLLER = 'controller'
 
 /** This computer as a host. Caravan never connects to it. */
@@ -97,3 +98,6 @@ export const controllerHost: Host = Object.freeze({
   ssh: { user: undefined, port: undefined, identityFile: undefined, hostKeys: [], sudoPasswordFile: undefined },
   vars: {},
 })
+
+/** Also true for a copy. The name does not decide, because a host of an Ansible inventory may have it too. */
+export const isController = ({ ssh }: Host): boolean => ssh === controllerHost.ssh

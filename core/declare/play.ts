@@ -1,16 +1,18 @@
 import type { ClusterRole } from './cluster.ts'
-import { type Cluster, CONTROLLER, controllerHost, type Host } from './host.ts'
+import { type Cluster, CONTROLLER, controllerHost, type Host, isController } from './host.ts'
 import { checkOptions } from './options.ts'
+import { hostsMatching, isName, type Searched } from './patterns.ts'
 import type { Port } from './ports.ts'
+import { lenientHost } from './private-network.ts'
 import { ownVarsOf, type Role } from './role.ts'
 import type { Uses } from './uses.ts'
 
 /** A role on a set of hosts. All hosts finish a play before the next one begins. */
 export type Play = Readonly<{
   role: Role
-  /** A group or host of the inventory, or `controller`; `all` by default. */
+  /** A group, a host, a pattern such as `web:!web-1`, or `controller`; `all` by default. */
   on: string
-  /** A group or host to exclude from `on`. If no hosts remain, the play does nothing. */
+  /** A group, host or pattern to exclude from `on`. If no hosts remain, the play does nothing. */
   except: string | undefined
   /** True: applies disruptive changes one host at a time. An established cluster always does this. */
   serial: boolean
@@ -84,34 +86,36 @@ export const play = (role: Role, options: PlayOptions = {}): Play => {
   })
 }
 
-type WithHosts = Readonly<{ hosts: readonly Host[] }>
-
 /** A play's hosts, in inventory order. */
-export const hostsOfPlay = ({ on, except }: Play, inventory: WithHosts): readonly Host[] => {
+export const hostsOfPlay = ({ on, except }: Play, inventory: Searched): readonly Host[] => {
   const left = except === undefined ? [] : hostsNamed(except, inventory)
   return hostsNamed(on, inventory).filter((host) => !left.includes(host))
 }
 
 /** The plays that include a host. Searches the inventory once, not once per play. */
-export const playsOfHost = (plays: readonly Play[], host: Host, inventory: WithHosts): readonly Play[] => {
-  const isIt = ({ name }: Host) => name === host.name
-  const hosts = inventory.hosts.filter(isIt)
-  return plays.filter((play) => hostsOfPlay(play, { hosts }).some(isIt))
+export const playsOfHost = (plays: readonly Play[], host: Host, inventory: Searched): readonly Play[] => {
+  const isIt = (one: Host) => one.name === host.name && isController(one) === isController(host)
+  const alone = { hosts: inventory.hosts.filter(isIt) }
+  // an index in a pattern counts among all hosts
+  const isPlain = ({ on, except = on }: Play) => isName(on) && isName(except)
+  return plays.filter((play) => hostsOfPlay(play, isPlain(play) ? alone : inventory).some(isIt))
 }
 
-/** Resolves a name in a play: a group, a host, `all` or `controller`. */
-export const hostsNamed = (on: string, { hosts }: WithHosts): readonly Host[] =>
-  on === CONTROLLER
-    ? [controllerHost]
-    : hosts.filter(({ name, groups }) => on === 'all' || name === on || groups.includes(on))
+/** Resolves a name in a play: a group, a host, a pattern, `all` or `controller`. */
+export const hostsNamed = (on: string, inventory: Searched): readonly Host[] => {
+  if (on === CONTROLLER) return [controllerHost]
+  // an empty pattern would select all hosts
+  if (!isName(on)) return /[^\s,:]/.test(on) ? hostsMatching([on], inventory) : []
+  return inventory.hosts.filter(({ name, groups }) => on === 'all' || name === on || groups.includes(on))
+}
 
 /** What the roles of all these plays, selected or not, declare about a host. */
-export const declaredIn = (plays: readonly Play[], inventory: WithHosts & Readonly<{ cluster: Cluster }>) => {
+export const declaredIn = (plays: readonly Play[], inventory: Searched & Readonly<{ cluster: Cluster }>) => {
   const gathered =
     <T>(part: (role: Role) => (input: Parameters<Role['ports']>[0]) => T | readonly T[]) =>
     (host: Host): readonly T[] =>
       [...new Set(playsOfHost(plays, host, inventory).map(({ role }) => role))].flatMap((role) =>
-        part(role)({ host, cluster: inventory.cluster, vars: ownVarsOf(role, host) }),
+        part(role)({ host: lenientHost(host), cluster: inventory.cluster, vars: ownVarsOf(role, host) }),
       )
   return { portsOf: gathered<Port>(({ ports }) => ports), usesOf: gathered<Uses>(({ uses }) => uses) }
 }

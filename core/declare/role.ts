@@ -8,6 +8,7 @@ import type { HealthCheck, HealthInput } from './health.ts'
 import type { Cluster, Facts, Host, HostWithFacts } from './host.ts'
 import { checkOptions, type Known } from './options.ts'
 import type { Port } from './ports.ts'
+import { strictly } from './private-network.ts'
 import type { ImageOf, Pins, Releases } from './providers.ts'
 import type { Resource } from './resource.ts'
 import type { Uses } from './uses.ts'
@@ -192,12 +193,17 @@ export const defineRole = <Schema extends z.ZodType>(
   noteOwner(vars, name)
   const { canStop = options.spares, beforeStop = options.handsOver, ...others } = options
   const given = Object.entries({ ...others, spares: canStop, handsOver: beforeStop })
+  const own: typeof DEFAULTS = { ...DEFAULTS, ...Object.fromEntries(given.filter(([, value]) => value !== undefined)) }
   return Object.freeze({
-    ...DEFAULTS,
-    ...Object.fromEntries(given.filter(([, value]) => value !== undefined)),
+    ...own,
+    preflight: strictly(name, own.preflight),
+    health: strictly(name, own.health),
+    spares: strictly(name, own.spares),
+    handsOver: strictly(name, own.handsOver),
+    access: strictly(name, own.access),
     name,
     vars: vars as z.ZodType<z.infer<Schema>>,
-    resources: checkedResources(name, resources),
+    resources: strictly(name, checkedResources(name, resources)),
   })
 }
 

@@ -9,7 +9,7 @@ import { withHome } from '../local/directories.ts'
 import { didYouMean } from '../text/nearest.ts'
 import { refuseAnsible } from './ansible.ts'
 import { type FoundHosts, unmadeHosts, withFound } from './found.ts'
-import { privateNetworkProblem } from './network.ts'
+import { networkIn, privateIpIn, privateNetworkProblem } from './network.ts'
 import { type PlacedYaml, parsePlacedYaml, type YamlPath } from './places.ts'
 import { type InventoryFile, inventorySchema, unmadeSchema } from './schema.ts'
 import { checkSchema, placeProblem } from './schema-problems.ts'
@@ -61,8 +61,10 @@ export const parseInventory = (text: string, file: string, options: InventoryOpt
     throw new InventoryError(`${file}:1:1: the file is empty`, { hint: 'npx zx playbooks/setup.mjs writes one' })
   const value = withFound(yaml.value, options.found ?? {})
   refuseUnmade(value, file)
-  const { data, problems } = checkSchema(inventorySchema, value)
-  if (data === undefined) throw refused(problems.map((problem) => placeProblem(problem, yaml)))
+  const { data: written, problems } = checkSchema(inventorySchema, value)
+  if (written === undefined) throw refused(problems.map((problem) => placeProblem(problem, yaml)))
+  const network = networkIn(written, (value as Partial<InventoryFile>).cluster?.network !== undefined)
+  const data = { ...written, cluster: { ...written.cluster, network } }
   const layers = Object.keys(data.hosts).map((name) => layersOf(name, data, options.overrides ?? []))
   const schemas = schemasOf(options.roles)
   const checked = layers.map((each) => checkVars(each, schemas, yaml))
@@ -113,7 +115,7 @@ const toHost = (name: string, data: InventoryFile, file: string, vars: RoleVars)
   return Object.freeze({
     name,
     address: host.address,
-    privateIp: host.privateIp,
+    privateIp: privateIpIn(data.cluster.network, host.privateIp),
     slot: host.slot,
     groups: Object.freeze(Object.keys(data.groups).filter((group) => hostsOf(data.groups[group] ?? []).includes(name))),
     ssh: Object.freeze({
@@ -138,13 +140,14 @@ const crossProblems = (data: InventoryFile, yaml: PlacedYaml): string[] => {
     }
   }
   problems.push(...guardProblems(data, yaml))
-  const ofNetwork = privateNetworkProblem(data.cluster.network, data.cluster.firewall === 'external')
+  const { network, firewall } = data.cluster
+  const ofNetwork = network === '' ? undefined : privateNetworkProblem(network, firewall === 'external')
   if (ofNetwork !== undefined) problems.push(`${yaml.placeOf(['cluster', 'network'])}: network: ${ofNetwork}`)
   for (const key of ['address', 'privateIp', 'slot'] as const) problems.push(...duplicates(data, yaml, key))
   for (const [name, host] of Object.entries(data.hosts)) {
-    if (isWithin(host.privateIp, [data.cluster.network])) continue
+    if (host.privateIp === undefined || network === '' || isWithin(host.privateIp, [network])) continue
     const place = yaml.placeOf(['hosts', name, 'privateIp'])
-    problems.push(`${place}: privateIp: ${host.privateIp} is not in the private network ${data.cluster.network}`)
+    problems.push(`${place}: privateIp: ${host.privateIp} is not in the private network ${network}`)
   }
   for (const [group, value] of Object.entries(data.groups)) {
     const base: YamlPath = Array.isArray(value) ? ['groups', group] : ['groups', group, 'hosts']

@@ -24,7 +24,9 @@ export const hostSchema = z.strictObject({
     .regex(/^[A-Za-z0-9_:][A-Za-z0-9_.:%+-]*$/, 'must be an address, a DNS name or an alias of your ssh configuration')
     .regex(/^([^:]*|.*:.*:.*)$/, 'must be without a port: that is a key of its own, such as port: 2222')
     .meta({ description: 'The SSH destination: an address, a DNS name, or an alias of ~/.ssh/config' }),
-  privateIp: ipv4.meta({ description: 'The address in the private network; other hosts are configured with it' }),
+  privateIp: ipv4.optional().meta({
+    description: 'The address in the private network. Only roles that read it require it, as those of the cluster do',
+  }),
   slot: z
     .int()
     .min(0)
@@ -189,7 +191,7 @@ export const inventorySchema = z.strictObject({
 
 /** An inventory whose Hetzner machines may not exist yet. */
 export const unmadeSchema = inventorySchema.extend({
-  hosts: z.record(dnsLabel, hostSchema.partial({ address: true, privateIp: true })).default({}),
+  hosts: z.record(dnsLabel, hostSchema.partial({ address: true })).default({}),
 })
 
 /** `inventory.yaml` as it is written, with defaults filled in. */

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { CaravanError, DeclarationError } from '../errors.ts'
 import { type SecretsFile, secretsFile } from './file.ts'
 import { handles, type NamesSecrets, type SecretsOf } from './handles.ts'
@@ -47,6 +48,14 @@ export const openSecrets = async (input: SecretsInput): Promise<OpenedSecrets> =
   const declared = kindsOf(input.roles)
   const used = new Set(input.selected.flatMap(({ secrets }) => Object.keys(secrets)))
   if (used.size === 0) return { secrets: handles(undefined), file: undefined, values: { secrets: {} }, recipients: [] }
+  // only the user can provide these, so there is nothing to generate, and no identity is required yet
+  if ([...used].every((name) => isGiven(declared.get(name) ?? 'key')) && !existsSync(input.file))
+    return {
+      secrets: handles({ recipients: [], secrets: {} }),
+      file: undefined,
+      values: { secrets: {} },
+      recipients: [],
+    }
   const { file, store, key } = await open(input)
   checkValues(file, store, declared)
   const missing = [...declared].flatMap(([name, kind]) =>

@@ -1,4 +1,4 @@
-import { json, precondition, type Resource, type RoleInput } from '../../core/index.ts'
+import { json, precondition, privateIpOf, type Resource, type RoleInput } from '../../core/index.ts'
 import { metricsAddress } from '../shared/metrics.ts'
 import type { DockerVars } from './vars.ts'
 
@@ -70,7 +70,7 @@ const settingsOf = ({ host, usesOf, vars: { logMaxSize, logMaxFiles, settings } 
     'live-restore': true,
     'log-driver': driver,
     ...(rotates && { 'log-opts': { 'max-size': logMaxSize, 'max-file': String(logMaxFiles) } }),
-    mtu: host.facts.privateMtu ?? 1450,
+    ...(privateIpOf(host) !== undefined && { mtu: host.facts.privateMtu ?? 1450 }),
     'userland-proxy': false,
     ...(metrics && { 'metrics-addr': metrics }),
     ...settings,

@@ -1,4 +1,4 @@
-import { type HealthCheck, type HealthInput, isWithin, stateOf } from '../../core/index.ts'
+import { type HealthCheck, type HealthInput, isWithin, privateIpOf, stateOf } from '../../core/index.ts'
 import { unguardedPorts } from './guarded.ts'
 import { TABLE } from './rules.ts'
 import type { FirewallVars } from './vars.ts'
@@ -42,7 +42,7 @@ export const refusesStrangers = ({
     const [first = 0, last = first] = `${port}`.split('-').map(Number)
     return first <= CLOSED && CLOSED <= last
   })
-  if (isOpen || isWithin(STRANGER, trusted)) return []
+  if (privateIpOf(host) === undefined || isOpen || isWithin(STRANGER, trusted)) return []
   return [
     {
       name: 'filters the private network',
@@ -53,6 +53,20 @@ export const refusesStrangers = ({
     },
   ]
 }
+
+/** Checks that the kernel has the rules for the public interface. The plan compares them one by one. */
+export const closesPublic = ({ vars }: Pick<HealthInput<FirewallVars>, 'vars'>): readonly HealthCheck[] =>
+  vars.public
+    ? [
+        {
+          name: 'filters the public interface',
+          ask: `/usr/sbin/nft -s list table ${TABLE} 2>/dev/null | grep -q 'goto public' && echo yes || echo no`,
+          expect: 'yes; else: npx zx playbooks/site.mjs --roles firewall',
+          problem: 'the firewall does not filter the public interface',
+          judge: (answer) => answer === 'yes',
+        },
+      ]
+    : []
 
 /** Checks that management ports are closed to all other addresses, even if a run skipped the firewall role. */
 export const guardsPorts = ({

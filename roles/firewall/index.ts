@@ -11,9 +11,9 @@ import {
   template,
   underDeadMan,
 } from '../../core/index.ts'
-import { guardsPorts, refusesStrangers } from './health.ts'
+import { closesPublic, guardsPorts, refusesStrangers } from './health.ts'
 import hetznerFirewall from './hetzner.ts'
-import { rulesFor, TABLE, unguarded } from './rules.ts'
+import { hasRules, rulesFor, TABLE, unadmitted, unguarded } from './rules.ts'
 import { FirewallVars } from './vars.ts'
 
 const RULES = '/etc/nftables.d/caravan.nft'
@@ -34,7 +34,7 @@ const firewall = defineRole(
   'firewall',
   FirewallVars,
   (input) => {
-    if (!input.vars.enabled) return nothing()
+    if (!hasRules(input)) return nothing()
     const content = rulesFor(input)
     const rules = file(RULES, { content })
     const unit = file(UNIT, { content: template('firewall/caravan-firewall.service.ejs') })
@@ -49,9 +49,11 @@ const firewall = defineRole(
     ]
   },
   {
-    preflight: unguarded,
-    isOff: ({ vars }) => !vars.enabled,
-    health: (input) => (input.vars.enabled ? [...refusesStrangers(input), ...guardsPorts(input)] : []),
+    preflight: (input) => [...unguarded(input), ...unadmitted(input)],
+    isOff: ({ cluster, vars }) =>
+      !vars.enabled || (!vars.public && cluster.network === '' && cluster.management === undefined),
+    health: (input) =>
+      input.vars.enabled ? [...refusesStrangers(input), ...guardsPorts(input), ...closesPublic(input)] : [],
   },
 )
 export default firewall

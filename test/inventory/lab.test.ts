@@ -22,7 +22,7 @@ test("a project's inventory keeps its names, groups and vars on the lab's machin
     vars: { docker: { settings: { debug: true } }, web: { port: 80 } },
     groups: { servers: ['a'], web: ['b'] },
     hosts: {
-      a: { address: 'a.example.com', user: 'anna' },
+      a: { address: 'a.example.com', privateIp: '10.0.0.2', user: 'anna' },
       b: { address: 'b.example.com', vars: { web: { port: 81 } } },
     },
   }
@@ -35,5 +35,16 @@ test("a project's inventory keeps its names, groups and vars on the lab's machin
     },
     groups: { servers: ['a'], web: ['b'] },
     hosts: { a: { address: '198.18.33.11' }, b: { address: '198.18.33.12', vars: { web: { port: 81 } } } },
+  })
+})
+
+test('the lab stands in for hosts without a private network', (t) => {
+  const lab = {
+    ...{ cluster: { name: 'lab', network: '10.33.0.0/16' }, vars: {}, groups: { servers: ['node-1'] } },
+    hosts: { 'node-1': { address: '198.18.33.11', privateIp: '10.33.0.2', slot: 0 } },
+  }
+  t.deepEqual(onMachines({ hosts: { web1: { address: 'web1.example.com' } } }, lab), {
+    ...{ cluster: { name: 'lab' }, vars: {}, groups: {} },
+    hosts: { web1: { address: '198.18.33.11' } },
   })
 })

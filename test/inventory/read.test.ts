@@ -153,7 +153,7 @@ const bad: [title: string, text: string, ...messages: (string | RegExp)[]][] = [
   ],
   [
     'an address outside of the network',
-    'hosts:\n  a: { address: a, privateIp: 10.34.0.2 }',
+    'hosts:\n  a: { address: a, privateIp: 10.34.0.2 }\n  b: { address: b, privateIp: 10.33.0.3 }',
     'inventory.yaml:2:31: privateIp: 10.34.0.2 is not in the private network 10.33.0.0/16',
   ],
   ...(
