@@ -34,7 +34,9 @@ type Token = Readonly<{ SecretID: string; Description: string }>
 
 /** The descriptions of those Consul tokens that have any right. */
 const working = async (tokens: readonly Token[]): Promise<readonly string[]> => {
-  const answers = await Promise.all(tokens.map(({ SecretID }) => askConsul('node-1', SecretID, '/v1/acl/token/self')))
+  // sshd drops connections beyond ten at once
+  const answers: string[] = []
+  for (const { SecretID } of tokens) answers.push(await askConsul('node-1', SecretID, '/v1/acl/token/self'))
   const hasRights = (answer = '') => /"(Policies|Roles|NodeIdentities|ServiceIdentities)":\[\{/.test(answer)
   return tokens
     .filter((one, index) => one.SecretID !== 'anonymous' && hasRights(answers[index]))

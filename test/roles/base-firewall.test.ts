@@ -67,7 +67,10 @@ for (const [title, program, rules, ...dropped] of firewalls)
         name === program ? `#!/bin/sh\ncat <<'END'\n${rules}END\n` : '#!/bin/sh\nexit 127\n',
         { mode: 0o755 },
       )
-    const resource = byId(declared(base, hosts[0], facts.debian12), 'its firewall lets the cluster in')
+    const resource = byId(
+      declared(base, hosts[0], facts.debian12, {}, { usesOf: () => [{ containers: '172.26.64.0/20' }] }),
+      'its firewall lets the cluster in',
+    )
     const [found] = await observe([resource], { env: { PATH: `${tools}:${process.env.PATH}` } })
     const lines = dropped.map((who) => `a firewall (nft list ruleset shows it) drops what comes from ${SAYS[who]}`)
     t.is(found, lines.length === 0 ? undefined : lines.join('\n'))

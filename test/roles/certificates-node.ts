@@ -41,7 +41,7 @@ export const resourcesWith = ({
   server,
   ...more
 }: Settings): readonly Resource[] => {
-  const read = (host: Host, vars: Vars) => readFor([haproxy], { ...host, vars: { haproxy: vars, backup } })
+  const read = (host: Host, vars: Vars) => readFor([haproxy], { ...host, vars: { haproxy: vars } })
   const own = read({ ...hosts[0], ...(server && { groups: [] }) }, { publish, acme })
   const all = server === undefined ? [own] : [own, read({ ...hosts[1], groups: ['servers'] }, server)]
   return declared(
@@ -49,7 +49,13 @@ export const resourcesWith = ({
     own,
     facts.debian12,
     { publish, acme },
-    { secrets, ...more, hosts: all, releases: releasesOf('2.9.27') },
+    {
+      secrets,
+      usesOf: ({ groups }) => [{ backups: 's3' in backup && groups.includes('servers') }],
+      ...more,
+      hosts: all,
+      releases: releasesOf('2.9.27'),
+    },
   )
 }
 

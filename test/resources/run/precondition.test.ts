@@ -47,7 +47,7 @@ test('waits for an obstacle that an earlier change may remove, and fails on any 
   for (const nothingBefore of [true, undefined])
     t.throws(() => diff('consul a', nothingBefore), { message: 'consul a' })
   t.throws(() => diff('consul a\nnginx b', false), { message: 'nginx b' })
-  t.true(preconditionType.waits)
+  t.truthy(preconditionType.waits)
   const directory = sandbox(t)
   const check = `[ ! -e ${directory}/x ] || { echo 'it is there'; exit 1; }`
   const apply = preconditionType.apply({

@@ -35,7 +35,7 @@ garbageTable('ready', (output) => readyType.parse(output, two), [
   'x up\n1 up\n',
 ])
 
-test('is marked as a resource that waits', (t) => t.true(readyType.waits))
+test('is marked as a resource that waits', (t) => t.truthy(readyType.waits))
 
 for (const name of HOSTILE)
   test(`law: ${JSON.stringify(name)}`, async (t) => {
