@@ -1,6 +1,7 @@
 import { beforeLoss } from '../../core/converge/losses.ts'
-import type { Play } from '../../core/declare/play.ts'
+import { type Play, secretsOfPlays } from '../../core/declare/play.ts'
 import { CaravanError, UsageError } from '../../core/errors.ts'
+import type { NamesSecrets } from '../../core/secrets/handles.ts'
 import { recipientsOf } from '../../core/secrets/identity.ts'
 import { isGiven, makeSecret } from '../../core/secrets/kinds.ts'
 import { fileKeyFor, kindsOf } from '../../core/secrets/open.ts'
@@ -28,10 +29,11 @@ const STAGE_TEXTS: Readonly<Record<(typeof STAGES)[number], string>> = {
 export const rotate = async (asked: Asked, plays: readonly Play[], given: PlaybookInput): Promise<number> => {
   const input = askingOnce(given)
   const { file, key, store } = await open(input)
-  const names = namesFor(asked, store, plays)
+  const names = namesFor(asked, store, plays, input)
+  const roles = secretsOfPlays(plays, input.inventory)
   const stop = stopOnInterrupt(input.ui)
   const run = (rotating: readonly string[], approve = approval(input)) => {
-    const options = { ...input.options, roles: rolesWith(rotating, plays) }
+    const options = { ...input.options, roles: rolesWith(rotating, roles) }
     return runSite({ playbook: 'secrets', plays }, { ...input, options }, { stop, approve })
   }
   const begun = Object.keys(store.rotating ?? {})
@@ -50,7 +52,7 @@ export const rotate = async (asked: Asked, plays: readonly Play[], given: Playbo
   const agreed = approval({ ui, options: { yes: true } })
   let approve = begun.length === 0 ? agreed : approval(input)
   const replace = async (some: readonly string[]): Promise<Store> => {
-    const next = await newValues(some, plays)
+    const next = await newValues(some, roles)
     let now = await changeStore(file, key, (found = store) => beginRotation(keepingBackupKey(found, some), next))
     while (now?.rotating !== undefined && Object.keys(now.rotating).length > 0) {
       const { rotating } = now
@@ -104,9 +106,10 @@ const namesFor = (
   { names, all }: Asked,
   { secrets, rotating = {} }: Store,
   plays: readonly Play[],
+  { inventory }: PlaybookInput,
 ): readonly string[] => {
-  const kinds = kindsOf(plays.map(({ role }) => role))
-  const used = byOrigin({ secrets }, plays).generated
+  const kinds = kindsOf(secretsOfPlays(plays, inventory))
+  const used = byOrigin({ secrets }, plays, inventory).generated
   for (const name of names) {
     if (secrets[name] === undefined) throw new UsageError(`no secret "${name}"${didYouMean(name, used)}`)
     if (!used.includes(name))
@@ -119,12 +122,12 @@ const namesFor = (
   return all ? used : names
 }
 
-const rolesWith = (names: readonly string[], plays: readonly Play[]): readonly string[] => [
-  ...new Set(plays.flatMap(({ role }) => (names.some((name) => name in role.secrets) ? [role.name] : []))),
+const rolesWith = (names: readonly string[], roles: readonly NamesSecrets[]): readonly string[] => [
+  ...new Set(roles.flatMap((role) => (names.some((name) => name in role.secrets) ? [role.name] : []))),
 ]
 
-const newValues = async (names: readonly string[], plays: readonly Play[]): Promise<Values['secrets']> => {
-  const kinds = kindsOf(plays.map(({ role }) => role))
+const newValues = async (names: readonly string[], roles: readonly NamesSecrets[]): Promise<Values['secrets']> => {
+  const kinds = kindsOf(roles)
   const made = names.map(async (name) => {
     const kind = kinds.get(name) ?? 'key'
     return isGiven(kind) ? [] : [[name, await makeSecret(name, kind)] as const]

@@ -1,5 +1,5 @@
 import type { Host } from '../../core/declare/host.ts'
-import type { Play } from '../../core/declare/play.ts'
+import { type Play, secretsOfPlays } from '../../core/declare/play.ts'
 import { isGiven } from '../../core/secrets/kinds.ts'
 import { kindsOf } from '../../core/secrets/open.ts'
 import type { Values } from '../../core/secrets/rotation.ts'
@@ -17,8 +17,8 @@ export const hasBackups = (hosts: readonly Host[]): boolean =>
   hosts.some((host) => (varsIn(host, 'backup').s3 ?? varsIn(host, 'backup').directory) !== undefined)
 
 /** The stored secrets that Caravan can generate, and those that only the operator can replace. */
-export const byOrigin = ({ secrets }: Values, plays: readonly Play[]) => {
-  const kinds = kindsOf(plays.map(({ role }) => role))
+export const byOrigin = ({ secrets }: Values, plays: readonly Play[], inventory: Input['inventory']) => {
+  const kinds = kindsOf(secretsOfPlays(plays, inventory))
   const { generated = [], provided = [] } = Object.groupBy(Object.keys(secrets), (name) =>
     isGiven(kinds.get(name) ?? 'given') ? 'provided' : 'generated',
   )
@@ -26,9 +26,9 @@ export const byOrigin = ({ secrets }: Values, plays: readonly Play[]) => {
 }
 
 /** Warns until each secret that a former admin could read has a new value. */
-export const warnOfExposure = (values: Values, plays: readonly Play[], { ui, options }: Input): void => {
+export const warnOfExposure = (values: Values, plays: readonly Play[], { ui, options, inventory }: Input): void => {
   const { exposed = {}, rotating = {} } = values
-  const { generated, provided } = byOrigin(values, plays)
+  const { generated, provided } = byOrigin(values, plays, inventory)
   const secrets = commandOf('secrets', options)
   const warn = (all: readonly string[], what: (names: readonly string[]) => string, hint: string) => {
     const names = all.filter((name) => exposed[name] !== undefined)
@@ -64,7 +64,7 @@ export const reportRemaining = (
   input: Input,
 ): void => {
   const { inventory, options, ui } = input
-  const { generated, provided } = byOrigin(store, plays)
+  const { generated, provided } = byOrigin(store, plays, inventory)
   const people = Object.keys(inventory.cluster.people ?? {})
   const hasNewTokens = people.length > 0 && changed.some((name) => name.endsWith('-management-token'))
   const isAll = generated.every((name) => changed.includes(name))
@@ -85,9 +85,9 @@ type Task = readonly [what: string, how: string]
 const OF_ROLES: readonly (readonly [role: string, ...Task])[] = [
   ['consul', 'Consul tokens that Caravan did not create still work', 'consul acl token list shows them'],
   ['nomad', 'Nomad tokens that Caravan did not create still work', 'nomad acl token list shows them'],
-  ['nomad', "secrets in jobs, Nomad's variables and Consul's keys did not change", 'replace them'],
+  ['nomad', "secrets that you put into jobs, Nomad's variables and Consul's keys did not change", 'replace them'],
   ['nomad', "Nomad's key for variables and workload identities did not change", 'nomad operator root keyring rotate'],
-  ['crate', "the passwords of CrateDB's other users did not change", 'set new ones'],
+  ['crate', "the passwords of CrateDB's users outside the inventory did not change", 'set new ones'],
 ]
 
 const ALWAYS: readonly Task[] = [

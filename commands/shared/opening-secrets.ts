@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { keepSecrets, listMarks, type Marks, parseMarks } from '../../core/converge/cluster/marks.ts'
 import type { Host } from '../../core/declare/host.ts'
-import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
+import { hostsOfPlay, type Play, secretsOfPlays } from '../../core/declare/play.ts'
 import { asCaravanError, type CaravanError, ConnectError, ProbeError } from '../../core/errors.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import type { SecretsFile } from '../../core/secrets/file.ts'
@@ -98,7 +98,10 @@ export const secretsInputOf = (
   input: PlaybookInput<Pick<CommonOptions, 'lab' | 'forks'>>,
 ): SecretsInput => ({
   ...secretsPlace(input),
-  roles: plays.map(({ role }) => role),
-  selected: plays.flatMap(({ role }, index) => (selected.has(index) ? [role] : [])),
+  roles: secretsOfPlays(plays, input.inventory),
+  selected: secretsOfPlays(
+    plays.filter((_, index) => selected.has(index)),
+    input.inventory,
+  ),
   established: () => establishedServer(plays, input),
 })

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { openReleases } from '../../core/artifacts/releases.ts'
 import { factsCache } from '../../core/converge/facts-cache.ts'
-import { listMarked, type Orphan, orphansIn } from '../../core/converge/orphans.ts'
+import { listMarked, type Orphan, orphansIn, reportedOrphans } from '../../core/converge/orphans.ts'
 import type { Host } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
 import type { Providers } from '../../core/declare/providers.ts'
@@ -26,7 +26,7 @@ export const orphans = async (plays: readonly Play[], secrets: Providers['secret
   const facts = factsCache(join(dir, 'facts'))
   const errors: CaravanError[] = []
   const failed = ({ name: host }: Host, error: unknown) => errors.push(asCaravanError(error).with({ host }))
-  const found = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
+  const byHost = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
     const known = facts.get(host)
     if (known === undefined)
       throw new CaravanError('no run has reached this host yet, so its resources are unknown', {
@@ -34,11 +34,16 @@ export const orphans = async (plays: readonly Play[], secrets: Providers['secret
       })
     const { stdout } = await fleet.transport(host).run(listMarked, { timeout: 60 })
     const output = stdout.toString('utf8', 0, 1_000_000)
-    return orphansIn(output, plays, { ...host, facts: known }, inventory, { secrets, releases, image })
+    const site = [plays, { ...host, facts: known }, inventory, { secrets, releases, image }] as const
+    return [...orphansIn(output, ...site), ...(await reportedOrphans(fleet.transport(host), ...site))]
   })
-  process.stdout.write(options.json ? orphanEvents(found.flat()) : orphanLines(found.flat()))
+  // every server reports a thing of the whole cluster
+  const found = byHost
+    .flat()
+    .filter(({ command }, at, all) => command === undefined || all.findIndex((one) => one.command === command) === at)
+  process.stdout.write(options.json ? orphanEvents(found) : orphanLines(found))
   if (errors.length > 0) printError(new AggregateError(errors), options)
-  return errors.length === 0 && found.flat().length === 0 ? 0 : 1
+  return errors.length === 0 && found.length === 0 ? 0 : 1
 }
 
 const orphanEvents = (found: readonly Orphan[]): string =>
@@ -49,7 +54,9 @@ const orphanLines = (found: readonly Orphan[]): string => {
   const wide = Math.max(...found.map(({ role = '-' }) => role.length))
   const blocks = [...Map.groupBy(found, ({ host }) => host)].map(([host, own]) => [
     host,
-    ...own.map(({ role = '-', path }) => `  ${pad(role, wide)}  ${safeLine(path)}`),
+    ...own.map(
+      ({ role = '-', path, command }) => `  ${pad(role, wide)}  ${safeLine(command ? `${path}  ${command}` : path)}`,
+    ),
     '',
   ])
   return `${blocks.flat().join('\n')}\n${count(found.length, 'thing')} that no role declares: docs/day-2/orphans.md shows how to remove them\n`

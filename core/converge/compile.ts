@@ -5,7 +5,7 @@ import { declaredIn, type Play, playsOfHost } from '../declare/play.ts'
 import { ifAvailable } from '../declare/private-network.ts'
 import { noProviders, type Providers } from '../declare/providers.ts'
 import { describe, identityOf, type Resource } from '../declare/resource.ts'
-import { ownVarsOf, type RoleInput } from '../declare/role.ts'
+import { ownVarsOf, type RoleInput, secretsWith } from '../declare/role.ts'
 import { ConflictError } from '../errors.ts'
 import type { Inventory } from '../inventory/read.ts'
 import { serverHealth } from './cluster/server-health.ts'
@@ -34,7 +34,7 @@ export const inputFor = (
     hosts: inventory.hosts,
     cluster: inventory.cluster,
     vars,
-    secrets: providers.secrets(role, used),
+    secrets: providers.secrets(secretsWith(role, vars), used),
     releases: providers.releases(host.facts.arch, role.products(vars), used),
     ...declaredIn(plays, inventory),
     image: providers.image,

@@ -7,14 +7,20 @@ import type { Providers } from '../declare/providers.ts'
 import { writtenBy } from '../declare/resource.ts'
 import { ProbeError } from '../errors.ts'
 import type { Inventory } from '../inventory/read.ts'
-import { inputFor } from './compile.ts'
+import type { Transport } from '../remote/transport.ts'
+import { compile, inputFor } from './compile.ts'
+import { probeAgain } from './probe.ts'
+import { warningsOf } from './warnings.ts'
 
-/** A file that Caravan put on a host, but that no role declares there any more. */
+/** A file or another thing that Caravan put on a host, but that no role declares there any more. */
 export type Orphan = Readonly<{
   host: string
   /** The role that declared it. Undefined if no current role does. */
   role: string | undefined
+  /** The file, or the thing's kind and name. */
   path: string
+  /** The command that removes a thing that is not a file. */
+  command?: string
 }>
 
 const END = 'that is all'
@@ -59,4 +65,27 @@ export const orphansIn = (
   const others = plays.filter((play) => play.on !== CONTROLLER && !own.includes(play))
   const known = others.map((play) => ({ role: play.role.name, paths: ifAvailable(() => pathsBy(play, false)) ?? [] }))
   return left.map((path) => ({ host: host.name, path, role: known.find(({ paths }) => paths.includes(path))?.role }))
+}
+
+/** The orphans that resource types find, such as the jobs of a scheduler. */
+export const reportedOrphans = async (
+  transport: Transport,
+  plays: readonly Play[],
+  host: HostWithFacts,
+  inventory: Inventory,
+  providers: Providers,
+): Promise<readonly Orphan[]> => {
+  const all = compile(plays, new Set(plays.keys()), host, inventory, providers)
+  const entries = all.filter(({ resource }) => resource.type.warnings !== undefined)
+  if (entries.length === 0) return []
+  const { haves } = await probeAgain(
+    host,
+    transport,
+    entries.map(({ resource }) => resource),
+  )
+  return entries.flatMap((entry) =>
+    warningsOf(entry, haves).flatMap(({ orphan: path, hint: command }) =>
+      path === undefined ? [] : [{ host: host.name, role: entry.role, path, command }],
+    ),
+  )
 }

@@ -26,6 +26,7 @@ import { observeAgain, observeAll } from './observe.ts'
 import { runPlays } from './perform.ts'
 import { hasChanges, hasWaits, makePlan, type Plan } from './plan.ts'
 import { emitPlan, notConverged } from './plan-event.ts'
+import { reportWarnings } from './warnings.ts'
 
 /** 0 converged, 1 failed, 2 drift under `--check`. */
 export type Exit = 0 | 1 | 2
@@ -77,6 +78,7 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   for (const hostRun of active(hostRuns)) takePlan(hostRun, plan, input)
   if (!hasChanges(plan)) await Promise.all(clustersOf(active(hostRuns), input).map(awaitElection))
   // Shown with the plan, before the approval prompt.
+  reportWarnings(hostRuns, input)
   await reportPlannedLosses(hostRuns, plan, input)
   await judgePlanned(hostRuns, plan, input)
   emitPlan(plan, hostRuns, input)

@@ -1,10 +1,11 @@
+import type { NamesSecrets } from '../secrets/handles.ts'
 import type { ClusterRole } from './cluster.ts'
 import { type Cluster, CONTROLLER, controllerHost, type Host, isController } from './host.ts'
 import { checkOptions } from './options.ts'
 import { hostsMatching, isName, type Searched } from './patterns.ts'
 import type { Port } from './ports.ts'
 import { lenientHost } from './private-network.ts'
-import { ownVarsOf, type Role } from './role.ts'
+import { ownVarsOf, type Role, secretsWith } from './role.ts'
 import type { Uses } from './uses.ts'
 
 /** A role on a set of hosts. All hosts finish a play before the next one begins. */
@@ -119,3 +120,10 @@ export const declaredIn = (plays: readonly Play[], inventory: Searched & Readonl
       )
   return { portsOf: gathered<Port>(({ ports }) => ports), usesOf: gathered<Uses>(({ uses }) => uses) }
 }
+
+/** The secrets of these plays' roles, with those that the vars of their hosts name. */
+export const secretsOfPlays = (plays: readonly Play[], inventory: Searched): readonly NamesSecrets[] =>
+  plays.flatMap((play) => [
+    play.role,
+    ...hostsOfPlay(play, inventory).map((host) => secretsWith(play.role, ownVarsOf(play.role, host))),
+  ])

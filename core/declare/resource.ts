@@ -11,6 +11,9 @@ export type Change = Readonly<{
   diff?: Readonly<{ from: string; to: string }>
 }>
 
+/** `name`: for `acceptWarnings`. `orphan`: a thing that nothing declares any more, and that `hint` removes. */
+export type Warning = Readonly<{ message: string; hint: string; name?: string; orphan?: string }>
+
 /** One thing on a host, the state that it should have, and the source line that declared it. */
 // biome-ignore lint/suspicious/noExplicitAny: a list of resources holds types with different wants
 export type Resource<Want = any> = Readonly<{
@@ -118,6 +121,8 @@ export type ResourceType<Want, Have> = Readonly<{
   apply: (input: ApplyInput<Want, Have>) => string | Promise<string>
   /** True if `want` holds a secret. Contents and values are then never shown. */
   sensitive?: (want: Want) => boolean
+  /** Advice about the observed state. Each plan prints it, and it changes nothing. */
+  warnings?: (want: Want, have: Have) => readonly Warning[]
   /** For resources behind a vendor's API. They are declared in a play on `controller` and have no fragments. */
   api?: ApiAccess<Want, Have>
   owners?: Owners<Want, Have>

@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import { DeclarationError } from '../errors.ts'
-import type { Secrets } from '../secrets/handles.ts'
+import type { NamesSecrets, Secrets } from '../secrets/handles.ts'
 import type { SecretKind } from '../secrets/kinds.ts'
 import { callSite } from '../text/call-site.ts'
 import { checkedResources } from './checked-resources.ts'
@@ -109,6 +109,8 @@ export type Role<Vars = any> = Readonly<{
   uses: (input: Pick<HealthInput<Vars>, 'host' | 'cluster' | 'vars'>) => Uses
   /** The role's secrets by name, such as `consul-gossip-key`. Roles that use the same name share the secret. */
   secrets: Readonly<Record<string, SecretKind>>
+  /** Further secrets, whose names come from the role's vars. Default: none. */
+  secretsOf: (vars: Vars) => Readonly<Record<string, SecretKind>>
   /** The products that the role installs, with the versions that its vars pin. */
   products: (vars: Vars) => Pins
   /** The images of the role's jobs. Caravan checks them for known vulnerabilities and records their digests. */
@@ -136,6 +138,7 @@ export type RoleOptions<Vars> = Partial<
     | 'ports'
     | 'uses'
     | 'secrets'
+    | 'secretsOf'
     | 'products'
     | 'images'
     | 'reads'
@@ -161,6 +164,7 @@ const DEFAULTS: Omit<Role, 'name' | 'vars' | 'resources'> = {
   ports: () => [],
   uses: () => ({}),
   secrets: {},
+  secretsOf: () => ({}),
   products: () => ({}),
   images: () => [],
   reads: [],
@@ -174,7 +178,7 @@ const OPTIONS: Known<RoleOptions<unknown> & Role> = {
   ...{ preflight: 'function', propose: 'function', health: 'function', access: 'function', ports: 'function' },
   ...{ spares: 'function', handsOver: 'function', canStop: 'function', beforeStop: 'function', isOff: 'function' },
   ...{ products: 'function', images: 'function', uses: 'function', builtOn: 'list', reads: 'list' },
-  ...{ sizing: 'any', secrets: 'any', yieldsName: 'flag' },
+  ...{ sizing: 'any', secrets: 'any', secretsOf: 'function', yieldsName: 'flag' },
 }
 
 /** Declares a role from a name, a vars schema (a strict object with a default for every key) and its resources. */
@@ -210,6 +214,12 @@ export const defineRole = <Schema extends z.ZodType>(
 /** For each name, the role whose schema checks its vars. */
 export const rolesByName = (roles: readonly Role[]): ReadonlyMap<string, Role> =>
   new Map([...roles, ...roles.filter(({ yieldsName }) => !yieldsName)].map((role) => [role.name, role]))
+
+/** A role's secrets with these vars. */
+export const secretsWith = <Vars>({ name, secrets, secretsOf }: Role<Vars>, vars: Vars): NamesSecrets => ({
+  name,
+  secrets: { ...secrets, ...secretsOf(vars) },
+})
 
 /** The vars of a role on a host, checked and with their defaults. */
 export const ownVarsOf = <Vars>({ name, vars }: Role<Vars>, host: Host): Vars =>

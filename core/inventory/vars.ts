@@ -1,6 +1,7 @@
 import type { z } from 'zod'
 import { type Role, rolesByName } from '../declare/role.ts'
 import { ownerOf } from '../declare/vars-of.ts'
+import { isPlainObject } from '../secrets/secret.ts'
 import { didYouMean } from '../text/nearest.ts'
 import type { PlacedYaml, YamlPath } from './places.ts'
 import type { InventoryFile } from './schema.ts'
@@ -8,8 +9,8 @@ import { checkSchema, placeProblem, type SchemaProblem } from './schema-problems
 
 export type RoleVars = Readonly<Record<string, Readonly<Record<string, unknown>>>>
 
-/** `--vars role.key=value` */
-export type VarOverride = Readonly<{ role: string; key: string; value: unknown }>
+/** `--vars role.key=value`, or `role.key.below=value`, which keeps the rest of that var. */
+export type VarOverride = Readonly<{ role: string; key: string; below?: readonly string[]; value: unknown }>
 
 /** Vars from one place in the inventory. Without a path, they come from the command line. */
 export type Layer = Readonly<{ path: YamlPath | undefined; vars: RoleVars }>
@@ -22,12 +23,22 @@ export const layersOf = (host: string, data: InventoryFile, overrides: readonly 
       : [],
   )
   const own = data.hosts[host]?.vars
-  return [
+  const layers: Layer[] = [
     { path: ['vars'], vars: data.vars },
     ...groups,
     ...(own === undefined ? [] : [{ path: ['hosts', host, 'vars'], vars: own }]),
-    ...overrides.map(({ role, key, value }) => ({ path: undefined, vars: { [role]: { [key]: value } } })),
   ]
+  for (const { role, key, below = [], value } of overrides) {
+    const whole = withValue(mergeLayers(layers)[role]?.[key], below, value)
+    layers.push({ path: undefined, vars: { [role]: { [key]: whole } } })
+  }
+  return layers
+}
+
+const withValue = (whole: unknown, [key, ...below]: readonly string[], value: unknown): unknown => {
+  if (key === undefined) return value
+  const others = isPlainObject(whole) ? whole : {}
+  return { ...others, [key]: withValue(others[key], below, value) }
 }
 
 /** Var schemas by role name, for these roles and for the roles whose vars they read. */

@@ -9,7 +9,7 @@ import { type Connection, type Person, sshConnection } from './connection.ts'
 import { controlDirectory, privateDirectory, shortHash } from './control-path.ts'
 import { dial } from './dial.ts'
 import { startFor } from './launcher.ts'
-import type { Route } from './over-ssh.ts'
+import { type Route, sshArguments } from './over-ssh.ts'
 import { OWN_CONFIG } from './own-config.ts'
 import { pinnedKeys, sshConfig } from './ssh-config.ts'
 import { sshVersion } from './ssh-settings.ts'
@@ -25,6 +25,8 @@ export type Fleet = Readonly<{
   ask: ((host: Host) => Promise<void>) | undefined
   /** A connection to a TCP port on the loopback of a host. See `dial`. */
   dial: (host: Host, port: number, address?: string) => Duplex
+  /** The arguments of an ssh that runs a command as the login user. It prompts if the fleet may. */
+  login: (host: Host, options: readonly string[]) => readonly string[]
   /** Ends scripts that still run. Connections stay open for 10 minutes, for the next run. */
   close: () => Promise<void>
 }>
@@ -72,6 +74,7 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
     connect: (host) => of(host).connect(),
     ask: person && ((host) => person.handOver(() => of(host).ask(person))),
     dial: (host, port, address) => dial(routeOf(host), port, address),
+    login: (host, more) => sshArguments(routeOf(host), person === undefined, more),
     close: async () => {
       await Promise.all([...connections.values()].map(({ transport }) => transport.close()))
     },

@@ -85,6 +85,7 @@ const PLACEHOLDER: Readonly<Record<Text, string>> = {
   password: 'NotOpenedNotOpened',
   salt: 'NotOpenedNotOpen',
   given: 'NotOpened',
+  text: 'NotOpened',
   pem: '-----BEGIN NOTHING-----',
 }
 

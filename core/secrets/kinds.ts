@@ -10,18 +10,21 @@ import { makeAuthority, type StoredAuthority } from './authority.ts'
  * - `ca`: a certificate authority, whose key never leaves the store.
  * - `given`: never generated. The user provides this credential for an external system.
  * - `pem`: like `given`, for certificates with their keys.
+ * - `text`: like `given`, for any text.
  */
-export type SecretKind = 'key' | 'uuid' | 'password' | 'salt' | 'ca' | 'given' | 'pem'
+export type SecretKind = 'key' | 'uuid' | 'password' | 'salt' | 'ca' | Given
+
+type Given = 'given' | 'pem' | 'text'
 
 /** Kinds that the user provides. */
-export const isGiven = (kind: SecretKind): kind is 'given' | 'pem' => kind === 'given' || kind === 'pem'
+export const isGiven = (kind: SecretKind): kind is Given => kind === 'given' || kind === 'pem' || kind === 'text'
 
 /** Text, or an authority for the kind `ca`. */
 export type StoredValue = string | StoredAuthority
 
 const LETTERS = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
 
-export const makeSecret = async (name: string, kind: Exclude<SecretKind, 'given' | 'pem'>): Promise<StoredValue> => {
+export const makeSecret = async (name: string, kind: Exclude<SecretKind, Given>): Promise<StoredValue> => {
   switch (kind) {
     case 'key':
       return randomBytes(32).toString('base64')
@@ -47,6 +50,7 @@ export const unfit = (kind: SecretKind, value: unknown): string | undefined => {
   if (kind === 'salt' && !/^[./0-9A-Za-z]{16}$/.test(value)) return 'is not 16 letters, digits, dots and slashes'
   if (kind === 'given' && !/^[\x21-\x7e]{1,500}$/.test(value)) return 'is not one word of letters, digits and signs'
   if (kind === 'pem' && !/-----BEGIN [A-Z0-9 ]+-----/.test(value)) return 'has no certificate and no key as PEM'
+  if (kind === 'text' && value === '') return 'is empty'
   if (kind === 'key') return unfitKey(value)
   return undefined
 }

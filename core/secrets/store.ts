@@ -40,9 +40,12 @@ export type Store = Values &
   }>
 
 /** The defaults that a new cluster gets. A cluster keeps its edition, so a new default does not change it. */
-export const EDITION = 2
+export const EDITION = 3
 
-const name = z.string().regex(/^[a-z][a-z0-9-]*$/)
+/** The schema of a secret's name. */
+export const secretName = z.string().regex(/^[a-z][a-z0-9-]*$/, 'must be small letters, digits and -')
+
+const name = secretName
 const value = z.union([z.string(), z.strictObject({ certificate: z.string(), key: z.string() })])
 const values = z.record(name, value)
 const schema = z.strictObject({

@@ -37,15 +37,15 @@ type Parsed<F extends Flag> = F extends { parse: (text: string) => infer Result 
 /** `lockWait` → `lock-wait` */
 export const flagName = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
-/** A role var from `--vars`. */
-export type VarFlag = Readonly<{ role: string; key: string; value: unknown }>
+/** A role var from `--vars`. `below`: the keys that lead to the value within that var. */
+export type VarFlag = Readonly<{ role: string; key: string; below?: readonly string[]; value: unknown }>
 
 const parseVar = (text: string): VarFlag => {
-  const [, role, key, yaml] = /^([A-Za-z][\w-]*)\.([A-Za-z][\w-]*)=(.*)$/s.exec(text) ?? []
+  const [, role, key, path = '', yaml] = /^([A-Za-z][\w-]*)\.([A-Za-z\d][\w/-]*)((?:\.[\w-]+)*)=(.*)$/s.exec(text) ?? []
   if (role === undefined || key === undefined || yaml === undefined)
     throw new UsageError(`requires ROLE.KEY=VALUE, not ${safeLine(text)}`)
   try {
-    return { role, key, value: parseYaml(yaml) }
+    return { role, key, ...(path !== '' && { below: path.split('.').slice(1) }), value: parseYaml(yaml) }
   } catch (error) {
     throw new UsageError(`${role}.${key}: the value is not YAML: ${safeLine((error as Error).message)}`)
   }

@@ -95,6 +95,7 @@ export const secretSite = (
       transport: () => toy.transport,
       connect: async () => {},
       ask: async () => {},
+      login: () => [],
       dial: () => {
         throw new Error('a run dials nothing')
       },

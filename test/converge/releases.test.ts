@@ -60,6 +60,7 @@ const place = async (t: ExecutionContext, by: 'host' | 'controller', trusted: Pr
         transport: () => toy.transport,
         connect: async () => {},
         ask: async () => {},
+        login: () => [],
         dial: () => t.fail() as never,
         close: async () => {},
       },

@@ -222,6 +222,7 @@ export const toyInput = (hosts: Toys, roles: Roles, more: More = {}): { input: R
       transport: ({ name }) => byName.get(name) as Transport,
       connect: async () => {},
       ask: async () => {},
+      login: () => [],
       dial: () => assert.fail('a run dials nothing'),
       close: async () => {},
     },

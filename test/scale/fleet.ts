@@ -69,6 +69,7 @@ const fleetOf = () => {
         throw new ConnectError('there is no way to it: no route to host', { hint: 'check the address' })
     },
     ask: async () => {},
+    login: () => [],
     dial: () => assert.fail('a run dials nothing'),
     close: async () => {},
   }

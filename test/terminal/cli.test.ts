@@ -45,6 +45,10 @@ const valid: readonly [argv: string[], expected: Partial<CommonOptions>][] = [
   [['--json', '--verbose', '--lab'], { json: true, verbose: true, lab: true }],
   [['--accept-new-host-keys'], { acceptNewHostKeys: true }],
   [['--forks', '1'], { forks: 1 }],
+  [
+    ['--vars', 'jobs.a/b.vars.image=x:1'],
+    { vars: [{ role: 'jobs', key: 'a/b', below: ['vars', 'image'], value: 'x:1' }] },
+  ],
   [['--vars', 'docker.logSize=20m'], { vars: [{ role: 'docker', key: 'logSize', value: '20m' }] }],
   [
     ['--vars', 'a.b=1', '--vars', 'a.c=[x, 2]', '--vars', 'my-role.d=k: {e: no}', '--vars', 'a.e='],

@@ -391,6 +391,7 @@ test('does not wait for an unreachable server', async (t) => {
       if (name === 'node-3') throw new ConnectError('nobody answers')
     },
     ask: async () => {},
+    login: () => [],
     dial: () => t.fail() as never,
     close: async () => {},
   }
