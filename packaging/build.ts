@@ -43,7 +43,7 @@ const built = (path: string) => {
 
 await bundle(root, dist, Object.values(own.exports), Object.keys(own.dependencies))
 
-const { ava } = devDependencies
+const { ava, typescript, '@types/node': nodeTypes } = devDependencies
 const made = {
   ...own,
   exports: {
@@ -51,6 +51,6 @@ const made = {
     './package.json': './package.json',
   },
   // `caravan init` copies these into a project. npm does not install them with the package.
-  devDependencies: { ava, ...optionalDependencies },
+  devDependencies: { '@types/node': nodeTypes, ava, typescript, ...optionalDependencies },
 }
 writeFileSync(join(dist, 'package.json'), `${JSON.stringify(made, null, 2)}\n`)

@@ -1,14 +1,16 @@
-import { existsSync, globSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { clusterNameIn } from '../../core/inventory/cluster-name.ts'
-import { caravanRoot, projectRoot } from '../../core/local/project.ts'
+import { homeOf } from '../../core/inventory/source.ts'
+import { projectRoot } from '../../core/local/project.ts'
 import { sshVersion } from '../../core/remote/ssh-settings.ts'
 import { identityPath, readIdentities } from '../../core/secrets/identity.ts'
 import { secretsPath } from '../../core/secrets/path.ts'
 import { keyKindOf, readEncrypted, unlock } from '../../core/secrets/store.ts'
 import { ownTemplates } from '../../core/templates/template-path.ts'
 import { inventoryPaths, runCommand, version } from '../shared/runner.ts'
+import { kindOf, playbooksFor } from '../shared/starter.ts'
 import { nodePackages } from './init.ts'
 
 const usage = {
@@ -51,7 +53,7 @@ const ssh = (): Finding => {
 }
 
 const project = (): readonly Finding[] => {
-  const all = globSync('playbooks/*.mjs', { cwd: caravanRoot }).sort()
+  const all = playbooksFor(kindOf(projectRoot) ?? 'cluster')
   const missing = all.filter((path) => !existsSync(join(projectRoot, path)))
   const is = `${projectRoot}, with Caravan ${version()}`
   if (missing.length === 0) return [{ about: 'project', is }]
@@ -59,7 +61,7 @@ const project = (): readonly Finding[] => {
 }
 
 const secrets = async (inventory: string): Promise<Finding> => {
-  const file = secretsPath(dirname(inventory), clusterNameIn(inventory))
+  const file = secretsPath(homeOf(inventory), clusterNameIn(inventory))
   const about = 'secrets'
   const content = await readEncrypted(file)
   if (content === undefined) return { about, is: `there is no ${file} yet; the first run makes it` }

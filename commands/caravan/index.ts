@@ -71,7 +71,7 @@ const helpText = (): string => {
   const lines = (rows: readonly Readonly<{ name: string; summary: string }>[]) =>
     described(rows.map(({ name, summary }) => [`  ${name.padEnd(10)}`, summary]))
   return [
-    'caravan: Nomad, Consul and CrateDB on your machines, over SSH.',
+    'caravan: sets up your servers over SSH, or a whole cluster of Nomad, Consul and CrateDB.',
     '',
     'usage: npx caravan COMMAND [flags]',
     '',

@@ -1,19 +1,24 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { CaravanError, UsageError } from '../../core/errors.ts'
+import { isPlainInventory } from '../../core/inventory/cluster-name.ts'
+import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
 import { caravanRoot } from '../../core/local/project.ts'
 import { quote } from '../../core/local/quote.ts'
+import { createUi } from '../../core/terminal/ui.ts'
 import { runCommand, version } from '../shared/runner.ts'
+import { KIND_NOTE, KIND_QUESTION, KINDS, type Kind, kindOf, starterFiles } from '../shared/starter.ts'
 
 const usage = {
   playbook: 'init',
   command: 'npx caravan init',
-  summary: 'Creates a repository for your cluster, or adds its missing files. Existing files stay.',
+  summary: 'Creates a repository for your cluster or your servers, or adds its missing files. Existing files stay.',
   positionals: '[DIRECTORY]',
   examples: ['             in this directory', 'infra        in a new one'],
   common: [],
   flags: {
+    for: { type: 'string', value: 'cluster|servers', summary: 'the cluster, or your own servers (default: ask)' },
     caravan: {
       type: 'string',
       value: 'SPEC',
@@ -32,17 +37,19 @@ const usage = {
 export const init = {
   summary: usage.summary,
   run: () =>
-    runCommand(usage, async ({ positionals: [directory = '.', ...more], caravan, ci, node, noInstall }) => {
+    runCommand(usage, async ({ positionals: [directory = '.', ...more], caravan, ci, node, noInstall, ...options }) => {
       if (more.length > 0) throw new UsageError(`one directory, not ${more.length + 1}`)
       const project = resolve(directory)
       if (existsSync(project) && !statSync(project).isDirectory()) throw new UsageError(`${project} is not a directory`)
+      const recipe = recipeFor(ci)
+      const kind = await chooseKind(project, options.for)
       const written = [
         ...writePackage(project, caravan ?? ownSource(project), node),
-        ...copyMissing(project, recipeFor(ci)),
+        ...copyMissing(project, new Map([...starterFiles(kind), ...recipe])),
       ]
       process.stdout.write(written.map((path) => `wrote ${path}\n`).join('') || 'nothing is missing\n')
       if (!noInstall) install(project)
-      process.stdout.write(nextSteps(relative(process.cwd(), project)))
+      process.stdout.write(nextSteps(project, kind))
     }),
 }
 
@@ -59,25 +66,31 @@ const recipeFor = (ci: string | undefined): ReadonlyMap<string, string> => {
   return new Map([[RECIPES[ci], join(caravanRoot, `docs/ci/${ci}.yaml`)]])
 }
 
-const files = (): ReadonlyMap<string, string> => {
-  const starter = join(caravanRoot, 'starter')
-  const playbooks = globSync('playbooks/*.mjs', { cwd: caravanRoot })
-  const own = globSync('**/*.*', { cwd: starter })
-  const same = [...playbooks, 'inventory.yaml', 'inventory.schema.json']
-  return new Map([
-    ...same.map((path) => [path, join(caravanRoot, path)] as const),
-    ...own.map((path) => [path, join(starter, path)] as const),
-    // npm does not pack these files under their real names
-    ...['gitignore', 'gitattributes'].map((name) => [`.${name}`, join(starter, name)] as const),
-  ])
+/** The flag, else what the project is already, else the user's answer. @throws UsageError */
+const chooseKind = async (project: string, given: string | undefined): Promise<Kind> => {
+  const kind = given ?? kindOf(project)
+  if (kind === 'cluster' || kind === 'servers') return kind
+  if (kind !== undefined) throw new UsageError(`--for takes ${KINDS.join(' or ')}, not ${kind}`)
+  const inventory = defaultInventory(project)
+  const choices = isAnsible(inventory) || isPlainInventory(inventory) ? KINDS.toReversed() : KINDS
+  const ui = createUi({ json: false, verbose: false, diff: false })
+  try {
+    return (
+      ui.canAsk ? await ui.pick(KIND_QUESTION, choices, { note: KIND_NOTE, hint: 'give --for' }) : choices[0]
+    ) as Kind
+  } finally {
+    await ui.close()
+  }
 }
 
-const copyMissing = (project: string, more: ReadonlyMap<string, string>): readonly string[] => {
-  // a project with its own roles does not need the example role
-  const hasRoles = existsSync(join(project, 'roles'))
-  return [...files(), ...more].flatMap(([path, from]) => {
+const copyMissing = (project: string, files: ReadonlyMap<string, string>): readonly string[] => {
+  // the example role belongs to the example plays, and inventory.yaml would hide an inventory of Ansible
+  const hasPlays = kindOf(project) !== undefined
+  const hasInventory = isAnsible(defaultInventory(project))
+  return [...files].flatMap(([path, from]) => {
     const to = join(project, path)
-    if (existsSync(to) || (hasRoles && path.includes('motd'))) return []
+    if (existsSync(to) || (hasPlays && path.includes('motd')) || (hasInventory && path.startsWith('inventory.')))
+      return []
     mkdirSync(dirname(to), { recursive: true })
     copyFileSync(from, to)
     return [path]
@@ -104,9 +117,12 @@ const writePackage = (project: string, caravan: string, node: boolean): readonly
     private: true,
     type: 'module',
     ...own,
-    scripts: { test: 'ava', ...own.scripts },
+    scripts: { test: 'ava', types: 'tsc', ...own.scripts },
     dependencies: { caravan, zx: dependencies.zx, ...own.dependencies },
-    devDependencies: { ava: devDependencies.ava, ...own.devDependencies },
+    devDependencies: {
+      ...Object.fromEntries(['@types/node', 'ava', 'typescript'].map((name) => [name, devDependencies[name]])),
+      ...own.devDependencies,
+    },
     ...(node &&
       !hasNode && {
         optionalDependencies: {
@@ -157,12 +173,23 @@ const install = (project: string): void => {
     throw new CaravanError('npm install failed: see above', { hint: `cd ${quote(project)} && npm install` })
 }
 
-const nextSteps = (directory: string): string =>
-  [
+const nextSteps = (project: string, kind: Kind): string => {
+  const directory = relative(process.cwd(), project)
+  const inventory = defaultInventory(project)
+  const ignored = readFileSync(join(project, '.gitignore'), 'utf8')
+  const unignored = ['node_modules', '.caravan'].filter((name) => !ignored.includes(name))
+  return [
     '',
     ...(directory === '' ? [] : [`cd ${quote(directory)}`]),
-    'npx zx playbooks/setup.mjs            asks for your machines, and offers to run the site',
-    'npx zx playbooks/site.mjs --lab       the same on three machines that this computer makes for itself',
-    'npx caravan init --ci github          a plan on each pull request; or gitlab',
+    ...(isAnsible(inventory)
+      ? [
+          `npx caravan exec uptime       on the hosts of ${relative(project, inventory)}`,
+          'npx caravan site --check      what the example role motd would change there',
+        ]
+      : ['npx caravan setup             asks for your machines, and offers to run the site']),
+    `npx caravan site --lab        the same on ${kind === 'cluster' ? 'three ' : ''}machines that this computer makes for itself`,
+    'npx caravan init --ci github  a plan on each pull request; or gitlab',
+    ...(unignored.length === 0 ? [] : ['', `Add to your .gitignore: ${unignored.join(' ')}`]),
     '',
   ].join('\n')
+}

@@ -7,6 +7,7 @@ import type { Play } from '../../core/declare/play.ts'
 import { isServer } from '../../core/declare/servers.ts'
 import { CaravanError } from '../../core/errors.ts'
 import { editNames, type NamesEdit } from '../../core/inventory/edit-names.ts'
+import { refuseToEdit } from '../../core/inventory/source.ts'
 import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
 import { type ClusterNow, clustersNow } from '../shared/members.ts'
 import { type BootLab, findInventory, type PlaybookInput, withInventory } from '../shared/runner.ts'
@@ -34,6 +35,10 @@ export const leaveAndConverge = async (
 ): Promise<Exit> => {
   const options = { ...given, limit: [], roles: [], acceptNewHostKeys: false }
   const paths = await findInventory({ lab }, options)
+  refuseToEdit(
+    paths.standsFor ?? paths.inventory,
+    'write an inventory.yaml for the cluster: npx caravan setup --inventory inventory.yaml',
+  )
   const within = (work: (input: PlaybookInput) => Promise<Exit>) =>
     withInventory(
       paths,

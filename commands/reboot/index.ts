@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { imageIn } from '../../core/artifacts/image-digest.ts'
 import { readLock } from '../../core/artifacts/lock.ts'
 import { takeAway } from '../../core/converge/cluster/away.ts'
@@ -16,6 +16,7 @@ import { openHosts } from '../../core/remote/open-hosts.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
 import { secretsInputOf } from '../shared/opening-secrets.ts'
+import { lockFile } from '../shared/releases.ts'
 import { type Playbook, type PlaybookInput, runPlaybook, selectHosts } from '../shared/runner.ts'
 import { approval, runId, stopOnInterrupt } from '../site/index.ts'
 import { type How, prepareReboot, type Timeouts } from './host.ts'
@@ -104,7 +105,7 @@ export const runInput = async (
   const { check, forks, lockWait } = options
   const selected = new Set(plays.keys())
   const { secrets } = await openSecrets(secretsInputOf(plays, selected, input))
-  const { images } = await readLock(join(dirname(inventory.file), 'versions.lock'))
+  const { images } = await readLock(lockFile(inventory))
   return {
     ...{ id: runId(), playbook: usage.playbook, inventory, plays, selected, hosts, check, forks, lockWait, fleet },
     providers: { ...noProviders, secrets, image: (name) => ({ name: imageIn(images, name) }) },

@@ -1,7 +1,6 @@
-import { dirname } from 'node:path'
 import type { Play } from '../../core/declare/play.ts'
 import { UsageError } from '../../core/errors.ts'
-import { clusterNameIn } from '../../core/inventory/cluster-name.ts'
+import { homeOf } from '../../core/inventory/source.ts'
 import { agesOf } from '../../core/secrets/age.ts'
 import { identityPath, makeIdentity, readIdentities, recipientsOf } from '../../core/secrets/identity.ts'
 import { TEACH_GIT } from '../../core/secrets/merge.ts'
@@ -10,6 +9,7 @@ import { createUi } from '../../core/terminal/ui.ts'
 import { unknownCommand } from '../../core/terminal/unknown-command.ts'
 import { pad } from '../../core/text/layout.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
+import { clusterNameOf } from '../shared/open-inventory.ts'
 import { rekey } from '../shared/rekey.ts'
 import {
   type BootLab,
@@ -20,18 +20,20 @@ import {
   withInventory,
 } from '../shared/runner.ts'
 import { editFile, mergeFiles, openFile, type Paths } from '../shared/secrets-file.ts'
+import { importVault } from './import.ts'
 import { rotate } from './rotate.ts'
 
 const usage = {
   playbook: 'secrets',
   summary: 'Manages secrets.age, the encrypted file of all secrets of the cluster.',
-  positionals: 'init | show [NAME] | rotate [NAMES] | edit | rekey | merge BASE OURS THEIRS',
+  positionals: 'init | show [NAME] | rotate [NAMES] | edit | import FILE [VAR=NAME…] | rekey | merge BASE OURS THEIRS',
   examples: [
     'init                          make the age identity that opens the file',
     'show                          the names of all secrets, and how old they are',
     'show nomad-management-token   one of them, in plain text',
     'rotate consul-gossip-key      a new value, while the cluster runs',
     'edit                          all of them, in $EDITOR',
+    'import group_vars/all/vault.yml   the values of an Ansible vault',
     'rekey --recipient age1…       add a recipient',
     'rekey --remove age1…          remove this recipient',
     'merge %O %A %B                for git: see docs/secrets.md',
@@ -39,6 +41,7 @@ const usage = {
   common: ['inventory', 'lab', 'yes', 'json', 'diff', 'forks', 'lockWait', 'vars', 'acceptNewHostKeys'],
   flags: {
     all: { type: 'boolean', summary: 'rotate: all secrets that roles use' },
+    vaultPasswordFile: { type: 'string', value: 'PATH', summary: 'import: a file with the password of the vault' },
     recipient: {
       type: 'string',
       value: 'AGE1…',
@@ -54,7 +57,7 @@ const usage = {
   },
 } as const
 
-/** Loads the plays and the lab, which only `rotate` needs. */
+/** Loads the plays and the lab, which only `rotate` and `import` need. */
 export type LoadSite = () => Promise<Readonly<{ plays: readonly Play[]; lab: BootLab }>>
 
 /** The playbook `secrets`. Except for `rotate`, it contacts no host and reads only the inventory's cluster name. */
@@ -71,9 +74,17 @@ export const secretsCommand = (findLab: FindLab, loadSite: LoadSite): Promise<vo
     }
     const lab = options.lab ? (await findLab()).labDir() : undefined
     const { inventory } = inventoryPaths(options.inventory)
-    const cluster = lab === undefined ? clusterNameIn(inventory) : undefined
-    const place = { file: secretsPath(lab ?? dirname(inventory), cluster), cluster, identity: identityPath(lab) }
+    const cluster = lab === undefined ? await clusterNameOf(inventory) : undefined
+    const place = { file: secretsPath(lab ?? homeOf(inventory), cluster), cluster, identity: identityPath(lab) }
     if (options.positionals.join(' ') === 'rekey') return rekeyFile(place, options)
+    const [file, ...chosen] = names
+    if (command === 'import' && file !== undefined) {
+      const roles = (await loadSite()).plays.map(({ role }) => role)
+      if (lab !== undefined && (await readIdentities(place.identity)) === undefined) await makeIdentity(place.identity)
+      const { vaultPasswordFile: passwordFile, yes } = options
+      for (const line of await importVault(place, { file, chosen, passwordFile, yes, roles })) print(line)
+      return 0
+    }
     await perform(options.positionals, place)
     return 0
   })
@@ -97,7 +108,7 @@ const perform = (words: readonly string[], place: Paths): Promise<void> => {
   if (command === 'init' && rest.length === 0) return init(place)
   if (command === 'edit' && rest.length === 0) return edit(place)
   if (command === 'merge' && rest.length === 3) return mergeFiles(place.identity, ...(rest as [string, string, string]))
-  throw unknownCommand(words, ['init', 'show', 'rotate', 'edit', 'rekey', 'merge'], usage.positionals)
+  throw unknownCommand(words, ['init', 'show', 'rotate', 'edit', 'import', 'rekey', 'merge'], usage.positionals)
 }
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`)

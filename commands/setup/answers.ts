@@ -34,6 +34,9 @@ export const setupCommon = [
 
 export type SetupOptions = Options<typeof setupFlags, (typeof setupCommon)[number]>
 
+/** The questions that only the cluster has. */
+export const OF_CLUSTER: readonly Name[] = ['network', 'privateIps', 'servers', 'set', 'expose', 'datacenter']
+
 /** The answers given as flags. @throws UsageError that lists all invalid answers. */
 export const textsOf = (options: Values<typeof setupFlags>): Texts => {
   const texts = names.flatMap((name) => {
@@ -45,6 +48,9 @@ export const textsOf = (options: Values<typeof setupFlags>): Texts => {
     const problem = table[name].problem(text, hosts)
     return problem === undefined ? [] : [`--${flagName(name)}: ${problem}`]
   })
+  if (options.for === 'servers')
+    for (const [name] of texts)
+      if (OF_CLUSTER.includes(name)) problems.push(`--${flagName(name)} is only for the cluster`)
   if (problems.length > 0) throw new UsageError(problems.join('\n'), { hint: 'npx zx playbooks/setup.mjs --help' })
   return Object.fromEntries(texts)
 }
@@ -57,6 +63,7 @@ export const refuseMissing = (texts: Texts, writes: boolean, hasUsers: boolean):
     hasUsers,
     isExposed: texts.expose === 'management',
     isProvided: texts.hetzner !== undefined,
+    isPlain: texts.for === 'servers',
   }
   const open = names.filter((name) => texts[name] === undefined && table[name].optional?.(about) !== true)
   const missing = [...open.map(flagName), ...(writes ? [] : ['write'])].map((flag) => `--${flag}`)

@@ -3,6 +3,7 @@ import type { Cluster } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
 import { InventoryError } from '../../core/errors.ts'
 import { type Inventory, parseInventory, readInventory } from '../../core/inventory/read.ts'
+import { refuseToEdit } from '../../core/inventory/source.ts'
 import type { RoleVars } from '../../core/inventory/vars.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
 import { parseYaml } from '../../core/text/yaml.ts'
@@ -40,6 +41,7 @@ const NOTHING = { proposed: {}, cluster: undefined, versions: undefined, downloa
 /** With `--lab`, the lab's inventory provides the defaults and stays unchanged. The new one is written beside it. */
 export const begin = async ({ lab }: Setup, options: Pick<CommonOptions, 'lab' | 'inventory'>): Promise<Beginning> => {
   const place = await findInventory({ lab }, options)
+  refuseToEdit(place.standsFor ?? place.inventory, 'it requires no set-up: npx caravan site reads it as it is')
   const known = { roles: [], roleNames: roleNames() }
   if (options.lab) {
     const own = { dir: place.dir, inventory: join(place.dir, 'setup-inventory.yaml') }
@@ -75,7 +77,9 @@ const saidBy = (
       expose: cluster.expose,
       management: cluster.management?.join(' ') ?? '',
     },
-    known: new Map(ordered.map(({ address, name, privateIp, slot }) => [address, { name, privateIp, slot }])),
+    known: new Map(
+      ordered.map(({ address, name, privateIp, slot }) => [address, { name, privateIp: privateIp || undefined, slot }]),
+    ),
     hostKeys: new Map(
       hosts.flatMap(({ address, ssh }) => (ssh.hostKeys.length === 0 ? [] : [[address, ssh.hostKeys]])),
     ),

@@ -2,6 +2,7 @@ import { accessSync, constants, copyFileSync, existsSync, readFileSync } from 'n
 import { dirname } from 'node:path'
 import { CaravanError } from '../../core/errors.ts'
 import { writeWholeSync } from '../../core/local/write-whole.ts'
+import { starterFiles } from '../shared/starter.ts'
 import { digestOf } from './kept.ts'
 
 /** The sha256 of the example inventory. The unedited example needs no backup. */
@@ -11,7 +12,9 @@ const EXAMPLE = '4466c3dc1e256973aea185d457acb10c97883ad84fef8f88c6771bbf0f22c06
 export const standingWork = (file: string): string | undefined => {
   if (!existsSync(file)) return undefined
   const text = readFileSync(file, 'utf8')
-  return digestOf(text) === EXAMPLE ? undefined : text
+  const isExample =
+    digestOf(text) === EXAMPLE || text === readFileSync(starterFiles('servers').get('inventory.yaml') ?? '', 'utf8')
+  return isExample ? undefined : text
 }
 
 /** Fails early, before any question is asked. @throws CaravanError */

@@ -23,14 +23,35 @@ export type Draft = Readonly<{
 
 export type Paths = Readonly<{ inventory: string; schema: string }>
 
-export const inventoryText = (
-  { cluster, machines, servers, versions, downloads, vars }: Draft,
-  paths: Paths,
-): string => {
+export const inventoryText = (draft: Draft, paths: Paths): string => {
+  const { cluster, machines, versions, downloads, vars } = draft
+  return [
+    `# yaml-language-server: $schema=${schemaPath(paths)}`,
+    ...(cluster.network === '' ? plainLines(cluster) : clusterLines(draft)),
+    ...(versions === undefined ? [] : [NOTE, ...stringify({ versions }, { lineWidth: 0 }).split('\n')]),
+    ...(downloads === undefined ? [] : stringify({ downloads }, { lineWidth: 0 }).split('\n')),
+    ...(vars === undefined ? [] : [VARS_NOTE, ...stringify({ vars }, { lineWidth: 0 }).split('\n')]),
+    'hosts:',
+    ...machines.flatMap((machine, index) => hostLines(machine, index === 0, paths)),
+    '',
+  ].join('\n')
+}
+
+const plainLines = (cluster: Cluster): readonly string[] => {
+  const settings = [
+    ...(cluster.name === 'caravan' ? [] : [`  name: ${scalar(cluster.name)}`]),
+    ...exposureLines(cluster),
+  ]
+  return [
+    '# Your servers. playbooks/setup.mjs wrote it; from here on it is yours to edit.',
+    ...(settings.length === 0 ? [] : ['cluster:', ...settings, '']),
+  ]
+}
+
+const clusterLines = ({ cluster, machines, servers }: Draft): readonly string[] => {
   const names = machines.map(({ name }) => name)
   const clients = names.slice(servers)
   return [
-    `# yaml-language-server: $schema=${schemaPath(paths)}`,
     '# The machines of the cluster. playbooks/setup.mjs wrote it; from here on it is yours to edit.',
     'cluster:',
     `  name: ${scalar(cluster.name)}`,
@@ -44,13 +65,7 @@ export const inventoryText = (
     `  servers: ${flow(names.slice(0, servers))}`,
     ...(clients.length === 0 ? [] : [`  clients: ${flow(clients)}`]),
     '',
-    ...(versions === undefined ? [] : [NOTE, ...stringify({ versions }, { lineWidth: 0 }).split('\n')]),
-    ...(downloads === undefined ? [] : stringify({ downloads }, { lineWidth: 0 }).split('\n')),
-    ...(vars === undefined ? [] : [VARS_NOTE, ...stringify({ vars }, { lineWidth: 0 }).split('\n')]),
-    'hosts:',
-    ...machines.flatMap((machine, index) => hostLines(machine, index === 0, paths)),
-    '',
-  ].join('\n')
+  ]
 }
 
 const exposureLines = ({ expose, management = [], firewall }: Cluster): readonly string[] => [
@@ -70,8 +85,7 @@ const hostLines = (machine: NamedMachine, isFirst: boolean, { inventory }: Paths
   const path = (file: string | undefined) => (file === undefined ? undefined : nearPath(file, dirname(inventory)))
   const settings = Object.entries({
     address: login.address,
-    privateIp,
-    slot,
+    ...(privateIp !== '' && { privateIp, slot }),
     user: login.user,
     port: login.port,
     identityFile: path(login.identityFile),

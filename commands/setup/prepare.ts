@@ -8,6 +8,7 @@ import { caravanRoot, projectRoot } from '../../core/local/project.ts'
 import { NoAnswer } from '../../core/terminal/question.ts'
 import type { Ui } from '../../core/terminal/ui.ts'
 import { roleNames } from '../shared/runner.ts'
+import type { Kind } from '../shared/starter.ts'
 import { answer, given, refuseMissing, type SetupOptions } from './answers.ts'
 import type { Beginning, Setup } from './begin.ts'
 import { createDialog, type Dialog, untilAnswered } from './dialog.ts'
@@ -16,6 +17,7 @@ import type { Answered, Texts } from './given-answers.ts'
 import { standingWork } from './inventory-file.ts'
 import { inventoryText } from './inventory-text.ts'
 import { digestOf, keptPath, readKept, removeKept, writeKept } from './kept.ts'
+import { askKind, playsFor } from './kind.ts'
 import { licenceLines, proposedVersions, setLines } from './licences.ts'
 import { createLook } from './look.ts'
 import { offer, refuseReplacing } from './offer.ts'
@@ -28,26 +30,27 @@ import { type Found, walk } from './walk.ts'
 
 type Room = Readonly<{ setup: Setup; options: SetupOptions; texts: Texts; beginning: Beginning; ui: Ui }>
 
-/** Runs the dialog and writes the inventory. Returns false if cancelled. The answers are then saved for next time. */
-export const prepare = async (room: Room): Promise<boolean> => {
+/** Runs the dialog and writes the inventory. Undefined: cancelled. The answers are then saved for next time. */
+export const prepare = async (room: Room): Promise<Kind | undefined> => {
   const { ui, beginning } = room
   const kept = keptPath(beginning.place.dir, resolve(beginning.place.inventory))
   // prompts handle Ctrl-C themselves. This handler covers the time while ssh runs or prompts.
   const stop = new AbortController()
   const onInterrupt = () => stop.abort()
   process.once('SIGINT', onInterrupt)
-  const leave = (how: string): false => {
+  const leave = (how: string): undefined => {
     ui.printWrapped(
       `${how}nothing was written${readKept(kept) === undefined ? '' : '; your answers are kept for the next time'}`,
     )
-    return false
+    return undefined
   }
   if (ui.canAsk && !room.options.defaults) ui.printWrapped(...BEGINNING)
   try {
     const dialog = await openDialog(room, kept)
-    if (!(await untilAnswered(dialog, questionsOf(room, dialog, stop.signal)))) return leave('')
+    const kind = await untilAnswered(dialog, questionsOf(room, dialog, stop.signal))
+    if (kind === undefined) return leave('')
     removeKept(kept)
-    return true
+    return kind
   } catch (error) {
     if (error instanceof NoAnswer) return leave('stopped: ')
     throw error
@@ -96,18 +99,19 @@ const questionsOf = (
   { setup: { plays }, options, beginning, ui }: Room,
   dialog: Dialog,
   signal: AbortSignal,
-): (() => Promise<boolean>) => {
+): (() => Promise<Kind | undefined>) => {
   const { place, known, hostKeys, downloads } = beginning
   const { acceptNewHostKeys } = options
   const file = resolve(place.inventory)
   const catalogue = readCatalogue(join(caravanRoot, 'versions.yaml'))
-  const roles = plays.map(({ role }) => role)
   const look = createLook({ dialog, signal, dir: place.dir, acceptNewHostKeys, known: hostKeys })
   const project = hetznerProject()
   return async () => {
     const old = standingWork(file)
-    const found = await walk({ dialog, look, project, known })
-    const versions = await chooseVersions(dialog, beginning, catalogue, plays)
+    const kind = await askKind(dialog)
+    const roles = playsFor(kind, plays).map(({ role }) => role)
+    const found = await walk({ dialog, look, project, known }, kind)
+    const versions = kind === 'cluster' ? await chooseVersions(dialog, beginning, catalogue, plays) : undefined
     const facts = [...found.machines].sort((a, b) => a.slot - b.slot).map((machine) => machine.facts)
     const vars = await askVars(dialog, roles, facts, beginning.vars, options.vars)
     const draft = { ...found, cluster: await askCluster(dialog, beginning, found), versions, downloads, vars }
@@ -115,8 +119,8 @@ const questionsOf = (
     const text = old === undefined ? fresh : updatedText(old, fresh)
     // never write an inventory that the site would reject
     parseInventory(text, file, { roles, roleNames: roleNames() })
-    ui.printWrapped(...licenceLines(catalogue, plays, versions))
-    return offer(dialog, file, { old, text }, options)
+    if (versions !== undefined) ui.printWrapped(...licenceLines(catalogue, plays, versions))
+    return (await offer(dialog, file, { old, text }, options)) ? kind : undefined
   }
 }
 
@@ -140,7 +144,7 @@ const askCluster = async (
   const before = cluster ?? clusterSchema.parse(location === undefined ? {} : { datacenter: location })
   const name = (await given(dialog, 'clusterName')) ?? before.name
   const datacenter = (await given(dialog, 'datacenter')) ?? before.datacenter
-  const expose = (await answer(dialog, 'expose')) ?? before.expose
+  const expose = (await (network === '' ? given : answer)(dialog, 'expose')) ?? before.expose
   const management = await (expose === 'private'
     ? given(dialog, 'management')
     : answer(dialog, 'management', { machines }))

@@ -26,6 +26,12 @@ export type Question = Readonly<{
   read: (text: string) => unknown
   /** Whether the answer may be missing in a non-interactive run. Default: false. */
   optional?: (
-    about: Readonly<{ machines: number | undefined; hasUsers: boolean; isExposed: boolean; isProvided: boolean }>,
+    about: Readonly<{
+      machines: number | undefined
+      hasUsers: boolean
+      isExposed: boolean
+      isProvided: boolean
+      isPlain?: boolean
+    }>,
   ) => boolean
 }>

@@ -1,4 +1,5 @@
 import { DEFAULT_SET, SETS } from '../../core/declare/products.ts'
+import { KINDS } from '../shared/starter.ts'
 import { proposedNames } from './names.ts'
 import { likeliestNetwork } from './private-network.ts'
 import type { Question } from './question.ts'
@@ -31,6 +32,16 @@ const always = () => true
 
 /** All questions, in order. They define the prompts, flags and help text. */
 export const questions = {
+  for: {
+    flag: {
+      type: 'string',
+      value: 'cluster|servers',
+      summary: 'the cluster, or your own servers without a private network',
+    },
+    problem: oneOf(KINDS),
+    read: String,
+    optional: always,
+  },
   hosts: {
     flag: {
       ...list,
@@ -55,7 +66,7 @@ export const questions = {
     optional: always,
   },
   user: {
-    flag: { type: 'string', value: 'NAME', summary: 'the SSH user; sudo is used when it is not root' },
+    flag: { type: 'string', value: 'NAME', short: 'u', summary: 'the SSH user; sudo is used when it is not root' },
     ask: 'SSH user',
     note: () => ['Sudo is used when it is not root.'],
     initial: ({ configured }) =>
@@ -102,6 +113,7 @@ export const questions = {
     initial: ({ machines, network }) => network ?? likeliestNetwork(machines),
     problem: networkProblem,
     read: String,
+    optional: ({ isPlain }) => isPlain === true,
   },
   privateIps: {
     flag: {
@@ -116,7 +128,7 @@ export const questions = {
   names: {
     flag: { ...list, value: 'NAMES', summary: "the machines' names in the inventory, in the order of --hosts" },
     ask: 'Names',
-    note: () => ['What the machines are called in the inventory and in the cluster, in their order.'],
+    note: () => ['What the machines are called in the inventory, in their order.'],
     initial: ({ machines, names }) =>
       proposedNames(machines.map(({ hostname }, index) => ({ hostname, name: names[index] }))).join(' '),
     problem: (text, machines) => namesProblem(listOf(text), machines),
@@ -135,7 +147,7 @@ export const questions = {
     initial: ({ machines: { length } }) => (length < 3 ? '1' : '3'),
     problem: serversProblem,
     read: Number,
-    optional: ({ machines = 3 }) => machines < 3,
+    optional: ({ machines = 3, isPlain = false }) => machines < 3 || isPlain,
   },
   set: {
     flag: {

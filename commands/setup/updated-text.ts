@@ -38,7 +38,7 @@ const update = (document: Document, old: YAMLMap, fresh: YAMLMap, path: YamlPath
 }
 
 /** Whether to keep an entry that the new inventory lacks. Only hosts and their connection settings are removed. */
-const stays = ([section, , key]: YamlPath): boolean => section !== 'hosts' || key === 'vars'
+const stays = ([section, , key]: YamlPath): boolean => section !== 'hosts' || key === 'vars' || key === '<<'
 
 const keyOf = ({ key }: Pair): string => String(isScalar(key) ? key.value : key)
 
@@ -59,7 +59,7 @@ const set = (map: YAMLMap, key: string, value: unknown): void => {
 
 /** Removes deleted hosts from all groups. */
 const leaveGroups = (document: Document): void => {
-  const { groups = {}, hosts = {} } = document.toJS()
+  const { groups = {}, hosts = {} } = document.toJS({ maxAliasCount: -1 })
   for (const [group, members] of Object.entries(groups)) {
     const path = ['groups', group, ...(Array.isArray(members) ? [] : ['hosts'])]
     const list = document.getIn(path, true)

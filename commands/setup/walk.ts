@@ -1,5 +1,6 @@
 import type { CaravanError } from '../../core/errors.ts'
 import { slotsFor } from '../../core/inventory/slots.ts'
+import type { Kind } from '../shared/starter.ts'
 import { answer, given } from './answers.ts'
 import type { Dialog } from './dialog.ts'
 import type { Project } from './from-hetzner.ts'
@@ -20,6 +21,7 @@ export type Way = Readonly<{
 
 /** The cluster's machines in the given order. The first `servers` of them are servers. */
 export type Found = Readonly<{
+  /** Empty for servers without a private network. */
   network: string
   machines: readonly NamedMachine[]
   servers: number
@@ -28,14 +30,17 @@ export type Found = Readonly<{
 }>
 
 /** Asks for machines, inspects them, and asks again after a wrong answer. @throws AggregateError */
-export const walk = async (input: Way): Promise<Found> => {
+export const walk = async (input: Way, kind: Kind = 'cluster'): Promise<Found> => {
   const { dialog } = input
   const provided = await askProvider(dialog, input.project, input.known)
   const way = { ...input, known: new Map([...(provided?.machines ?? []), ...input.known]) }
   const machines = await letIn(way, await askLogins(dialog, provided))
-  const { network, placed } = await place(way, machines, provided?.network)
+  const { network, placed } =
+    kind === 'cluster'
+      ? await place(way, machines, provided?.network)
+      : { network: '', placed: machines.map((one) => ({ ...one, privateIp: '' })) }
   const names = await nameAll(way, placed)
-  const servers = await answerServers(dialog, placed)
+  const servers = kind === 'cluster' ? await answerServers(dialog, placed) : 0
   const slots = slotsFor(names.map((name) => [...way.known.values()].find((one) => one.name === name)?.slot))
   return {
     network,

@@ -23,7 +23,7 @@ export const secretsPlace = ({
 > => {
   const cluster = options.lab ? undefined : inventory.cluster.name
   return {
-    file: secretsPath(dirname(inventory.file), cluster),
+    file: secretsPath(inventory.home ?? dirname(inventory.file), cluster),
     cluster,
     identity: identityPath(options.lab ? dir : undefined),
     makesIdentity: options.lab,

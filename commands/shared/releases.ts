@@ -7,7 +7,8 @@ import { caravanRoot } from '../../core/local/project.ts'
 import type { PlaybookInput } from './runner.ts'
 
 /** `versions.lock` beside an inventory. */
-export const lockFile = ({ file }: Pick<Inventory, 'file'>): string => join(dirname(file), 'versions.lock')
+export const lockFile = ({ file, home }: Pick<Inventory, 'file' | 'home'>): string =>
+  join(home ?? dirname(file), 'versions.lock')
 
 /** The releases that the plays install, with the catalogue and lock file that resolve them. */
 export const releasesInput = (

@@ -1,11 +1,11 @@
 import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { CONTROLLER } from '../../core/declare/host.ts'
-import { hostsMatching, namesInPatterns } from '../../core/declare/patterns.ts'
+import type { Play } from '../../core/declare/play.ts'
 import type { Role } from '../../core/declare/role.ts'
 import { InventoryError, UsageError } from '../../core/errors.ts'
-import { clusterNameIn, namesIn } from '../../core/inventory/cluster-name.ts'
-import { type Inventory, readInventory } from '../../core/inventory/read.ts'
+import { clusterNameIn, isPlainInventory, namesIn } from '../../core/inventory/cluster-name.ts'
+import type { Inventory } from '../../core/inventory/read.ts'
+import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
 import { caravanRoot, playbookAt, projectRoot } from '../../core/local/project.ts'
 import { type Fleet, sshFleet } from '../../core/remote/ssh.ts'
 import {
@@ -22,11 +22,12 @@ import { printError } from '../../core/terminal/errors.ts'
 import type { Flags, NoFlags } from '../../core/terminal/flags.ts'
 import { helpText } from '../../core/terminal/help.ts'
 import { createUi, type Ui } from '../../core/terminal/ui.ts'
-import { didYouMean } from '../../core/text/nearest.ts'
 import { claimDir, clusterDir } from './cluster-dir.ts'
-import { hostsAtHetzner } from './hetzner-hosts.ts'
+import { type InventoryPaths, openInventory } from './open-inventory.ts'
+import { hostsOfPlays, refuseNoMatch, refuseUnusableVars, selectHosts, selectRoles } from './selection.ts'
 
-export type InventoryPaths = Readonly<{ inventory: string; dir: string }>
+export type { InventoryPaths }
+export { selectHosts }
 
 /** Loads the function that returns the lab's directory. */
 export type FindLab = () => Promise<{ labDir: () => string }>
@@ -36,6 +37,7 @@ export type BootLab = () => Promise<{
   labUp: (options: {
     log: (line: string) => void
     inventory: string | undefined
+    nodes?: number
     leaveOff?: boolean | undefined
   }) => Promise<InventoryPaths>
 }>
@@ -45,6 +47,8 @@ export type Playbook<Own extends Flags = Flags, Common extends CommonFlag = Comm
     lab?: BootLab
     /** True: `--lab` does not start a machine that was stopped. */
     leaveOff?: boolean
+    /** The plays that `--roles` selects from. With an Ansible inventory, only their hosts are contacted. */
+    plays?: readonly Play[]
   }>
 
 /** The parsed command line and inventory of a playbook. */
@@ -72,7 +76,7 @@ const start = async <const Own extends Flags = NoFlags>(usage: Usage<Own>, work:
     else process.exitCode = (await work(options)) ?? 0
   } catch (error) {
     const json = 'json' in commonFlagsOf(usage) && argv.includes('--json')
-    printError(error, { json, verbose: argv.includes('--verbose') })
+    printError(error, { json, verbose: argv.some((word) => /^(--verbose|-v+)$/.test(word)) })
     process.exitCode = 1
   }
 }
@@ -89,7 +93,9 @@ export const runPlaybook = <const Own extends Flags = NoFlags, Common extends Co
   roles: readonly Role[],
   work: (input: PlaybookInput<Options<Own, Common>>) => Promise<number>,
 ): Promise<void> =>
-  start(playbook, async (options) => withInventory(await findInventory(playbook, options), options, roles, work))
+  start(playbook, async (options) =>
+    withInventory(await findInventory(playbook, options), options, roles, work, playbook.plays),
+  )
 
 // zx may precede the playbook in argv
 const ownArguments = (): readonly string[] =>
@@ -99,7 +105,7 @@ const ownArguments = (): readonly string[] =>
 export const COMPLETE = '--complete'
 
 const printCompletions = async (usage: Usage, words: readonly string[]): Promise<void> => {
-  const { hosts, groups } = namesIn(join(projectRoot, 'inventory.yaml'))
+  const { hosts, groups } = await namesIn(defaultInventory())
   const names = { limit: () => [...hosts, ...groups], roles: roleNames, HOST: () => hosts, ...usage.names }
   const next = await completions(usage, words, names).catch(() => [])
   process.stdout.write(next.map((one) => `${one}\n`).join(''))
@@ -109,8 +115,8 @@ export const version = (): string => JSON.parse(readFileSync(join(caravanRoot, '
 
 export const versionLine = (): string => `caravan ${version()}\n`
 
-/** The paths for an inventory. Default: the project's inventory.yaml. */
-export const inventoryPaths = (inventory = join(projectRoot, 'inventory.yaml')): InventoryPaths => ({
+/** The paths for an inventory. Default: the project's. */
+export const inventoryPaths = (inventory = defaultInventory()): InventoryPaths => ({
   dir: clusterDir(join(projectRoot, '.caravan'), clusterNameIn(inventory)),
   inventory,
 })
@@ -120,44 +126,67 @@ export const findInventory = async (
   { lab, leaveOff }: Pick<Playbook, 'lab' | 'leaveOff'>,
   options: Pick<CommonOptions, 'lab' | 'inventory'>,
 ): Promise<InventoryPaths> => {
-  if (lab !== undefined && options.lab)
-    return (await lab()).labUp({
-      log: (line) => process.stderr.write(`${line}\n`),
-      inventory: options.inventory,
-      leaveOff,
-    })
-  return inventoryPaths(options.inventory)
+  if (lab === undefined || !options.lab) return inventoryPaths(options.inventory)
+  const own = defaultInventory()
+  // the lab's own inventory is that of a cluster, and lacks the groups of other projects
+  const inventory = options.inventory ?? (isAnsible(own) || isPlainInventory(own) ? own : undefined)
+  const { labUp } = await lab()
+  const up = { log: (line: string) => void process.stderr.write(`${line}\n`), leaveOff }
+  if (inventory === undefined || !isAnsible(inventory)) return labUp({ ...up, inventory })
+  const { written } = (await import('../../core/inventory/ansible/load.ts')).load(inventory, [])
+  if (written.length > MOST_MACHINES)
+    throw new UsageError(
+      `${inventory} has ${written.length} hosts, and the lab has at most ${MOST_MACHINES} machines`,
+      {
+        hint: 'give a smaller inventory beside it: --inventory PATH',
+      },
+    )
+  return { ...(await labUp({ ...up, inventory: undefined, nodes: written.length })), standsFor: inventory }
 }
 
-type InventoryOptions = Pick<CommonOptions, 'limit' | 'vars' | 'acceptNewHostKeys' | 'json' | 'verbose' | 'diff'>
+const MOST_MACHINES = 10
+
+type InventoryOptions = Pick<CommonOptions, 'limit' | 'vars' | 'acceptNewHostKeys' | 'json' | 'verbose' | 'diff'> &
+  Partial<Omit<CommonOptions, 'inventory'>>
 
 /** @throws InventoryError, or the errors of `work` */
 export const withInventory = async <Given extends InventoryOptions>(
-  { dir, inventory: file }: InventoryPaths,
-  options: Given,
+  paths: InventoryPaths,
+  given: Given,
   roles: readonly Role[],
   work: (input: PlaybookInput<Given>) => Promise<number>,
+  plays?: readonly Play[],
 ): Promise<number> => {
-  const atHetzner = await hostsAtHetzner(file, dir)
-  const inventory = readInventory(file, {
-    roles,
-    roleNames: [...roleNames(), ...roles.map(({ name }) => name)],
-    overrides: options.vars,
-    found: atHetzner.hosts,
-  })
-  refuseExample(inventory)
-  claimDir(dir, inventory.cluster.name)
-  const hosts = selectHosts(inventory, options.limit)
+  const known = { roles, roleNames: [...roleNames(), ...roles.map(({ name }) => name)], overrides: given.vars }
+  const { inventory, warnings } = await openInventory(paths, known, given)
+  const options = { ...given, ...(given.roles && { roles: selectRoles(roles, given) }) }
+  const limited = selectHosts(inventory, options.limit)
+  const chosen = plays?.filter(({ role }) => !options.roles?.length || options.roles.includes(role.name))
+  const hosts = chosen && inventory.ansible ? hostsOfPlays(chosen, limited, inventory) : limited
+  if (options.listHosts) return listHosts(hosts, options)
+  refuseNoMatch(limited, options.limit)
+  if (inventory.ansible === undefined) refuseExample(inventory)
+  else refuseUnusableVars(chosen ?? [], hosts, inventory)
+  const { dir } = paths
+  claimDir(dir, inventory.ansible ? (clusterNameIn(paths.inventory) ?? '') : inventory.cluster.name)
   const ui = createUi({ ...options, recordDir: join(dir, 'runs') })
-  if (atHetzner.warning !== undefined) ui.emit({ event: 'warning', message: atHetzner.warning })
+  for (const warning of warnings) ui.emit({ event: 'warning', ...warning })
   const { acceptNewHostKeys } = options
-  const fleet = sshFleet(inventory.hosts, { dir, acceptNewHostKeys, person: ui.canAsk ? ui : undefined })
+  const sudoPassword = options.askBecomePass ? await ui.askPassword('Password for sudo') : undefined
+  const fleet = sshFleet(inventory.hosts, { dir, acceptNewHostKeys, sudoPassword, person: ui.canAsk ? ui : undefined })
   try {
     return await work({ options, inventory, hosts, dir, fleet, ui })
   } finally {
     await ui.close()
     await fleet.close()
   }
+}
+
+/** In the format of `ansible --list-hosts`. */
+const listHosts = (hosts: Inventory['hosts'], { json }: Pick<CommonOptions, 'json'>): 0 => {
+  if (json) throw new UsageError('--list-hosts prints no events: leave out --json')
+  process.stdout.write(`  hosts (${hosts.length}):\n${hosts.map(({ name }) => `    ${name}\n`).join('')}`)
+  return 0
 }
 
 /** The roles of Caravan and of the project. */
@@ -171,17 +200,4 @@ const refuseExample = ({ file, hosts }: Inventory): void => {
   throw new InventoryError(`${file} is still the unedited example: its hosts do not exist`, {
     hint: 'npx zx playbooks/setup.mjs to make it yours, or --lab for three machines on this computer',
   })
-}
-
-/** The hosts that `--limit` selects. @throws UsageError for an unknown name, with the closest valid name. */
-export const selectHosts = (inventory: Inventory, limit: readonly string[]): Inventory['hosts'] => {
-  const { hosts, groups } = inventory
-  if (limit.length === 0) return hosts
-  const known = [...hosts.map(({ name }) => name), ...Object.keys(groups), CONTROLLER, 'all']
-  // an empty pattern must not mean "all", as it would in --limit "$ONE:$OTHER"
-  if (!/[^\s,:]/.test(limit.join())) throw new UsageError('--limit names no host')
-  for (const name of namesInPatterns(limit)) {
-    if (!known.includes(name)) throw new UsageError(`unknown host or group "${name}"${didYouMean(name, known)}`)
-  }
-  return hostsMatching(limit, inventory)
 }

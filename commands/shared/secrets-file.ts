@@ -53,7 +53,7 @@ export const editFile = async (place: Paths): Promise<boolean> => {
 }
 
 /** Sets the date of edited secrets to today. Nobody who has left knows their new values. */
-const sinceToday = (edited: Store, before: Store): Store => {
+export const sinceToday = (edited: Store, before: Store): Store => {
   const changed = Object.keys(edited.secrets).filter(
     (name) => !isDeepStrictEqual(edited.secrets[name], before.secrets[name]),
   )

@@ -37,7 +37,7 @@ export type Site = Playbook & Readonly<{ plays: readonly Play[] }>
 /** Runs plays from the command line. Exit status: 0 converged, 1 failed, 2 drift under `--check`. */
 export const site = ({ plays, ...playbook }: Site): Promise<void> =>
   runPlaybook(
-    { examples: playbook.lab === undefined ? examples : [...examples, ON_LAB], ...playbook, flags: reportFlag },
+    { examples: playbook.lab === undefined ? examples : [...examples, ON_LAB], ...playbook, plays, flags: reportFlag },
     plays.map(({ role }) => role),
     (input) => {
       const { ui, options } = input
@@ -205,9 +205,18 @@ export const selectPlays = (
   return selected
 }
 
-const refuseUnknownNames = ({ role, on, except }: Play, inventory: Inventory): void => {
+const refuseUnknownNames = ({ role, on, except, where }: Play, inventory: Inventory): void => {
+  // as in Ansible, a play on one of its empty groups does nothing
+  const isGroup = (name: string) => inventory.ansible !== undefined && Object.hasOwn(inventory.groups, name)
+  if (on === CONTROLLER && where(inventory.cluster) && (isGroup(on) || inventory.hosts.some(({ name }) => name === on)))
+    throw new UsageError(
+      `the play of ${role.name} is on "${on}", which means this computer and is also in ${inventory.file}`,
+      {
+        hint: `for the hosts of the inventory, write on: '${on},'`,
+      },
+    )
   const unknown = namesInPatterns([on, except ?? 'all']).find(
-    (name) => hostsNamed(name, inventory).length === 0 && name !== 'all',
+    (name) => hostsNamed(name, inventory).length === 0 && name !== 'all' && !isGroup(name),
   )
   if (unknown !== undefined || on.trim() === '')
     throw new UsageError(

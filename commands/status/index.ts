@@ -51,7 +51,7 @@ type Input = PlaybookInput<Options<typeof flags, (typeof common)[number]>>
  */
 export const status = ({ plays, ...about }: Status): Promise<void> =>
   runPlaybook(
-    { ...about, common, flags, leaveOff: true },
+    { ...about, plays, common, flags, leaveOff: true },
     plays.map(({ role }) => role),
     (input) => report(plays, input),
   )

@@ -103,11 +103,13 @@ export const takeLeases = async (hostRuns: readonly HostRun[], input: RunInput):
 /** The run's active hosts, plus unselected inventory hosts that accept a login without a prompt. */
 const reachableHosts = async (
   hostRuns: readonly HostRun[],
-  { inventory, fleet }: RunInput,
+  { inventory, fleet, plays }: RunInput,
 ): Promise<readonly Host[]> => {
   const reached = new Set(active(hostRuns).map(({ host }) => host))
   const selected = new Set(hostRuns.map(({ host }) => host))
-  const unselected = inventory.hosts.filter((host) => !selected.has(host))
+  // an Ansible inventory lists all machines of a team, and only those of a cluster depend on each other
+  const areApart = inventory.ansible !== undefined && plays.every(({ cluster }) => cluster === undefined)
+  const unselected = areApart ? [] : inventory.hosts.filter((host) => !selected.has(host))
   await forAll(unselected, (host) =>
     fleet.connect(host).then(
       () => reached.add(host),

@@ -59,6 +59,14 @@ export type SshSettings = Readonly<{
   hostKeys: readonly string[]
   /** Absolute path of a file (0600) whose first line is the sudo password, for runs without a terminal. */
   sudoPasswordFile: string | undefined
+  /** The sudo password of an Ansible inventory. A function, so that printing a host does not show it. */
+  sudoPassword?: () => string
+  /** The jump hosts, as for `ssh -J`. */
+  jump?: string
+  /** True: an unknown host key is accepted and recorded. */
+  acceptsNewKey?: boolean
+  /** Why Caravan cannot connect as the inventory asks. */
+  refused?: Readonly<{ message: string; hint: string | undefined }>
 }>
 
 /** A host with its facts, as its own roles see it. */

@@ -4,7 +4,7 @@ import { type Cluster, CONTROLLER, controllerHost, type Host, isController } fro
 import { checkOptions } from './options.ts'
 import { hostsMatching, isName, type Searched } from './patterns.ts'
 import type { Port } from './ports.ts'
-import { lenientHost } from './private-network.ts'
+import { ifAvailable, lenientHost } from './private-network.ts'
 import { ownVarsOf, type Role, secretsWith } from './role.ts'
 import type { Uses } from './uses.ts'
 
@@ -125,5 +125,7 @@ export const declaredIn = (plays: readonly Play[], inventory: Searched & Readonl
 export const secretsOfPlays = (plays: readonly Play[], inventory: Searched): readonly NamesSecrets[] =>
   plays.flatMap((play) => [
     play.role,
-    ...hostsOfPlay(play, inventory).map((host) => secretsWith(play.role, ownVarsOf(play.role, host))),
+    ...hostsOfPlay(play, inventory).flatMap(
+      (host) => ifAvailable(() => secretsWith(play.role, ownVarsOf(play.role, host))) ?? [],
+    ),
   ])

@@ -1,22 +1,42 @@
-import { readFileSync } from 'node:fs'
 import { parseYaml } from '../text/yaml.ts'
 import { clusterSchema } from './schema.ts'
+import { isAnsible, nameByDirectory, textOf } from './source.ts'
 
 /** The cluster's name, for commands that need nothing else from the inventory. Undefined: unreadable. */
 export const clusterNameIn = (file: string): string | undefined => {
   try {
-    return clusterSchema.parse((parseYaml(readFileSync(file, 'utf8')) as { cluster?: unknown }).cluster ?? {}).name
+    if (isAnsible(file)) return nameByDirectory(file)
+    return clusterSchema.parse((parseYaml(textOf(file)) as { cluster?: unknown }).cluster ?? {}).name
   } catch {
     return undefined
   }
 }
 
 /** Host and group names, even from an invalid inventory. Excludes hosts that are discovered at Hetzner. */
-export const namesIn = (file: string): Readonly<{ hosts: readonly string[]; groups: readonly string[] }> => {
+export const namesIn = async (
+  file: string,
+): Promise<Readonly<{ hosts: readonly string[]; groups: readonly string[] }>> => {
   try {
-    const { hosts = {}, groups = {} } = parseYaml(readFileSync(file, 'utf8')) as Record<string, object>
+    if (isAnsible(file)) {
+      const { written, groups } = (await import('./ansible/load.ts')).load(file, [])
+      return { hosts: written, groups: Object.keys(groups) }
+    }
+    const { hosts = {}, groups = {} } = parseYaml(textOf(file)) as Record<string, object>
     return { hosts: Object.keys(hosts), groups: Object.keys(groups) }
   } catch {
     return { hosts: [], groups: [] }
+  }
+}
+
+/** Whether an inventory.yaml has hosts, and none of them has or will get a private address. */
+export const isPlainInventory = (file: string): boolean => {
+  try {
+    const { hosts, hetzner } = parseYaml(textOf(file)) as {
+      hosts: Record<string, { privateIp?: string }>
+      hetzner?: unknown
+    }
+    return hetzner === undefined && Object.values(hosts).every(({ privateIp }) => privateIp === undefined)
+  } catch {
+    return false
   }
 }

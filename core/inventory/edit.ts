@@ -5,6 +5,10 @@ import { CaravanError, InventoryError } from '../errors.ts'
 import { locked } from '../local/locked.ts'
 import { writeWholeSync } from '../local/write-whole.ts'
 import { type InventoryFile, versionsSchema } from './schema.ts'
+import { refuseToEdit } from './source.ts'
+
+// the inventory was read before, with its own limit for aliases
+const ALIASES = { maxAliasCount: -1 }
 
 type Settings = InventoryFile['hosts'][string]
 type Some = Readonly<{ [Name in keyof Settings]?: Settings[Name] | undefined }>
@@ -32,7 +36,7 @@ type Versions = InventoryFile['versions'] & Readonly<Record<string, unknown>>
 export const editVersions = (file: string, was: Versions, versions: Versions): Promise<void> =>
   edit(file, (text) =>
     withSection(text, file, 'versions', (document) => {
-      const now = versionsSchema.safeParse(document.toJS()?.versions ?? {}).data
+      const now = versionsSchema.safeParse(document.toJS(ALIASES)?.versions ?? {}).data
       if (!isDeepStrictEqual(now, was)) throw changedSince(file, 'the versions')
       if (!isMap(document.get('versions'))) document.set('versions', document.createNode({}))
       for (const key of new Set([...Object.keys(was), ...Object.keys(versions)])) {
@@ -45,6 +49,7 @@ export const editVersions = (file: string, was: Versions, versions: Versions): P
 
 const edit = (file: string, change: (text: string) => string): Promise<void> =>
   locked(file, async () => {
+    refuseToEdit(file, 'set the var caravan_versions by hand (docs/ansible.md)')
     const old = readFileSync(file, 'utf8')
     const text = change(old)
     if (text !== old) writeWholeSync(file, text, statSync(file).mode & 0o777)
@@ -52,7 +57,7 @@ const edit = (file: string, change: (text: string) => string): Promise<void> =>
 
 /** Rewrites only one section, so that the rest of the file keeps its layout. */
 const withSection = (text: string, file: string, name: string, change: (document: Document) => void): string => {
-  const document = parseDocument(text)
+  const document = parseDocument(text, { merge: true })
   const [problem] = document.errors
   if (problem !== undefined) throw new InventoryError(`${file} cannot be read any more: ${problem.message}`)
   const range = rangeOf(sectionIn(document, name))
@@ -67,7 +72,7 @@ const withSection = (text: string, file: string, name: string, change: (document
 }
 
 const refuseChanged = (document: Document, edits: Edits, file: string): void => {
-  const { hosts }: { hosts?: Record<string, Some | null> | null } = document.toJS() ?? {}
+  const { hosts }: { hosts?: Record<string, Some | null> | null } = document.toJS(ALIASES) ?? {}
   for (const [name, { was }] of Object.entries(edits)) {
     const now = hosts?.[name] ?? {}
     const changed = (Object.keys(was) as (keyof Some)[]).find((key) => !isDeepStrictEqual(now[key], was[key]))

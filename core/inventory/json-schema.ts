@@ -11,7 +11,7 @@ export const inventoryJsonSchema = (roles: readonly Role[]): Record<string, unkn
   // Hetzner machines get their addresses later, or are not listed at all
   const { required: _, ...open } = schema as typeof schema & { required?: unknown }
   delete (schema.properties.hosts?.additionalProperties as Properties | undefined)?.required
-  return { title: 'Inventory of Caravan', ...open }
+  return { title: 'Inventory of Caravan', ...open, patternProperties: { '^x-': {} } }
 }
 
 type Properties = Record<string, unknown>

@@ -3,8 +3,9 @@ import type { z } from 'zod'
 import { InventoryError } from '../errors.ts'
 import { unmadeHosts } from './found.ts'
 import type { Inventory } from './read.ts'
-import { hetznerSchema, type InventoryFile, unmadeSchema } from './schema.ts'
+import { hetznerSchema, type InventoryFile, unmadeSchema, withoutAnchors } from './schema.ts'
 import { slotsFor } from './slots.ts'
+import { refuseToEdit } from './source.ts'
 import { parseYamlFile } from './yaml-file.ts'
 
 export type Machine = Readonly<{
@@ -28,7 +29,8 @@ export type MachinesFile = Readonly<{
 
 /** @throws CaravanError with every problem. */
 export const readMachines = (file: string): MachinesFile => {
-  const data = parseYamlFile(readText(file), file, unmadeSchema, 'docs/hetzner.md')
+  refuseToEdit(file, 'docs/hetzner.md has an inventory.yaml of three lines')
+  const data = parseYamlFile(readText(file), file, unmadeSchema, 'docs/hetzner.md', withoutAnchors)
   const { cluster, versions, downloads, hetzner = hetznerSchema.parse({}), groups, hosts } = data
   const names = [...new Set([...Object.keys(hosts), ...unmadeHosts({ hetzner, hosts, groups })])]
   const slots = slotsFor(names.map((name) => hosts[name]?.slot))

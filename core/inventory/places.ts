@@ -1,5 +1,5 @@
 import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml'
-import { complaintsOf } from '../text/yaml.ts'
+import { aliasComplaints, complaintsOf } from '../text/yaml.ts'
 
 /** Keys and list indices from the root of a YAML file. */
 export type YamlPath = readonly (string | number)[]
@@ -12,6 +12,8 @@ export type PlacedYaml = Readonly<{
   placeOfKey: (path: YamlPath) => string
   /** The source text of the value at this path. Undefined: the value is not a scalar. */
   sourceOf: (path: YamlPath) => string | undefined
+  /** The place of a non-breaking space in the key or the plain text at this path. YAML reads it as a letter. */
+  oddSpaceAt: (path: YamlPath) => string | undefined
   /** Parse errors with their positions. Empty on success. */
   problems: readonly string[]
 }>
@@ -19,12 +21,14 @@ export type PlacedYaml = Readonly<{
 /** Parses YAML 1.2 with positions. Never throws: errors are in `problems`. */
 export const parsePlacedYaml = (text: string, file: string): PlacedYaml => {
   const lines = new LineCounter()
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, version: '1.2' })
+  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, version: '1.2', merge: true })
   const at = (offset: number): string => {
     const { line, col } = lines.linePos(offset)
     return `${file}:${Math.max(line, 1)}:${Math.max(col, 1)}`
   }
-  const problems = complaintsOf(document, text).map(({ offset, message }) => `${at(offset)}: ${message}`)
+  const problems = [...complaintsOf(document, text), ...aliasComplaints(document)].map(
+    ({ offset, message }) => `${at(offset)}: ${message}`,
+  )
   if (problems.length === 0) problems.push(...strangeKeys(document).map(([offset, what]) => `${at(offset)}: ${what}`))
   const value = problems.length === 0 ? toValue(document) : undefined
   if (value instanceof Error) problems.push(`${at(0)}: ${value.message}`)
@@ -36,14 +40,22 @@ export const parsePlacedYaml = (text: string, file: string): PlacedYaml => {
       const node = getNode(document, path)
       return isScalar(node) ? node.source : undefined
     },
+    oddSpaceAt: (path) => {
+      const node = getNode(document, path)
+      const key = String(path.at(-1)).includes('\u00a0') ? keyOffset(document, path) : undefined
+      const plain =
+        isScalar(node) && node.type === 'PLAIN' && node.source?.includes('\u00a0') ? node.range?.[0] : undefined
+      const start = key ?? plain
+      return start === undefined ? undefined : at(text.indexOf('\u00a0', start))
+    },
     problems,
   }
 }
 
-// An alias bomb makes toJS throw.
+// An unknown alias, or a merge of something other than a map, makes toJS throw.
 const toValue = (document: Document): unknown => {
   try {
-    return document.toJS({ maxAliasCount: 100 })
+    return document.toJS({ maxAliasCount: -1 })
   } catch (error) {
     return error instanceof Error ? error : new Error(String(error))
   }
@@ -69,7 +81,7 @@ const strangeKeys = (document: Document): (readonly [offset: number, what: strin
 
 const offsetOf = (document: Document, path: YamlPath): number => {
   for (let length = path.length; length >= 0; length--) {
-    const node = length === 0 ? document.contents : getNode(document, path.slice(0, length))
+    const node = getNode(document, path.slice(0, length))
     if (isNode(node) && node.range) return node.range[0]
   }
   return 0
@@ -77,15 +89,15 @@ const offsetOf = (document: Document, path: YamlPath): number => {
 
 const getNode = (document: Document, path: YamlPath): unknown => {
   try {
-    return document.getIn(path, true)
+    return path.length === 0 ? document.contents : document.getIn(path, true)
   } catch {
     return undefined
   }
 }
 
 const keyOffset = (document: Document, path: YamlPath): number | undefined => {
-  const parent = path.length === 1 ? document.contents : getNode(document, path.slice(0, -1))
+  const parent = getNode(document, path.slice(0, -1))
   if (!isMap(parent)) return undefined
-  const pair = parent.items.find((item) => String(item.key) === String(path.at(-1)))
+  const pair = parent.items.find(({ key }) => String(isScalar(key) ? key.value : key) === String(path.at(-1)))
   return isNode(pair?.key) ? pair.key.range?.[0] : undefined
 }

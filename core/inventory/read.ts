@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { type Cluster, CONTROLLER, type Host } from '../declare/host.ts'
 import { isWithin } from '../declare/networks.ts'
@@ -7,12 +6,12 @@ import type { Role } from '../declare/role.ts'
 import { InventoryError } from '../errors.ts'
 import { withHome } from '../local/directories.ts'
 import { didYouMean } from '../text/nearest.ts'
-import { refuseAnsible } from './ansible.ts'
 import { type FoundHosts, unmadeHosts, withFound } from './found.ts'
 import { networkIn, privateIpIn, privateNetworkProblem } from './network.ts'
 import { type PlacedYaml, parsePlacedYaml, type YamlPath } from './places.ts'
-import { type InventoryFile, inventorySchema, unmadeSchema } from './schema.ts'
-import { checkSchema, placeProblem } from './schema-problems.ts'
+import { type InventoryFile, inventorySchema, unmadeSchema, withoutAnchors } from './schema.ts'
+import { checkSchema, placeProblem, type SchemaProblem } from './schema-problems.ts'
+import { textOf } from './source.ts'
 import { checkVars, layersOf, type RoleVars, schemasOf, unknownRoles, type VarOverride } from './vars.ts'
 
 export type Inventory = Readonly<{
@@ -26,6 +25,10 @@ export type Inventory = Readonly<{
   kept?: Kept
   downloads: InventoryFile['downloads']
   hetzner?: InventoryFile['hetzner']
+  /** Only for an inventory of Ansible. `written`: the order in which it first names its hosts. */
+  ansible?: Readonly<{ written: readonly string[] }>
+  /** The directory of secrets.age and versions.lock. Default: that of `file`. */
+  home?: string
 }>
 
 export type InventoryOptions = Readonly<{
@@ -43,7 +46,7 @@ export type InventoryOptions = Readonly<{
 export const readInventory = (file: string, options: InventoryOptions): Inventory => {
   let text: string
   try {
-    text = readFileSync(file, 'utf8')
+    text = textOf(file)
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException
     const reason = { ENOENT: 'does not exist', EISDIR: 'is a directory' }[code] ?? `cannot be read (${code})`
@@ -55,14 +58,13 @@ export const readInventory = (file: string, options: InventoryOptions): Inventor
 /** Like `readInventory`, but from text. `file` is for messages and relative paths. */
 export const parseInventory = (text: string, file: string, options: InventoryOptions): Inventory => {
   const yaml = parsePlacedYaml(text, file)
-  refuseAnsible(file, text, yaml.value)
   if (yaml.problems.length > 0) throw refused(yaml.problems)
   if (yaml.value === null)
     throw new InventoryError(`${file}:1:1: the file is empty`, { hint: 'npx zx playbooks/setup.mjs writes one' })
-  const value = withFound(yaml.value, options.found ?? {})
+  const value = withFound(withoutAnchors(yaml.value), options.found ?? {})
   refuseUnmade(value, file)
   const { data: written, problems } = checkSchema(inventorySchema, value)
-  if (written === undefined) throw refused(problems.map((problem) => placeProblem(problem, yaml)))
+  if (written === undefined) throw refused(problems.map((problem) => placeProblem(withAnchorHint(problem, text), yaml)))
   const network = networkIn(written, (value as Partial<InventoryFile>).cluster?.network !== undefined)
   const data = { ...written, cluster: { ...written.cluster, network } }
   const layers = Object.keys(data.hosts).map((name) => layersOf(name, data, options.overrides ?? []))
@@ -96,6 +98,14 @@ const refuseUnmade = (value: unknown, file: string): void => {
   throw new InventoryError(`${file}: ${names.join(', ')}: no address yet`, {
     hint: 'npx zx playbooks/machines.mjs apply makes what is missing at Hetzner, and writes the addresses',
   })
+}
+
+const withAnchorHint = (problem: SchemaProblem, text: string): SchemaProblem => {
+  const [key, ...deeper] = problem.path
+  const hasAnchor = problem.key && deeper.length === 0 && text.split('\n').some((line) => line.startsWith(`${key}: &`))
+  return hasAnchor
+    ? { ...problem, message: `unknown key "${key}": a section for anchors begins with x-, as in x-${key}` }
+    : problem
 }
 
 // A key may contain line breaks, but each problem must be one line.
@@ -139,16 +149,7 @@ const crossProblems = (data: InventoryFile, yaml: PlacedYaml): string[] => {
       problems.push(`${yaml.placeOfKey([section, reserved])}: "${reserved}" is a reserved name: choose another one`)
     }
   }
-  problems.push(...guardProblems(data, yaml))
-  const { network, firewall } = data.cluster
-  const ofNetwork = network === '' ? undefined : privateNetworkProblem(network, firewall === 'external')
-  if (ofNetwork !== undefined) problems.push(`${yaml.placeOf(['cluster', 'network'])}: network: ${ofNetwork}`)
-  for (const key of ['address', 'privateIp', 'slot'] as const) problems.push(...duplicates(data, yaml, key))
-  for (const [name, host] of Object.entries(data.hosts)) {
-    if (host.privateIp === undefined || network === '' || isWithin(host.privateIp, [network])) continue
-    const place = yaml.placeOf(['hosts', name, 'privateIp'])
-    problems.push(`${place}: privateIp: ${host.privateIp} is not in the private network ${network}`)
-  }
+  problems.push(...networkProblems(data, yaml.placeOf))
   for (const [group, value] of Object.entries(data.groups)) {
     const base: YamlPath = Array.isArray(value) ? ['groups', group] : ['groups', group, 'hosts']
     if (names.includes(group))
@@ -161,21 +162,45 @@ const crossProblems = (data: InventoryFile, yaml: PlacedYaml): string[] => {
   return problems
 }
 
-const duplicates = (data: InventoryFile, yaml: PlacedYaml, key: 'address' | 'privateIp' | 'slot'): string[] => {
+type Networked = Pick<InventoryFile, 'cluster' | 'hetzner'> &
+  Readonly<{ hosts: Readonly<Record<string, Partial<InventoryFile['hosts'][string]>>> }>
+type PlaceOf = PlacedYaml['placeOf']
+
+/** Checks addresses, slots and firewall settings against each other. */
+export const networkProblems = (data: Networked, placeOf: PlaceOf): readonly string[] => {
+  const { network, firewall } = data.cluster
+  const ofNetwork = network === '' ? undefined : privateNetworkProblem(network, firewall === 'external')
+  return [
+    ...guardProblems(data, placeOf),
+    ...(ofNetwork === undefined ? [] : [`${placeOf(['cluster', 'network'])}: network: ${ofNetwork}`]),
+    ...(['address', 'privateIp', 'slot'] as const).flatMap((key) => duplicates(data, placeOf, key)),
+    ...Object.entries(data.hosts).flatMap(([name, { privateIp }]) =>
+      privateIp === undefined || network === '' || isWithin(privateIp, [network])
+        ? []
+        : [
+            `${placeOf(['hosts', name, 'privateIp'])}: privateIp: ${privateIp} is not in the private network ${network}`,
+          ],
+    ),
+  ]
+}
+
+const duplicates = (data: Networked, placeOf: PlaceOf, key: 'address' | 'privateIp' | 'slot'): string[] => {
   const owners = new Map<string | number, string>()
   return Object.entries(data.hosts).flatMap(([name, host]) => {
     const value = host[key]
     if (value === undefined) return []
-    const owner = owners.get(value)
-    if (owner === undefined) owners.set(value, name)
-    return owner === undefined ? [] : [`${yaml.placeOf(['hosts', name, key])}: ${key} ${value} is ${owner}'s already`]
+    // machines behind one address have different ports
+    const own = key === 'address' ? `${value} ${host.port ?? 22}` : value
+    const owner = owners.get(own)
+    if (owner === undefined) owners.set(own, name)
+    return owner === undefined ? [] : [`${placeOf(['hosts', name, key])}: ${key} ${value} is ${owner}'s already`]
   })
 }
 
 /** Public ports require a firewall, and the firewall requires the allowed addresses. */
-const guardProblems = ({ cluster, hetzner }: InventoryFile, yaml: PlacedYaml): string[] => {
+const guardProblems = ({ cluster, hetzner }: Networked, placeOf: PlaceOf): string[] => {
   const { expose, firewall, management = [] } = cluster
-  const at = (key: 'expose' | 'firewall') => yaml.placeOf(['cluster', key])
+  const at = (key: 'expose' | 'firewall') => placeOf(['cluster', key])
   if (firewall === 'hetzner' && hetzner === undefined)
     return [`${at('firewall')}: this setting requires the section hetzner: add "hetzner: {}"`]
   if (firewall === 'hetzner' && management.length === 0)
@@ -183,7 +208,7 @@ const guardProblems = ({ cluster, hetzner }: InventoryFile, yaml: PlacedYaml): s
   if (expose === 'private' || firewall === 'external') return []
   const everybody = management.findIndex((network) => network.endsWith('/0'))
   if (everybody >= 0) {
-    const place = yaml.placeOf(['cluster', 'management', everybody])
+    const place = placeOf(['cluster', 'management', everybody])
     return [`${place}: ${management[everybody]} is everybody, and expose: management opens web UIs and APIs to it`]
   }
   if (management.length > 0) return []
@@ -192,7 +217,7 @@ const guardProblems = ({ cluster, hetzner }: InventoryFile, yaml: PlacedYaml): s
   ]
 }
 
-const overrideProblems = ({ overrides = [], roleNames }: InventoryOptions): string[] =>
+export const overrideProblems = ({ overrides = [], roleNames }: InventoryOptions): string[] =>
   overrides
     .filter(({ role }) => !roleNames.includes(role))
     .map(({ role }) => `--vars: unknown role "${role}"${didYouMean(role, roleNames)}`)

@@ -1,5 +1,7 @@
+import { domainToASCII } from 'node:url'
 import { z } from 'zod'
 import { didYouMean } from '../text/nearest.ts'
+import { NO_BREAK_SPACE } from '../text/yaml.ts'
 import type { PlacedYaml, YamlPath } from './places.ts'
 
 export type SchemaProblem = Readonly<{
@@ -17,6 +19,8 @@ export const placeProblem = (
   base: YamlPath = [],
 ): string => {
   const full = [...base, ...path]
+  const space = yaml.oddSpaceAt(full)
+  if (space !== undefined) return `${space}: ${NO_BREAK_SPACE}`
   const source = quoted ? yaml.sourceOf(full) : undefined
   const place = key ? yaml.placeOfKey(full) : yaml.placeOf(full)
   return `${place}: ${message}${source === undefined ? '' : `, as in "${source}"`}`
@@ -47,8 +51,18 @@ const problemsOf = (schema: z.ZodType, value: unknown, issue: z.core.$ZodIssue):
   const name = typeof last === 'number' ? `${path.at(-2) ?? ''}[${last}]` : last
   const nested = issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined
   const { words = nested ?? issue.message, quoted } = wrongType(issue, valueAt(value, path))
-  const message = `${name === undefined ? '' : `${name}: `}${words}`
+  const message = `${name === undefined ? '' : `${name}: `}${words}${asciiHint(words, [valueAt(value, path), last])}`
   return [{ path, key: issue.code === 'invalid_key', message, ...(quoted && { quoted }) }]
+}
+
+/** DNS and certificates have a domain with an umlaut only in its xn-- form. Source: RFC 5891 */
+const asciiHint = (words: string, texts: readonly unknown[]): string => {
+  const text = texts.find((one) => typeof one === 'string' && /[^\0-\x7f]/.test(one))
+  if (typeof text !== 'string' || text.length > 500 || !/domain|DNS|URL|must be a name/.test(words)) return ''
+  const ascii = text.replace(/[\p{L}\p{M}\p{N}.-]*[^\0-\x7f][\p{L}\p{M}\p{N}.-]*/u, (domain) =>
+    domain.replace(/[^.].*/, (own) => domainToASCII(own) || own),
+  )
+  return /[^\0-\x7f]/.test(ascii) || !ascii.includes('xn--') ? '' : `: write it as ${ascii}`
 }
 
 const valueAt = (value: unknown, path: YamlPath): unknown =>
@@ -92,5 +106,5 @@ export const keysAt = (schema: z.ZodType, path: YamlPath): readonly string[] => 
 const bare = (schema: z.ZodType): z.ZodType => {
   if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault || schema instanceof z.ZodPrefault)
     return bare(schema.unwrap() as z.ZodType)
-  return schema
+  return schema instanceof z.ZodPipe ? bare(schema.in as z.ZodType) : schema
 }

@@ -189,6 +189,12 @@ export const inventorySchema = z.strictObject({
   hosts: z.record(dnsLabel, hostSchema).refine((hosts) => Object.keys(hosts).length > 0, 'must name at least one host'),
 })
 
+/** An inventory without its `x-` sections, which only hold anchors. */
+export const withoutAnchors = (value: unknown): unknown =>
+  value?.constructor === Object
+    ? Object.fromEntries(Object.entries(value).filter(([key]) => !key.startsWith('x-')))
+    : value
+
 /** An inventory whose Hetzner machines may not exist yet. */
 export const unmadeSchema = inventorySchema.extend({
   hosts: z.record(dnsLabel, hostSchema.partial({ address: true })).default({}),

@@ -35,7 +35,7 @@ export const layersOf = (host: string, data: InventoryFile, overrides: readonly 
   return layers
 }
 
-const withValue = (whole: unknown, [key, ...below]: readonly string[], value: unknown): unknown => {
+export const withValue = (whole: unknown, [key, ...below]: readonly string[], value: unknown): unknown => {
   if (key === undefined) return value
   const others = isPlainObject(whole) ? whole : {}
   return { ...others, [key]: withValue(others[key], below, value) }

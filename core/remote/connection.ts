@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync, rmSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { AskableError } from '../errors.ts'
+import { AskableError, ConnectError } from '../errors.ts'
 import { isListening } from './control-path.ts'
 import { isSilentJump } from './diagnose.ts'
 import { overSsh, type Route, sshArguments } from './over-ssh.ts'
@@ -29,16 +29,18 @@ const SUDO_TRIES = 3
  * Connects on first use. @param socket the control socket. The file `<socket>.root` records a root login without
  * prompts.
  */
-export const sshConnection = (route: Route, socket: string): Connection => {
+export const sshConnection = (route: Route, socket: string, typedPassword?: string): Connection => {
   const mark = `${socket}.root`
   const closed = new AbortController()
   let opened: Promise<void> | undefined
-  let password: string | undefined
-  let typed = false
+  let password = typedPassword
+  let typed = typedPassword !== undefined
   let seconds = 0
   let roundTrips = 0
 
   const open = async (): Promise<void> => {
+    const { name, ssh } = route.host
+    if (ssh.refused !== undefined) throw new ConnectError(ssh.refused.message, { host: name, hint: ssh.refused.hint })
     password ??= await sudoPasswordOf(route.host)
     if (existsSync(mark) && (await isListening(socket))) return
     seconds = await becomeRoot(route, password, closed.signal)
@@ -58,7 +60,7 @@ export const sshConnection = (route: Route, socket: string): Connection => {
   }
   const send = async (command: string, input: Uint8Array, run: RunOptions = {}): Promise<ScriptResult> => {
     roundTrips++
-    if (!run.fresh) await connect()
+    if (!run.fresh || route.host.ssh.refused) await connect()
     const signal = run.signal ? AbortSignal.any([run.signal, closed.signal]) : closed.signal
     try {
       return await overSsh(route, { command, input, password }, { ...run, signal })

@@ -47,11 +47,24 @@ export const lost = (stderr: string, { name }: Peer): UnfinishedError =>
 /** The error when the login worked but becoming root failed. `printed` is the host's whole output. */
 export const notRoot = (printed: string, code: number, peer: Peer): ConnectError =>
   judge(becoming, printed, peer) ??
-  new ConnectError(`login worked, but the host ran no command (exit ${code})`, {
-    host: peer.name,
-    hint: `ssh ${peer.address} sh -c id, by hand`,
-    ...said(printed),
-  })
+  // another shell has read Caravan's input as commands, or the session ended without an error
+  (/caravan-start-/.test(printed) || code === 0
+    ? new ConnectError(
+        'the host ran no command: a start-up file of the login shell, such as ~/.bashrc, starts another shell or exits',
+        {
+          host: peer.name,
+          hint: `${INTERACTIVE_ONLY}. To test it: ssh ${peer.address} id`,
+          ...said(printed.replaceAll(/.*caravan-start-.*/g, '')),
+        },
+      )
+    : new ConnectError(`login worked, but the host ran no command (exit ${code})`, {
+        host: peer.name,
+        hint: `ssh ${peer.address} sh -c id, by hand. ${STARTUP_FILE}`,
+        ...said(printed),
+      }))
+
+const INTERACTIVE_ONLY = 'put this line before it in ~/.bashrc of the SSH user: case $- in *i*) ;; *) return ;; esac'
+export const STARTUP_FILE = 'An exec in ~/.bashrc of the SSH user can cause this'
 
 // The line that matched, else the last one.
 const said = (text: string, pattern?: RegExp): { detail?: string } => {

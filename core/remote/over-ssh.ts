@@ -2,7 +2,7 @@ import type { Host } from '../declare/host.ts'
 import { ConnectError, UnfinishedError } from '../errors.ts'
 import { abortedError } from './aborted.ts'
 import type { Start } from './child.ts'
-import { lost, notConnected, notRoot } from './diagnose.ts'
+import { lost, notConnected, notRoot, STARTUP_FILE } from './diagnose.ts'
 import { type Ended, runProcess } from './process.ts'
 import { type Outcome, type Request, session } from './session.ts'
 import type { Peer } from './ssh-messages.ts'
@@ -92,4 +92,7 @@ const noSsh = ({ name }: Host, reason: string): ConnectError =>
     : new ConnectError(`ssh cannot be started on this computer: ${reason}`, { host: name })
 
 const silent = ({ name, address }: Host): UnfinishedError =>
-  new UnfinishedError('no response from the host for 30 s', { host: name, hint: `ssh ${address}, by hand` })
+  new UnfinishedError('no response from the host for 30 s', {
+    host: name,
+    hint: `ssh ${address}, by hand. ${STARTUP_FILE}`,
+  })

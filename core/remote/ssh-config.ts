@@ -43,6 +43,7 @@ const reaching = ({ name, ssh }: Host): string[] => {
   if (ssh.port !== undefined) lines.push(`Port ${plain({ name }, 'port', String(ssh.port), /^[1-9][0-9]{0,4}$/)}`)
   // Without IdentitiesOnly the keys of an agent are offered first, and sshd counts them.
   if (ssh.identityFile !== undefined) lines.push(`IdentityFile ${path(name, ssh.identityFile)}`, 'IdentitiesOnly yes')
+  if (ssh.jump !== undefined) lines.push(`ProxyJump ${plain({ name }, 'jump host', ssh.jump, /^[\w[][\w.@:,[\]-]*$/)}`)
   return lines
 }
 

@@ -94,7 +94,28 @@ export const opening: readonly Rule[] = [
     }),
   ],
   [
-    /Bad configuration option|terminating, \d+ bad configuration|Bad owner or permissions on|keyword .* extra arguments|unsupported option/i,
+    /^(.+?):? line (\d+): Bad configuration option: (\S+)/m,
+    (_, [, file, line, option = '']) => ({
+      message: `${file}:${line}: this ssh does not have the option ${option.replace('usekeychain', 'UseKeychain')}`,
+      hint: `${option === 'usekeychain' ? 'only macOS has it: ' : ''}remove the line, or begin the file with: IgnoreUnknown ${option}`,
+    }),
+  ],
+  [
+    /^(.+?):? line (\d+): (.+)\r?\n.*terminating, \d+ bad configuration/m,
+    (_, [, file, line, why]) => ({
+      message: `${file}:${line}: ssh rejects this line: ${why}`,
+      hint: 'fix it: plain ssh fails as well',
+    }),
+  ],
+  [
+    /Bad owner or permissions on (.+)/,
+    (_, [, file = '']) => ({
+      message: `ssh rejects ${file}, because another user owns it or may write to it`,
+      hint: `chmod go-w ${quote(file)}, and make it yours`,
+    }),
+  ],
+  [
+    /Bad configuration option|terminating, \d+ bad configuration|keyword .* extra arguments|unsupported option/i,
     () => ({ message: 'ssh rejects a line of your configuration', hint: 'fix it: plain ssh fails as well' }),
   ],
   [

@@ -38,6 +38,8 @@ export type FleetOptions = Readonly<{
   acceptNewHostKeys: boolean
   /** The user to prompt. Default: no prompts. */
   person?: Person | undefined
+  /** A sudo password that was typed for all hosts. */
+  sudoPassword?: string | undefined
   /** The user's ssh configuration. Default: ~/.ssh/config and /etc/ssh/ssh_config. */
   ownConfig?: readonly string[]
 }>
@@ -54,14 +56,21 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
   const knownHosts = join(dir, 'known_hosts')
   const store = contentStore(join(dir, 'ssh'))
   const pinned = store('pinned', pinnedKeys(hosts))
-  const config = store('config', sshConfig(hosts, { knownHosts, pinned, own }, socket, sshVersion()))
+  const version = sshVersion()
+  const configs = withUniqueAddresses(hosts).map((some) =>
+    store('config', sshConfig(some, { knownHosts, pinned, own }, socket, version)),
+  )
+  const sharing = Map.groupBy(hosts, ({ address }) => address)
+  const configOf = ({ name, address }: Host) =>
+    configs[sharing.get(address)?.findIndex((one) => one.name === name) ?? 0] ?? ''
 
   // ssh does not treat a host as new if it has any key for it, even of another type.
-  const hostKeys = ({ ssh }: Host) => (options.acceptNewHostKeys && ssh.hostKeys.length === 0 ? 'accept-new' : 'refuse')
+  const hostKeys = ({ ssh }: Host) =>
+    (options.acceptNewHostKeys || ssh.acceptsNewKey) && ssh.hostKeys.length === 0 ? 'accept-new' : 'refuse'
   const start = startFor(hosts.length)
-  const routeOf = (host: Host): Route => ({ host, config, hostKeys: hostKeys(host), start })
+  const routeOf = (host: Host): Route => ({ host, config: configOf(host), hostKeys: hostKeys(host), start })
   const connections = new Map<string, Connection>(
-    hosts.map((host) => [host.name, sshConnection(routeOf(host), socket(host))]),
+    hosts.map((host) => [host.name, sshConnection(routeOf(host), socket(host), options.sudoPassword)]),
   )
   const of = ({ name }: Host): Connection => {
     const connection = connections.get(name)
@@ -79,6 +88,13 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
       await Promise.all([...connections.values()].map(({ transport }) => transport.close()))
     },
   }
+}
+
+/** A configuration has one block for each address, so hosts that share an address go into different ones. */
+const withUniqueAddresses = (hosts: readonly Host[]): readonly (readonly Host[])[] => {
+  const sharing = [...Map.groupBy(hosts, ({ address }) => address).values()]
+  const length = Math.max(1, ...sharing.map((same) => same.length))
+  return Array.from({ length }, (_, index) => sharing.flatMap((same) => same[index] ?? []))
 }
 
 // ssh itself reports unreadable files.

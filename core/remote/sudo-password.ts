@@ -3,10 +3,10 @@ import type { Host } from '../declare/host.ts'
 import { ConnectError } from '../errors.ts'
 import { quote } from '../local/quote.ts'
 
-/** The first line of the host's `sudoPasswordFile`; undefined where none is set. @throws ConnectError */
+/** The first line of the host's `sudoPasswordFile`, else the password of the inventory, if any. @throws ConnectError */
 export const sudoPasswordOf = async ({ name, ssh }: Host): Promise<string | undefined> => {
   const path = ssh.sudoPasswordFile
-  if (path === undefined) return undefined
+  if (path === undefined) return ssh.sudoPassword?.()
   const refused = (message: string, hint: string) =>
     new ConnectError(`sudoPasswordFile ${path}: ${message}`, { host: name, hint })
   const file = await open(path).catch((error: NodeJS.ErrnoException) => {

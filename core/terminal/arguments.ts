@@ -16,10 +16,19 @@ export const readArguments = (
     takesCommand = false,
   }: Readonly<{ playbook: string; positionals?: string; takesCommand?: boolean }>,
 ): { given: Given; positionals: readonly string[]; problems: string[] } => {
-  const options = Object.fromEntries(Object.entries(flags).map(([name, { type }]) => [name, { type }]))
+  // the command's own flags come last, so their names and letters win
+  const aliases = new Map(
+    Object.entries(flags).flatMap(([name, { also }]) => (also === undefined || also in flags ? [] : [[also, name]])),
+  )
+  const options = Object.fromEntries([
+    ...Object.entries(flags)
+      .reverse()
+      .map(([name, { type, short }]) => [name, { type, ...(short && { short }) }]),
+    ...[...aliases].map(([also, name]) => [also, { type: flags[name]?.type }]),
+  ])
   const { tokens } = parseArgs({
     args: [...argv],
-    options: { ...options, help: { type: 'boolean', short: 'h' } },
+    options,
     // Only tokenise: the errors of parseArgs do not suggest a similar flag.
     strict: false,
     tokens: true,
@@ -31,16 +40,18 @@ export const readArguments = (
   for (const token of tokens) {
     if (token.kind === 'positional') positionals.push(token.value)
     if (token.kind !== 'option') continue
-    if (takesCommand && positionals.length > 0 && isForeign(token.rawName, flags)) {
+    if (takesCommand && positionals.length > 0 && isForeign(token, argv[token.index], positionals, flags)) {
       // `-la` is two flags in one word
       if (token.index !== wordAt) positionals.push(argv[token.index] ?? '')
+      if (token.value !== undefined && !token.inlineValue) positionals.push(token.value)
       wordAt = token.index
       continue
     }
-    const values = given.get(token.name)
-    const added = valuesOf(token, flags, values !== undefined)
+    const name = aliases.get(token.name) ?? token.name
+    const values = given.get(name)
+    const added = valuesOf({ ...token, name }, flags, values !== undefined)
     if (typeof added === 'string') problems.push(added)
-    else given.set(token.name, [...(values ?? []), ...added])
+    else given.set(name, [...(values ?? []), ...added])
   }
   // After an unknown flag, an argument may have been its value.
   if (named === undefined && positionals.length > 0 && problems.length === 0) {
@@ -50,11 +61,26 @@ export const readArguments = (
   return { given, positionals, problems }
 }
 
-const namesOf = (flags: Flags): readonly string[] => Object.keys(flags).map((each) => `--${each}`)
+const namesOf = (flags: Flags): readonly string[] =>
+  Object.entries(flags)
+    .flatMap(([name, { also }]) => (also === undefined ? [name] : [name, also]))
+    .map((each) => `--${each}`)
 
-/** Whether a flag must be for another program: a short flag such as `-h`, or one unlike any of Caravan's. */
-const isForeign = (raw: string, flags: Flags): boolean =>
-  !raw.startsWith('--') || nearest(raw, namesOf(flags)) === undefined
+/**
+ * Whether a flag must be for another program: it is unlike any of Caravan's. A letter is Caravan's in `uptime -l web`,
+ * but not in `df -h`, `ls -la` and `systemctl status -l web`.
+ */
+const isForeign = (
+  { name, rawName, value }: OptionToken,
+  word: string | undefined,
+  command: readonly string[],
+  flags: Flags,
+): boolean => {
+  if (rawName.startsWith('--')) return nearest(rawName, namesOf(flags)) === undefined
+  const flag = Object.hasOwn(flags, name) && name !== 'help' ? flags[name] : undefined
+  if (flag === undefined || command.length > 1) return true
+  return !/\s/.test(command[0] ?? '') && (word !== rawName || (flag.type === 'string' && value === undefined))
+}
 
 type OptionToken = Readonly<{
   name: string

@@ -1,11 +1,14 @@
 import { UsageError } from '../errors.ts'
 import { quote } from '../local/quote.ts'
 import { readArguments } from './arguments.ts'
-import { commonFlags, type Flag, type Flags, flagName, type NoFlags, type Values } from './flags.ts'
+import { ansibleFlags, commonFlags, type Flag, type Flags, flagName, type NoFlags, type Values } from './flags.ts'
 
 /** The values of the common flags. */
-export type CommonOptions = Values<typeof commonFlags>
-export type CommonFlag = keyof CommonOptions
+export type CommonOptions = Values<typeof commonFlags> & AnsibleOptions
+export type CommonFlag = keyof typeof commonFlags
+
+/** The values of Ansible's further flags. Only those that were given are present. */
+type AnsibleOptions = Partial<Values<typeof ansibleFlags>>
 
 /** Completions for a placeholder in the help, such as `HOST`, or for a flag's value, such as `limit`. */
 export type Names = Readonly<Record<string, () => readonly string[] | Promise<readonly string[]>>>
@@ -22,6 +25,8 @@ export type Usage<Own extends Flags = Flags, Common extends CommonFlag = CommonF
   flags?: Own
   /** The common flags that apply here. Default: all. `help`, `version` and `verbose` always apply. */
   common?: readonly Common[]
+  /** True: the command writes an inventory, so flags that change how one is read do not apply. */
+  writesInventory?: true
   /** Enables the `--lab` flag. */
   lab?: unknown
   /** The syntax of the arguments, such as `up | down | ssh NAME`. Without it, arguments are an error. */
@@ -37,6 +42,7 @@ export type Usage<Own extends Flags = Flags, Common extends CommonFlag = CommonF
 /** A validated command line, with exactly the command's flags. Host, group and role names are validated later. */
 export type Options<Own extends Flags, Common extends CommonFlag = CommonFlag> = Values<Own> &
   Pick<CommonOptions, Common | 'help' | 'version' | 'verbose'> &
+  AnsibleOptions &
   Readonly<{ positionals: readonly string[] }>
 
 /**
@@ -51,10 +57,10 @@ export const parseCommandLine = <const Own extends Flags = NoFlags>(
   const known = Object.entries({ ...commonFlagsOf(usage), ...usage.flags })
   const byName = Object.fromEntries(known.map(([name, flag]) => [flagName(name), flag]))
   const { given, positionals, problems } = readArguments(argv, byName, usage)
-  const values = Object.entries({ ...commonFlags, ...usage.flags }).map(([name, flag]) => [
-    name,
-    readValue(flagName(name), flag, given.get(flagName(name)), problems),
-  ])
+  const ofAnsible = Object.entries(ansibleFlags).filter(([name]) => given.has(flagName(name)))
+  const values = Object.entries({ ...commonFlags, ...Object.fromEntries(ofAnsible), ...usage.flags }).map(
+    ([name, flag]) => [name, readValue(flagName(name), flag, given.get(flagName(name)), problems)],
+  )
   // --help wins over any error in the arguments.
   if (problems.length > 0 && !given.has('help'))
     throw new UsageError(problems.join('\n'), { hint: `${usage.command ?? commandOf(usage.playbook)} --help` })
@@ -80,10 +86,15 @@ const readValue = (
   return repeatable ? values : (values.at(-1) ?? initial)
 }
 
-export const commonFlagsOf = ({ common, lab }: Usage): Flags => {
+export const commonFlagsOf = ({ common, lab, writesInventory }: Usage): Flags => {
   const wanted: readonly string[] | undefined = common && [...common, 'verbose', 'version', 'help']
   const isThere = (name: string) => (wanted?.includes(name) ?? true) && (name !== 'lab' || lab !== undefined)
-  return Object.fromEntries(Object.entries(commonFlags).filter(([name]) => isThere(name)))
+  // they apply where a command reads an inventory and connects to its hosts
+  const connects = isThere('acceptNewHostKeys') && !writesInventory
+  const ofAnsible = Object.entries(ansibleFlags).filter(([, flag]) => connects && isThere(flag.with))
+  const own = Object.entries(commonFlags).filter(([name]) => isThere(name))
+  // --verbose, --version and --help stay last
+  return Object.fromEntries([...own.slice(0, -3), ...ofAnsible, ...own.slice(-3)])
 }
 
 type SameInventory = Partial<Pick<CommonOptions, 'lab' | 'inventory'>>

@@ -35,7 +35,9 @@ const beginningWith = (start: string, all: readonly string[]): readonly string[]
   [...new Set(all)].filter((one) => one.startsWith(start)).sort()
 
 const takesValue = (flags: Flags, word = ''): Readonly<{ name: string; list: boolean }> | undefined => {
-  const name = Object.keys(flags).find((one) => `--${flagName(one)}` === word)
+  const name = Object.entries(flags).findLast(([one, { short, also }]) =>
+    [`--${flagName(one)}`, short && `-${short}`, also && `--${also}`].includes(word),
+  )?.[0]
   const flag = name === undefined ? undefined : flags[name]
   return name === undefined || flag?.type !== 'string' ? undefined : { name, list: flag.list === true }
 }

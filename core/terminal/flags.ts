@@ -9,6 +9,10 @@ export type Flag = Readonly<{
   value?: string
   /** A one-line description for the help. */
   summary: string
+  /** One letter, such as `i` for `-i`. */
+  short?: string
+  /** Another name, unless a flag has it. */
+  also?: string
   /** May be given several times. Only for strings. */
   repeatable?: boolean
   /** Accepts comma-separated values. Only for repeatable flags. */
@@ -63,28 +67,41 @@ const DEFAULT_FORKS = 20
 
 /** The flags that every playbook may have. */
 export const commonFlags = {
-  inventory: { type: 'string', value: 'PATH', summary: 'the inventory (default: inventory.yaml)' },
+  inventory: {
+    type: 'string',
+    value: 'PATH',
+    short: 'i',
+    summary: "the inventory, also Ansible's (default: inventory.yaml)",
+  },
   limit: {
     type: 'string',
     value: 'NAMES',
-    summary: 'only these hosts or groups, as in node-1,node-2',
+    short: 'l',
+    summary: "only these hosts, groups or patterns, as in node-1,node-2 or 'web:!web-1'",
     repeatable: true,
     list: true,
   },
   roles: {
     type: 'string',
     value: 'NAMES',
+    short: 't',
+    also: 'tags',
     summary: 'only these roles, as in base,ssh',
     repeatable: true,
     list: true,
   },
-  check: { type: 'boolean', summary: 'show what would change and change nothing; exit 2 if anything would' },
-  diff: { type: 'boolean', summary: 'show the contents of files that change' },
+  check: {
+    type: 'boolean',
+    short: 'C',
+    summary: 'show what would change and change nothing; exit 2 if anything would',
+  },
+  diff: { type: 'boolean', short: 'D', summary: 'show the contents of files that change' },
   yes: { type: 'boolean', summary: 'apply the plan without asking' },
   json: { type: 'boolean', summary: 'print only events on stdout, one per line (docs/events.md)' },
   forks: {
     type: 'string',
     value: 'N',
+    short: 'f',
     summary: `work on this many hosts at once (default: ${DEFAULT_FORKS})`,
     parse: parseNumber(/^[1-9]\d{0,3}$/, 'from 1 to 9999'),
     initial: DEFAULT_FORKS,
@@ -108,7 +125,38 @@ export const commonFlags = {
     summary: 'use the lab: machines on this computer; with --inventory they stand for its hosts',
   },
   acceptNewHostKeys: { type: 'boolean', summary: 'trust hosts that were never seen before' },
-  verbose: { type: 'boolean', summary: 'show phases, source lines and where the time went' },
+  verbose: { type: 'boolean', short: 'v', summary: 'show phases, source lines and where the time went' },
   version: { type: 'boolean', summary: 'show the version of Caravan' },
-  help: { type: 'boolean', summary: 'show this' },
+  help: { type: 'boolean', short: 'h', summary: 'show this' },
 } as const satisfies Flags
+
+/** Ansible's further flags. A command that connects to hosts has each of them if it has the common flag `with`. */
+export const ansibleFlags = {
+  listHosts: { with: 'limit', type: 'boolean', summary: 'only list the selected hosts' },
+  skipTags: { with: 'roles', type: 'string', value: 'NAMES', summary: 'not these roles', repeatable: true, list: true },
+  extraVars: {
+    ...{ with: 'inventory', type: 'string', value: 'VARS', short: 'e', repeatable: true },
+    summary: "set vars as in Ansible: nginx_port=80, '{…}' or @FILE",
+  },
+  remoteUser: {
+    with: 'inventory',
+    type: 'string',
+    value: 'NAME',
+    short: 'u',
+    also: 'user',
+    summary: 'the SSH user',
+  },
+  privateKey: { with: 'inventory', type: 'string', value: 'PATH', summary: 'the private key for SSH' },
+  askBecomePass: {
+    with: 'inventory',
+    type: 'boolean',
+    short: 'K',
+    summary: 'ask once for the sudo password of all hosts',
+  },
+  become: {
+    with: 'inventory',
+    type: 'boolean',
+    short: 'b',
+    summary: 'has no effect, because Caravan always becomes root',
+  },
+} as const satisfies Readonly<Record<string, Flag & Readonly<{ with: keyof typeof commonFlags }>>>

@@ -35,8 +35,8 @@ const exampleLines = (command: string, examples: readonly string[]): readonly st
 
 const flagLines = (flags: Flags): readonly string[] =>
   described(
-    Object.entries(flags).map(([name, { value, summary }]) => [
+    Object.entries(flags).map(([name, { value, summary, short, also }]) => [
       `  --${flagName(name)}${value === undefined ? '' : ` ${value}`}`,
-      summary,
+      [summary, ...(short ? [`or -${short}`] : []), ...(also ? [`or --${also}`] : [])].join('; '),
     ]),
   )

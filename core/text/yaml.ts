@@ -1,4 +1,4 @@
-import { type Document, parseDocument, visit, type YAMLError } from 'yaml'
+import { type Document, isAlias, isCollection, isNode, isPair, parseDocument, visit, type YAMLError } from 'yaml'
 
 export type Complaint = Readonly<{ offset: number; message: string }>
 
@@ -15,9 +15,11 @@ export const complaintsOf = (document: Document, text: string): readonly Complai
   return found.length > 0 ? found : errors.map((error) => ({ offset: error.pos[0], message: wordsOf(error, text) }))
 }
 
+export const NO_BREAK_SPACE = 'this is a non-breaking space: type an ordinary one'
+
 const MISTAKES = [
   [/(?<=^ *)\t[\t ]*[^\s#]/m, 'Tabs are not allowed as indentation: use spaces'],
-  [/\u00a0/, 'this is a non-breaking space: type an ordinary one'],
+  [/\u00a0/, NO_BREAK_SPACE],
   [/\r(?!\n)/, 'this line ends with CR alone: save the file with LF or CRLF'],
   [/^<{7} /m, 'a merge conflict begins here: resolve it'],
 ] as const
@@ -34,6 +36,35 @@ const undecodable = (document: Document): readonly Complaint[] => {
   return found
 }
 
+/** The most values that aliases may add to a file. A few lines can otherwise expand to billions. */
+const MOST_ALIASED = 200_000
+
+/** Counts without expanding. A document without a complaint is safe for `maxAliasCount: -1`. */
+export const aliasComplaints = (document: Document): readonly Complaint[] => {
+  const sizes = new Map<string, number>()
+  const found: Complaint[] = []
+  let added = 0
+  const sizeOf = (node: unknown): number => {
+    if (isPair(node)) return sizeOf(node.key) + sizeOf(node.value)
+    if (!isNode(node) || found.length > 0) return 0
+    if (isAlias(node)) {
+      const size = sizes.get(node.source) ?? 0
+      added += size
+      const message = Number.isFinite(size)
+        ? `aliases add more than ${MOST_ALIASED} values, which is the limit`
+        : 'this alias is inside of its own anchor'
+      if (added > MOST_ALIASED) found.push({ offset: node.range?.[0] ?? 0, message })
+      return size
+    }
+    if (node.anchor) sizes.set(node.anchor, Number.POSITIVE_INFINITY)
+    const size = isCollection(node) ? (node.items as unknown[]).reduce((sum: number, item) => sum + sizeOf(item), 1) : 1
+    if (node.anchor) sizes.set(node.anchor, size)
+    return size
+  }
+  sizeOf(document.contents)
+  return found
+}
+
 const wordsOf = ({ code, message, pos }: YAMLError, text: string): string => {
   const key = /^[\w.-]+:(?=\S)/.exec(text.slice(pos[0], pos[0] + 100))?.[0]
   if (key !== undefined && (code === 'MULTILINE_IMPLICIT_KEY' || code === 'MISSING_CHAR'))
@@ -45,8 +76,8 @@ const wordsOf = ({ code, message, pos }: YAMLError, text: string): string => {
 
 /** A YAML text as plain values. @throws SyntaxError with the first complaint */
 export const parseYaml = (text: string): unknown => {
-  const document = parseDocument(text, { prettyErrors: false })
-  const [first] = complaintsOf(document, text)
+  const document = parseDocument(text, { prettyErrors: false, merge: true })
+  const [first] = [...complaintsOf(document, text), ...aliasComplaints(document)]
   if (first !== undefined) throw new SyntaxError(first.message)
-  return document.toJS()
+  return document.toJS({ maxAliasCount: -1 })
 }

@@ -1,12 +1,15 @@
 import { globSync } from 'node:fs'
 import { basename } from 'node:path'
-import { commonFlags, flagName } from '../../core/terminal/flags.ts'
+import { ansibleFlags, commonFlags, flagName } from '../../core/terminal/flags.ts'
 import { runHere } from '../../test/commands/in-process.ts'
 
 /** What works without a project; the other commands are its playbooks. */
 const OWN = ['init', 'doctor', 'template', 'docs', 'completion']
 
-const COMMON = Object.entries(commonFlags).map(([name, flag]) => ({ ...flag, name: `--${flagName(name)}` }))
+const COMMON = Object.entries({ ...commonFlags, ...ansibleFlags }).map(([name, flag]) => ({
+  ...flag,
+  name: `--${flagName(name)}`,
+}))
 
 /** Replaces the block of common flags with their names, and leaves out what the top of the page says. */
 const shortened = (help: string): string =>
@@ -40,6 +43,9 @@ export const commandReference = async (): Promise<string> => {
     }),
   )
   process.stdout.columns = columns
-  const rows = COMMON.map((flag) => `| \`${flag.name}${'value' in flag ? ` ${flag.value}` : ''}\` | ${flag.summary} |`)
+  const rows = COMMON.map(
+    (flag) =>
+      `| \`${flag.name}${'value' in flag ? ` ${flag.value}` : ''}\`${'short' in flag ? `, \`-${flag.short}\`` : ''}${'also' in flag ? `, \`--${flag.also}\`` : ''} | ${flag.summary} |`,
+  )
   return ['## Common flags\n', '| flag | |', '|---|---|', ...rows, '', ...helps].join('\n').trimEnd()
 }

@@ -37,7 +37,9 @@ const startWith = (
 ): Terminal => {
   const node = join('node_modules', '.bin', 'node')
   const settings = Object.entries(env).map(([name, value]) => `${name}=${value}`)
-  const person = terminal([...settings, node, 'node_modules/.bin/zx', 'playbooks/setup.mjs', ...flags].join(' '))
+  const person = terminal(
+    [...settings, node, 'node_modules/.bin/zx', 'playbooks/setup.mjs --for cluster', ...flags].join(' '),
+  )
   t.teardown(person.close)
   return person
 }

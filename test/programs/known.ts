@@ -27,6 +27,7 @@ const ofLab = (name: string) => (): string => {
 
 const TABLE = {
   age: { apt: ['age'], fetch: true, also: ['age-keygen'] },
+  'ansible-inventory': { apt: ['ansible-core'], also: ['ansible-vault'] },
   bsdtar: { apt: ['libarchive-tools'] },
   consul: { install: 'npx zx playbooks/lab.mjs up', path: ofLab('consul') },
   nomad: { install: 'npx zx playbooks/lab.mjs up', path: ofLab('nomad') },

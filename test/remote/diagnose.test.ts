@@ -137,7 +137,7 @@ const ssh: readonly [name: string, stderr: string, words: RegExp, askable: boole
     [
       'bad configuration',
       '/home/me/.ssh/config: line 3: Bad configuration option: foo\nterminating, 1 bad configuration options',
-      /configuration.*fix it/s,
+      /config:3: this ssh does not have the option foo.*IgnoreUnknown foo/s,
       false,
     ],
     [

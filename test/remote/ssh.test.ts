@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { ExecutionContext } from 'ava'
-import type { SshSettings } from '../../core/declare/host.ts'
+import type { Host, SshSettings } from '../../core/declare/host.ts'
 import { AskableError, CaravanError, ConnectError, UnfinishedError } from '../../core/errors.ts'
 import { scanHostKeys } from '../../core/remote/host-keys.ts'
 import { type FleetOptions, sshFleet } from '../../core/remote/ssh.ts'
@@ -189,6 +189,39 @@ test('reports the output of a shell that runs nothing', async (t) => {
   const own = await start({ config: [`ForceCommand echo 'git only\u0007'; exit 3`] })
   const settings = { port: own.port, identityFile: own.key, hostKeys: [own.hostKey] }
   await fails(t, reach({ ssh: settings }).connect(), /ran no command \(exit 3\)\ngit only\\x07/)
+})
+
+test('names the start-up file when another shell takes over', async (t) => {
+  const own = await start({ config: ['ForceCommand exec sh'] })
+  const settings = { port: own.port, identityFile: own.key, hostKeys: [own.hostKey] }
+  await fails(t, reach({ ssh: settings }).connect(), /ran no command: .* such as ~\/\.bashrc, starts another shell/)
+})
+
+for (const [line, words] of [
+  ['UseKeychain yes', /config:2: this ssh does not have the option UseKeychain.*only macOS.*IgnoreUnknown/s],
+  ['Port many', /config:2: ssh rejects this line: Bad port/],
+] as const)
+  test(`names the file and line of ${line} in the user's configuration`, async (t) => {
+    const config = join(mkdtempSync(join(room, 'c')), 'config')
+    writeFileSync(config, `Host *\n  ${line}\n`)
+    await fails(t, reach({ ssh: pinned(), ownConfig: [config] }).connect(), words)
+  })
+
+test('reaches two hosts that share an address, and never one that is refused', async (t) => {
+  const other = await start()
+  const [a, b] = [sshd, other].map(({ user, port, key, hostKey }, index) =>
+    host(`node-${index}`, '127.0.0.1', { user, port, identityFile: key, hostKeys: [hostKey] }),
+  ) as [Host, Host]
+  const refused = { ...a, name: 'odd', ssh: { ...a.ssh, refused: { message: 'hosts:1: no', hint: undefined } } }
+  const dir = mkdtempSync(join(room, 'd'))
+  dirs.add(dir)
+  const fleet = sshFleet([a, b, refused], { dir, acceptNewHostKeys: false, ownConfig: [] })
+  for (const one of [a, b])
+    t.regex(
+      (await fleet.transport(one).run('echo $SSH_CONNECTION')).stdout.toString(),
+      new RegExp(` ${one.ssh.port}\n`),
+    )
+  await t.throwsAsync(fleet.connect(refused), { message: 'hosts:1: no' })
 })
 
 test('distinguishes a dropped connection from a failed script', async (t) => {

@@ -141,6 +141,6 @@ test('rejects flags that require an existing inventory as unknown', async (t) =>
     t.throws(() => parse(`--${flag}`), { instanceOf: UsageError, message: new RegExp(`^unknown flag --${flag}`) })
   const { status, stdout } = await setup('--help')
   t.is(status, 0)
-  t.regex(stdout, /flags of setup:\n {2}--hosts ADDRESSES/)
+  t.regex(stdout, /flags of setup:\n {2}--for cluster\|servers/)
   t.notRegex(stdout, /--check|--limit/)
 })

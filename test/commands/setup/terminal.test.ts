@@ -23,15 +23,30 @@ const DOWN = '\u001b[B'
 const walk = async (
   argv: readonly string[],
   answers: readonly Answer[],
-  { columns, ...env }: Readonly<{ columns?: number; TERM?: string }> = {},
+  { columns, isAsked, ...env }: Readonly<{ columns?: number; isAsked?: true; TERM?: string }> = {},
 ) => {
-  const words = [process.execPath, 'playbooks/setup.mjs', '--inventory', inventory, ...argv]
+  const words = [
+    process.execPath,
+    'playbooks/setup.mjs',
+    '--inventory',
+    inventory,
+    ...(isAsked ? [] : ['--for', 'cluster']),
+    ...argv,
+  ]
   const { code, text, screen } = await onTerminal(words, answers, { env: { HOME: room, ...env }, columns })
   return { code, screen: text, bytes: screen }
 }
 
 /** Without what was answered before. */
 const anew = (...argv: readonly string[]) => ['--fresh', ...argv]
+
+test.serial('asks first for the cluster or your own servers', async (t) => {
+  const answers = [
+    ['The cluster, or your own servers?', `${DOWN}\r`],
+    ['Which machines?', CTRL_C],
+  ] as const
+  t.regex((await walk(anew(), answers, { isAsked: true })).screen, /your own servers\? · servers/)
+})
 
 test.serial('offers the hosts of the SSH configuration as an optional choice', async (t) => {
   mkdirSync(join(room, '.ssh'), { recursive: true })

@@ -1,0 +1,128 @@
+import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { Role } from '../../core/declare/role.ts'
+import { CaravanError, UsageError } from '../../core/errors.ts'
+import { ansibleConfig } from '../../core/inventory/source.ts'
+import { withHome } from '../../core/local/directories.ts'
+import { projectRoot } from '../../core/local/project.ts'
+import { unfit } from '../../core/secrets/kinds.ts'
+import { kindsOf, newStore } from '../../core/secrets/open.ts'
+import { isForeign, namedBeside } from '../../core/secrets/path.ts'
+import { changeStore, readEncrypted, type Store } from '../../core/secrets/store.ts'
+import { askSecret } from '../../core/terminal/prompts.ts'
+import { didYouMean } from '../../core/text/nearest.ts'
+import { safeLine } from '../../core/text/safe.ts'
+import { openFile, type Paths, sinceToday } from '../shared/secrets-file.ts'
+
+export type Importing = Readonly<{
+  file: string
+  /** `VAR` or `VAR=SECRET`. Empty: all vars. */
+  chosen: readonly string[]
+  passwordFile: string | undefined
+  /** True: replaces secrets that have another value. */
+  yes: boolean
+  roles: readonly Role[]
+}>
+
+/** Copies the values of an Ansible vault into secrets.age. Returns the lines to print. @throws CaravanError */
+export const importVault = async (
+  place: Paths,
+  { file, chosen, passwordFile, yes, roles }: Importing,
+): Promise<readonly string[]> => {
+  const { readVault } = await import('../../core/inventory/ansible/vault.ts')
+  const { values, skipped } = await readVault(file, () => vaultPassword(passwordFile))
+  const all = namedIn(values, chosen)
+  if (all.length === 0)
+    throw new CaravanError(`${file} has no value to import`, { detail: skipped.join('\n') || undefined })
+  const kinds = kindsOf(roles)
+  const unsuitable = all.flatMap(({ variable, name, value }) => {
+    const kind = kinds.get(name)
+    const problem = kind && unfit(kind, value)
+    return problem ? [`${variable} ${problem}, as the secret ${name} must be`] : []
+  })
+  if (unsuitable.length > 0) throw new CaravanError(unsuitable.join('\n'), { hint: 'nothing was written' })
+  const { target, store, key } = await openTarget(place)
+  await changeStore(target, key, (now = store) => withImported(now, all, yes))
+  const unused = [...kinds.keys()].filter((name) => !all.some((one) => one.name === name))
+  const note = (name: string) =>
+    kinds.has(name) ? '' : `, which no role declares by default${unused.length > 12 ? '' : didYouMean(name, unused)}`
+  return [
+    ...all.map(({ variable, name }) => `${variable} is now the secret ${name}${note(name)}`),
+    ...(chosen.length === 0 ? skipped.map((why) => `left out: ${why}`) : []),
+    `${target} is written`,
+  ].map(safeLine)
+}
+
+type Named = Readonly<{ variable: string; name: string; value: string }>
+
+/** `vault_db_password` → `db-password` */
+const secretName = (variable: string): string =>
+  variable
+    .replace(/^vault[_.]/, '')
+    .replaceAll(/(?<=[a-z])(?=[A-Z])|[^A-Za-z0-9]+/g, '-')
+    .toLowerCase()
+
+const namedIn = (values: ReadonlyMap<string, string>, chosen: readonly string[]): readonly Named[] => {
+  const pairs =
+    chosen.length === 0 ? [...values.keys()].map((variable) => [variable]) : chosen.map((word) => word.split('='))
+  const all = pairs.map(([variable = '', name = secretName(variable)]): Named => {
+    const value = values.get(variable)
+    if (value === undefined)
+      throw new UsageError(`the vault has no usable var "${variable}"${didYouMean(variable, [...values.keys()])}`)
+    if (!/^[a-z][a-z0-9-]*$/.test(name))
+      throw new UsageError(`${name} is not a valid name of a secret`, {
+        hint: `add another, in lower case: ${variable}=NAME`,
+      })
+    return { variable, name, value }
+  })
+  for (const [name, [one, other]] of Map.groupBy(all, ({ name }) => name))
+    if (other !== undefined)
+      throw new UsageError(`${one?.variable} and ${other.variable} would both be the secret ${name}`, {
+        hint: 'list the vars to import, each as VAR or VAR=NAME',
+      })
+  return all
+}
+
+const withImported = (store: Store, all: readonly Named[], yes: boolean): Store => {
+  const differing = all.filter(({ name, value }) => (store.secrets[name] ?? value) !== value).map(({ name }) => name)
+  if (differing.length > 0 && !yes)
+    throw new CaravanError(`these secrets already have another value: ${differing.join(', ')}`, {
+      hint: '--yes replaces them',
+    })
+  const secrets = { ...store.secrets, ...Object.fromEntries(all.map(({ name, value }) => [name, value])) }
+  return sinceToday({ ...store, secrets }, store)
+}
+
+/** As in a run, a second cluster gets a file of its own. */
+const openTarget = async (place: Paths) => {
+  const opened = (await readEncrypted(place.file)) === undefined ? undefined : await openFile(place)
+  if (opened !== undefined && !isForeign(opened.store, place.cluster)) return { target: place.file, ...opened }
+  const { store, key } = await newStore(place.identity)
+  const target = opened === undefined ? place.file : namedBeside(place.file, place.cluster ?? '')
+  return { target, key, store: { ...store, cluster: place.cluster } }
+}
+
+/** From a file, as Ansible finds it, or from a prompt. Source: docs.ansible.com, "Managing vault passwords" */
+const vaultPassword = async (given: string | undefined): Promise<string> => {
+  const { stdin, stdout, env } = process
+  const configured = ansibleConfig().get('defaults.vault_password_file')
+  const file =
+    given ?? (env.ANSIBLE_VAULT_PASSWORD_FILE || (configured && resolve(projectRoot, withHome(configured.value))))
+  const terminal = stdin.isTTY && stdout.isTTY ? stdout : undefined
+  if (file === undefined)
+    return askSecret({ question: 'Vault password', hint: 'add --vault-password-file PATH' }, { stdin, terminal, env })
+  const password = readPassword(file)
+  if (password.startsWith('#!/'))
+    throw new CaravanError(`${file} is a script, which Caravan does not run`, {
+      hint: `--vault-password-file <(${resolve(file)})`,
+    })
+  return password
+}
+
+const readPassword = (file: string): string => {
+  try {
+    return readFileSync(withHome(file), 'utf8').trim()
+  } catch (error) {
+    throw new CaravanError(`the vault password in ${file} cannot be read (${(error as NodeJS.ErrnoException).code})`)
+  }
+}

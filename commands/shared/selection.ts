@@ -1,0 +1,85 @@
+/** The hosts and roles that a command line selects. */
+import { readFileSync } from 'node:fs'
+import { CONTROLLER, type Host } from '../../core/declare/host.ts'
+import { hostsMatching, isName, namesInPatterns } from '../../core/declare/patterns.ts'
+import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
+import { ifAvailable, UnavailableError } from '../../core/declare/private-network.ts'
+import { ownVarsOf, type Role } from '../../core/declare/role.ts'
+import { InventoryError, UsageError } from '../../core/errors.ts'
+import type { Inventory } from '../../core/inventory/read.ts'
+import type { CommonOptions } from '../../core/terminal/cli.ts'
+import { didYouMean } from '../../core/text/nearest.ts'
+
+/** The hosts that `--limit` selects. @throws UsageError for an unknown name, with the closest valid name. */
+export const selectHosts = (inventory: Inventory, limit: readonly string[]): Inventory['hosts'] => {
+  const { hosts, groups } = inventory
+  if (limit.length === 0) return hosts
+  const patterns = limit.flatMap((one) => (one.startsWith('@') ? linesOf(one.slice(1)) : [one]))
+  // an empty pattern must not mean "all", as it would in --limit "$ONE:$OTHER"
+  if (!/[^\s,:]/.test(patterns.join())) throw new UsageError('--limit names no host')
+  const known = [...hosts.map(({ name }) => name), ...Object.keys(groups), CONTROLLER, 'all']
+  for (const name of namesInPatterns(patterns)) {
+    if (!known.includes(name)) throw new UsageError(`unknown host or group "${name}"${didYouMean(name, known)}`)
+  }
+  return hostsMatching(patterns, inventory)
+}
+
+const linesOf = (file: string): readonly string[] => {
+  try {
+    return readFileSync(file, 'utf8').split('\n')
+  } catch (error) {
+    throw new UsageError(`--limit: ${file} cannot be read (${(error as NodeJS.ErrnoException).code})`)
+  }
+}
+
+/** A group may be empty, but a pattern that selects nothing is a mistake. @throws UsageError */
+export const refuseNoMatch = (hosts: readonly Host[], limit: readonly string[]): void => {
+  if (hosts.length === 0 && !limit.every(isName) && !limit.includes(CONTROLLER))
+    throw new UsageError(`no host matches --limit ${limit.join()}`, { hint: '--list-hosts shows the hosts' })
+}
+
+/** `--roles` without `--skip-tags`. Empty: all. @throws UsageError */
+export const selectRoles = (
+  all: readonly Role[],
+  { roles = [], skipTags = [] }: Partial<Pick<CommonOptions, 'roles' | 'skipTags'>>,
+): readonly string[] => {
+  const known = [...new Set(all.map(({ name }) => name))]
+  const asked = roles.includes('all') && !known.includes('all') ? [] : roles
+  if (skipTags.length === 0) return asked
+  for (const name of skipTags) {
+    if (!known.includes(name)) throw new UsageError(`unknown role "${name}"${didYouMean(name, known)}`)
+  }
+  const left = (asked.length === 0 ? known : asked).filter((name) => !skipTags.includes(name))
+  if (left.length === 0) throw new UsageError('--skip-tags leaves no role')
+  return left
+}
+
+/** The hosts that have a play. An Ansible inventory also has hosts of other playbooks, which are not contacted. */
+export const hostsOfPlays = (plays: readonly Play[], hosts: readonly Host[], inventory: Inventory): readonly Host[] => {
+  const playing = new Set(plays.flatMap((play) => hostsOfPlay(play, inventory)))
+  return hosts.filter((host) => playing.has(host))
+}
+
+/** @throws InventoryError with every var of these plays that is unusable, before any host is contacted. */
+export const refuseUnusableVars = (plays: readonly Play[], hosts: readonly Host[], inventory: Inventory): void => {
+  const errors = plays.flatMap(({ role, ...play }) =>
+    hostsOfPlays([{ role, ...play }], hosts, inventory).flatMap((host) => {
+      const vars = ownVarsOf(role, host)
+      if (ifAvailable(() => role.isOff?.({ cluster: inventory.cluster, vars }))) return []
+      return Object.keys(vars).flatMap((key) => errorOf(() => vars[key]))
+    }),
+  )
+  if (errors.length === 0) return
+  const hint = errors.find(({ details }) => details.hint)?.details.hint
+  throw new InventoryError([...new Set(errors.flatMap(({ message }) => message.split('\n')))].join('\n'), { hint })
+}
+
+const errorOf = (work: () => unknown): readonly UnavailableError[] => {
+  try {
+    work()
+    return []
+  } catch (error) {
+    if (error instanceof UnavailableError) return [error]
+    throw error
+  }
+}

@@ -1,0 +1,146 @@
+/** Reads the files of an Ansible inventory. Source: docs.ansible.com, "How to build your inventory" */
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { dirname, extname, join, resolve } from 'node:path'
+import { InventoryError } from '../../errors.ts'
+import { textOf } from '../source.ts'
+import { addHosts, byPrecedence, complete, type Graph, type Group, groupIn, membersOf, newGraph } from './graph.ts'
+import { addGroups, dynamic } from './groups.ts'
+import { addIni } from './ini.ts'
+import { isVault, layered, type Vars, wrong } from './value.ts'
+import { parseAnsibleYaml } from './yaml.ts'
+
+export type LoadedHost = Readonly<{ name: string; at: string; groups: readonly string[]; vars: Vars }>
+
+/** What `ansible-inventory --list` reports. */
+export type Loaded = Readonly<{
+  /** In the order of the group `all`. */
+  hosts: readonly LoadedHost[]
+  written: readonly string[]
+  /** Each group but `all`, with the hosts of its children. */
+  groups: Readonly<Record<string, readonly string[]>>
+  /** Encrypted files of vars, which are not read. */
+  vaults: readonly string[]
+  warnings: readonly string[]
+}>
+
+/** `playbookDirectories` may have group_vars and host_vars too, which win. @throws InventoryError */
+export const load = (source: string, playbookDirectories: readonly string[]): Loaded => {
+  const graph = newGraph()
+  if (existsSync(source)) addPath(graph, source)
+  else
+    for (const host of source.split(','))
+      if (host.trim()) addHosts(graph, groupIn(graph, 'ungrouped'), host.trim(), new Map(), '--inventory')
+  if (graph.hosts.size === 0)
+    throw new InventoryError(`${source}: there is no host in this inventory`, {
+      detail: graph.warnings.join('\n') || undefined,
+    })
+  complete(graph)
+  const beside = isDirectory(source) ? [source] : isFile(source) ? [dirname(source)] : []
+  const others = playbookDirectories.filter((one) => !beside.some((own) => resolve(own) === resolve(one)))
+  const { varsIn, vaults } = varsFiles([...beside, ...others])
+  const [all, ...groups] = byPrecedence(graph) as [Group, ...Group[]]
+  const members = new Map(groups.map((group) => [group, new Set(membersOf(group))]))
+  const hosts = membersOf(all).map((name): LoadedHost => {
+    const own = groups.filter((group) => members.get(group)?.has(name))
+    const { at = '', vars = new Map() } = graph.hosts.get(name) ?? {}
+    // Source: docs.ansible.com, "Understanding variable precedence"
+    const layers = [
+      ...[all, ...own].map((group) => group.vars),
+      ...varsIn('group_vars', ['all']),
+      ...varsIn(
+        'group_vars',
+        own.map((group) => group.name),
+      ),
+      vars,
+      ...varsIn('host_vars', [name]),
+    ]
+    return { name, at, groups: own.map((group) => group.name), vars: layered(layers) }
+  })
+  const listed = [...graph.groups.values()].flatMap((group) =>
+    group === all ? [] : [[group.name, [...(members.get(group) ?? [])]]],
+  )
+  return {
+    hosts,
+    written: [...graph.hosts.keys()],
+    groups: Object.fromEntries(listed),
+    vaults,
+    warnings: graph.warnings,
+  }
+}
+
+const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()
+const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile()
+
+/** Source: INVENTORY_IGNORE_EXTS of Ansible 2.19. The last two are Caravan's own files. */
+const IGNORED =
+  /^\.|^(host_vars|group_vars|vars_plugins)$|(~|\.(py[co]|swp|bak|rpm|md|txt|rst|orig|cfg|retry))$|\.age$|^versions\.lock$/
+const YAML = ['', '.yml', '.yaml', '.json']
+
+/** @throws InventoryError */
+export const readText = (path: string): string => {
+  try {
+    return textOf(path).replace(/^\uFEFF/, '')
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    throw wrong(path, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`)
+  }
+}
+
+const addPath = (graph: Graph, path: string): void => {
+  if (isDirectory(path)) {
+    for (const name of readdirSync(path).sort()) if (!IGNORED.test(name)) addPath(graph, join(path, name))
+    return
+  }
+  const text = readText(path)
+  if (text.startsWith('#!')) throw dynamic(`${path}:1`, 'is a script')
+  if (isVault(text) || extname(path) === '.toml') throw dynamic(`${path}:1`, 'requires Ansible to be read')
+  // Ansible tries YAML, then INI. A line of INI never begins with a key of YAML.
+  const isYaml = YAML.includes(extname(path)) && /^(---|\s*\{|[^\s#;[=][^\s=]*[ \t]*:(\s|$))/m.test(text)
+  if (isYaml) addYaml(graph, text, path)
+  else addIni(graph, text, path)
+}
+
+const addYaml = (graph: Graph, text: string, path: string): void => {
+  const { entries, value, at } = parseAnsibleYaml(text, path)
+  if (entries === undefined && value !== null) throw wrong(at, 'an inventory in YAML must be a map of groups')
+  addGroups(graph, entries ?? new Map())
+}
+
+/** Reads group_vars and host_vars, each file once. Source: plugins/vars/host_group_vars.py */
+const varsFiles = (directories: readonly string[]) => {
+  const vaults: string[] = []
+  const known = new Map<string, readonly Vars[]>()
+  const read = (file: string): readonly Vars[] => {
+    const text = readText(file)
+    if (!isVault(text)) return [varsInYaml(text, file)]
+    vaults.push(file)
+    return []
+  }
+  const varsAt = (path: string): readonly Vars[] => {
+    const vars = known.get(path) ?? filesAt(YAML.map((ending) => path + ending).find(existsSync)).flatMap(read)
+    known.set(path, vars)
+    return vars
+  }
+  const there = new Set(
+    directories.flatMap((one) => [join(one, 'group_vars'), join(one, 'host_vars')]).filter(isDirectory),
+  )
+  const varsIn = (kind: 'group_vars' | 'host_vars', names: readonly string[]): readonly Vars[] =>
+    [...there].flatMap((folder) => (folder.endsWith(kind) ? names.flatMap((name) => varsAt(join(folder, name))) : []))
+  return { varsIn, vaults }
+}
+
+const filesAt = (path: string | undefined): readonly string[] => {
+  if (path === undefined) return []
+  if (!isDirectory(path)) return [path]
+  return readdirSync(path)
+    .sort()
+    .filter((name) => !/^\.|~$/.test(name) && (isDirectory(join(path, name)) ? [''] : YAML).includes(extname(name)))
+    .flatMap((name) => filesAt(join(path, name)))
+}
+
+/** @throws InventoryError */
+export const varsInYaml = (text: string, file: string): Vars => {
+  const { entries, value, at } = parseAnsibleYaml(text, file)
+  if (entries === undefined && value) throw wrong(at, 'a file of vars must have keys and values, as in "key: value"')
+  return entries ?? new Map()
+}

@@ -1,0 +1,80 @@
+/** The two parsers of Python that give an INI inventory its meaning. Neither evaluates anything. */
+import { wrong } from './value.ts'
+
+const PIECE = /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^ \t\r\n'"\\#]+|#)/gsy
+
+/** Splits a line into words as a shell does. With `comments`, any # outside of quotes ends it. Source: shlex.split */
+export const wordsOf = (line: string, at: string, comments = false): readonly string[] => {
+  const words: (string | undefined)[] = [undefined]
+  let length = 0
+  for (const [piece, blank, single, double, escaped, bare] of line.matchAll(PIECE)) {
+    length = comments && bare === '#' ? line.length : length + piece.length
+    if (comments && bare === '#') break
+    if (blank !== undefined) words.push(undefined)
+    else words.push(`${words.pop() ?? ''}${single ?? double?.replaceAll(/\\(["\\])/g, '$1') ?? escaped ?? bare}`)
+  }
+  if (length < line.length) throw wrong(at, 'a quote is not closed, or the line ends with \\')
+  return words.filter((word) => word !== undefined)
+}
+
+const DIGITS = String.raw`\d(?:_?\d)*`
+const NUMBER = String.raw`0[xX](?:_?[\da-fA-F])+|0[oO](?:_?[0-7])+|0[bB](?:_?[01])+|(?:${DIGITS}(?:\.(?:${DIGITS})?)?|\.${DIGITS})(?:[eE][-+]?${DIGITS})?`
+const TOKEN = new RegExp(
+  String.raw`[ \t]*(?:#.*|([uUrR]?(?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|(?:${NUMBER})(?![\w.])|\w+|\S))`,
+  'gy',
+)
+const WORDS: ReadonlyMap<string, unknown> = new Map(Object.entries({ True: true, False: false, None: null }))
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', a: '\x07', b: '\b', f: '\f', v: '\v' }
+
+/** The value of a Python literal, such as `80`, `True` or `['a', 1]`. Other text stays text. Source: ast.literal_eval */
+export const literalOf = (text: string): unknown => {
+  // reversed, so that the next token is the last
+  const tokens = [...text.matchAll(TOKEN)].flatMap(([, token]) => token ?? []).reverse()
+  const takes = (token: string | undefined): boolean =>
+    tokens.at(-1) === token && (token === undefined || tokens.pop() === token)
+  const fail = (): never => {
+    throw new SyntaxError()
+  }
+  const list = <T>(end: string | undefined, item: () => T): Readonly<{ items: T[]; hasComma: boolean }> => {
+    const items: T[] = []
+    while (!takes(end)) {
+      items.push(item())
+      if (!takes(',')) return takes(end) ? { items, hasComma: items.length > 1 } : fail()
+    }
+    return { items, hasComma: true }
+  }
+  const tuple = (end?: string): unknown => {
+    const { items, hasComma } = list(end, one)
+    return hasComma ? items : items[0]
+  }
+  const one = (): unknown => {
+    if (takes('[')) return list(']', one).items
+    if (takes('(')) return tuple(')')
+    if (takes('{')) return Object.fromEntries(list('}', () => [one(), takes(':') ? one() : fail()]).items)
+    if (isString(tokens.at(-1))) return strings()
+    if (WORDS.has(tokens.at(-1) ?? '')) return WORDS.get(tokens.pop() ?? '')
+    const sign = takes('-') ? -1 : 1
+    if (sign > 0) takes('+')
+    const digits = tokens.pop() ?? ''
+    const isNumber = new RegExp(`^(?:${NUMBER})$`).test(digits) && !/^0[\d_]*[1-9][\d_]*$/.test(digits)
+    return isNumber ? 0 + sign * Number(digits.replaceAll('_', '')) : fail()
+  }
+  const strings = (): string => (isString(tokens.at(-1)) ? stringOf(tokens.pop() ?? '') + strings() : '')
+  try {
+    return tokens.length === 0 ? text : tuple()
+  } catch {
+    // also for brackets that are nested too deeply
+    return text
+  }
+}
+
+const isString = (token = ''): boolean => /^[uUrR]?['"]./.test(token)
+
+const stringOf = (token: string): string => {
+  const inner = token.replace(/^\w/, '').slice(1, -1)
+  if (/^r/i.test(token)) return inner
+  return inner.replaceAll(/\\(?:([0-7]{1,3})|(x\w\w|u\w{4}|U\w{8})|(.))/g, (all, octal, hex, sign) => {
+    if (sign === undefined) return String.fromCodePoint(Number(octal ? `0o${octal}` : `0x${hex.slice(1)}`))
+    return /['"\\]/.test(sign) ? sign : (ESCAPES[sign] ?? all)
+  })
+}

@@ -1,0 +1,56 @@
+import { InventoryError } from '../../errors.ts'
+
+/** A value with its place, `file:line`. */
+export type Value = Readonly<{
+  /** As in Ansible's JSON: `!vault` is `{ __ansible_vault }`, and `!unsafe` is `{ __ansible_unsafe }`. */
+  value: unknown
+  at: string
+  /** The text of a scalar without quotes, such as `0644` for 420. */
+  source?: string
+  /** The entries of a map. */
+  entries?: Vars
+}>
+
+/** Vars by name. A later one has the higher precedence. */
+export type Vars = ReadonlyMap<string, Value>
+
+/** A var replaces an earlier one completely. Source: docs.ansible.com, "hash_behaviour" */
+export const layered = (layers: readonly Vars[]): Vars => {
+  const vars = new Map<string, Value>()
+  for (const [name, value] of layers.flatMap((layer) => [...layer])) {
+    vars.delete(name)
+    vars.set(name, value)
+  }
+  return vars
+}
+
+export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> => value?.constructor === Object
+
+/** The entries of a map. Those of an INI value all have its line. */
+export const entriesOf = ({ value, at, entries }: Value): Vars =>
+  entries ?? new Map(Object.entries(isMap(value) ? value : {}).map(([key, inner]) => [key, { value: inner, at }]))
+
+export const VAULT = '__ansible_vault'
+export const UNSAFE = '__ansible_unsafe'
+
+export const isVault = (text: string): boolean => text.startsWith('$ANSIBLE_VAULT;')
+export const hasJinja = (text: string): boolean => /\{[{%#]/.test(text)
+
+/** Why Caravan cannot use a value as it stands. It never quotes the value, which may be a password. */
+export const obstacleIn = (value: unknown): string | undefined => {
+  if (typeof value === 'string') return hasJinja(value) ? 'holds Jinja, which Caravan does not evaluate' : undefined
+  if (isMap(value) && VAULT in value) return 'is encrypted with ansible-vault'
+  if (typeof value !== 'object' || value === null || UNSAFE in value) return undefined
+  return Object.entries(value).flat().map(obstacleIn).find(Boolean)
+}
+
+/** The value without its `!unsafe` marks. */
+export const unmarked = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(unmarked)
+  if (!isMap(value)) return value
+  if (UNSAFE in value) return unmarked(value[UNSAFE])
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, unmarked(inner)]))
+}
+
+export const wrong = (at: string, what: string, hint?: string): InventoryError =>
+  new InventoryError(`${at}: ${what}`, { hint })

@@ -1,0 +1,27 @@
+import { appendFileSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { kindOf, playbooksFor, reduceToServers } from '../../commands/shared/starter.ts'
+import { directoryWith } from '../inventory/ansible/files.ts'
+import { runHere } from './in-process.ts'
+
+test.serial('init writes only the playbooks that apply to servers, also the second time', async (t) => {
+  const project = directoryWith(t, {})
+  const { stdout } = await runHere('commands/caravan.mjs', ['init', '--no-install', '--for', 'servers', project])
+  t.regex(stdout, /^wrote inventory\.yaml$/m)
+  t.is(readdirSync(join(project, 'playbooks')).length, 12)
+  t.regex((await runHere('commands/caravan.mjs', ['init', '--no-install', project])).stdout, /^nothing is missing/)
+})
+
+test.serial('a project for the cluster becomes one for servers, and keeps its edited playbooks', async (t) => {
+  const project = directoryWith(t, {})
+  await runHere('commands/caravan.mjs', ['init', '--no-install', project])
+  t.is(kindOf(project), 'cluster')
+  appendFileSync(join(project, 'playbooks/backup.mjs'), '// ours\n')
+  t.true(reduceToServers(project))
+  t.is(kindOf(project), 'servers')
+  t.deepEqual(
+    readdirSync(join(project, 'playbooks')).map((name) => `playbooks/${name}`),
+    ['playbooks/backup.mjs', ...playbooksFor('servers')],
+  )
+})
