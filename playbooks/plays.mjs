@@ -2,7 +2,7 @@
 import * as roles from '../roles/index.ts'
 
 const { base, firewall, people, ssh, updates, logs, docker, cni, consul, storage } = roles
-const { dns, nomad, haproxy, crate, backup, monitoring, formerServers } = roles
+const { dns, nomad, haproxy, crate, backup, monitoring, formerServers, jobs } = roles
 
 export const plays = [
   // keys are revoked early, so that it works even if the cluster is broken
@@ -15,4 +15,6 @@ export const plays = [
   [crate.database, backup, monitoring],
   // once everything listens
   [formerServers, base.publicPorts],
+  // last, so that a failed application keeps nothing from the hosts
+  [jobs],
 ].flat(2)

@@ -147,7 +147,7 @@ test('roles import only the doors of core and of vendors, and resource types', (
 /** A role imports only roles before it here, whose plays come before those of its own that need them. */
 const ROLES =
   `shared base firewall ssh updates logs docker cni consul storage coredns resolved netplan nomad people crate haproxy
-  backup monitoring`.split(/\s+/)
+  backup monitoring jobs`.split(/\s+/)
 
 /** Imports from one entry of a folder into another, as the names of both entries. */
 const acrossEntries = (folder: string) =>

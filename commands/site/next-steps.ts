@@ -63,9 +63,11 @@ const newRoles = (planned: Planned, plays: readonly Play[], inventory: Inventory
   const isNew = (role: string): boolean => {
     const hosts = plays.filter((play) => play.role.name === role).flatMap((play) => hostsOfPlay(play, inventory))
     const starts = hosts.map(({ name }) => (planned[name] ?? []).filter((one) => one.role === role))
-    return (
-      starts.some((all) => all.some(isNewJob)) || (starts.length > 0 && starts.every((all) => all.some(isNewService)))
-    )
+    // a cluster that gets a helper service is not new
+    const formsCluster = plays.some((play) => play.role.name === role && play.cluster !== undefined)
+    const isMain = (one: PlannedEvent) =>
+      isNewService(one) && !(formsCluster && one.resource.startsWith('service caravan-'))
+    return starts.some((all) => all.some(isNewJob)) || (starts.length > 0 && starts.every((all) => all.some(isMain)))
   }
   return new Set(plays.flatMap(({ role }) => (isNew(role.name) ? [role.name] : [])))
 }

@@ -6,8 +6,9 @@ import { inventorySchema } from './schema.ts'
 export const inventoryJsonSchema = (roles: readonly Role[]): Record<string, unknown> => {
   const schema = toJson(inventorySchema) as { properties: Record<string, Properties> }
   const vars = varsSchema(roles)
-  schema.properties.vars = { ...schema.properties.vars, ...vars }
   for (const holder of varHolders(schema.properties)) holder.vars = { ...holder.vars, ...vars }
+  // last, because a role's own vars may have the key `vars` too
+  schema.properties.vars = { ...schema.properties.vars, ...vars }
   // Hetzner machines get their addresses later, or are not listed at all
   const { required: _, ...open } = schema as typeof schema & { required?: unknown }
   delete (schema.properties.hosts?.additionalProperties as Properties | undefined)?.required

@@ -16,7 +16,8 @@ export const declaredDiff = (diff: JobDiff, again: JobDiff, hcl: string | undefi
 type Parts = readonly PartDiff[] | null | undefined
 
 const without = (part: PartDiff, own: PartDiff | undefined, hcl: string | undefined): PartDiff => {
-  const fields = own === undefined ? [] : changedFields(own).map(bareField)
+  // `nomad job scale` keeps the submitted text, so its count would look like Nomad's own change
+  const fields = (own === undefined ? [] : changedFields(own)).filter(({ Name }) => Name !== 'Count').map(bareField)
   const isOwn = (field: unknown) => fields.some((one) => isDeepStrictEqual(one, field))
   return {
     ...part,

@@ -1,8 +1,9 @@
 import { quote } from '../../core/remote/shell.ts'
-import type { HttpAccess } from '../../core/resources/http/access.ts'
 import { FINAL } from './explain.ts'
-import { ASK_JOB, accessTo } from './namespace.ts'
+import { isDone, type KeptJob } from './kept-job.ts'
+import { ASK_JOB, accessTo, type JobText, nameIn } from './namespace.ts'
 import { OUTCOME } from './outcome.ts'
+import { findReverted } from './submission.ts'
 
 /** Seconds that a system job without a deployment must keep running. It is Nomad's default of `min_healthy_time`. */
 const STEADY = 10
@@ -12,8 +13,11 @@ const STEADY = 10
  * Nomad creates that shortly after it accepts a service job, and creates none if nothing needs placing.
  * Uses /proc/uptime, so that a clock change does not end the wait.
  */
-export const awaitJob = (id: string, hcl: string, access: HttpAccess, within: number): string => `${ASK_JOB}${OUTCOME}
-${accessTo(access, hcl)}
+export const awaitJob = (job: JobText & Readonly<{ kept?: KeptJob }>, within: number): string => {
+  const id = nameIn(job.id)
+  return `${ASK_JOB}${OUTCOME}
+${accessTo(job)}
+! ${isDone(job.kept)} || exit 0
 uptime() { read -r now _ </proc/uptime; now=\${now%.*}; }
 give_up() { echo "$1" >&2; exit 1; }
 is_placed() {
@@ -22,8 +26,14 @@ is_placed() {
   [ "$answer" = '[]' ]
 }
 uptime
-end=$((now + ${within})) soon=$((now + 60)) since=$now version=
+end=$((now + ${within})) soon=$((now + 60)) since=$now
 [ $soon -le $end ] || soon=$end
+ask_job ${quote(`/v1/job/${id}`)}
+version=$(field JobModifyIndex) submitted=$(field SubmitTime)
+# a job that was not submitted just now has had its time. SubmitTime is in nanoseconds
+[ $((\${submitted:-0} / 1000000000)) -gt $(($(date +%s) - 60)) ] || [ -z "$submitted" ] || soon=$now since=$((now - ${STEADY}))
+${findReverted(job)}
+[ -z "$reverted" ] || give_up 'Nomad rolled ${id} back'
 while :; do
   down=
   ask_job ${quote(`/v1/job/${id}`)}
@@ -57,3 +67,4 @@ while :; do
   [ $now -lt $end ] || give_up ${quote(`${id} was not deployed within ${within} s`)}
   sleep "\${CARAVAN_PAUSE:-0.5}"
 done`
+}

@@ -3,13 +3,16 @@ import { quote } from '../../core/remote/shell.ts'
 import { noAnswer } from '../../core/resources/http/access.ts'
 import type { Answer } from '../../core/resources/http/client.ts'
 import { declaredDiff } from './added-by-nomad.ts'
-import { parseJob } from './namespace.ts'
+import { STAMPS } from './kept-job.ts'
+import { type JobText, nameIn, parseJob } from './namespace.ts'
 import { type JobDiff, jobChanges } from './nomad-diff.ts'
+import { isDeclared } from './submission.ts'
 
 /** A job, as Nomad returns it. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Read Job" */
 export type SubmittedJob = Readonly<{
   /** The job was stopped and not started again. */
   Stop?: boolean
+  Meta?: Readonly<Record<string, string>> | null
   TaskGroups?:
     | readonly Readonly<{
         Services?: readonly Readonly<{ Meta?: Readonly<Record<string, string>> | null }>[] | null
@@ -30,15 +33,17 @@ export type JobPlan =
     }>
 
 /**
- * Requests a plan from Nomad. Sets `$answer` to the response and `$job` to the job as JSON.
- * Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Create Job Plan", which is read-only
+ * Requests a plan from Nomad. Sets `$answer` to the response and `$job` to the job as JSON. `$stamps` join the job's
+ * `meta`, because Go adds a repeated object to the same map.
+ * Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Create Job Plan", which is read-only; Go's json.Unmarshal
  */
-export const planJob = (id: string, hcl: string): string => `
-step=parse
-${parseJob(hcl)}
+export const planJob = (job: JobText): string => `
+step=parse job=
+${parseJob(job)}
 if [ "$code" = 200 ]; then
   step=plan job=$answer
-  ask_job ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
+  [ -z "$stamps" ] || job="\${job%?},\\"Meta\\":{$stamps}}"
+  ask_job ${quote(`/v1/job/${nameIn(job.id)}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
 fi`
 
 /** The number of responses that `askJob` reports. */
@@ -52,34 +57,39 @@ export const ANSWERS = 4
  * declared or not. Newer releases would treat that block as declared.
  * Source: the same, "Read Job Submission", since 1.6; hashicorp/nomad, api/tasks.go, TaskGroup.Canonicalize, up to 1.9
  */
-export const askJob = (id: string, hcl: string): string => `ask_job ${quote(`/v1/job/${id}`)}
+export const askJob = (job: JobText): string => {
+  const path = `/v1/job/${nameIn(job.id)}`
+  return `${isDeclared(job)}
+ask_job ${quote(path)}
 report
-same=
+same= stamps=
 if [ "$code" = 200 ]; then
   job=$answer version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+')
-  ask_job ${quote(`/v1/job/${id}/submission?version=`)}"\${version##*:}"
+  ask_job ${quote(`${path}/submission?version=`)}"\${version##*:}"
   report
-  case $code:$answer in
-    200:*${quote(`"Source":${JSON.stringify(hcl)}`)}*) same=yes ;;
-    *)
-      job=$(printf %s "$job" | sed -E 's/"Consul":[{]"Cluster":"(default)?","Namespace":""(,"Partition":"")?[}]/"Consul":null/g')
-      if [ "$code" = 200 ]; then
-        source=$(printf %s "$answer" | grep -oE '"Source":"([^"\\\\]|\\\\.)*"')
-        ask /v1/jobs/parse POST "{\\"Canonicalize\\":true,\\"JobHCL\\":\${source#*:}}"
-        [ "$code" != 200 ] || job=$answer
-      fi
-      ask_job ${quote(`/v1/job/${id}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
-      report
-      ;;
-  esac
+  if is_declared; then
+    same=yes
+  else
+    job=$(printf %s "$job" | sed -E 's/"Consul":[{]"Cluster":"(default)?","Namespace":""(,"Partition":"")?[}]/"Consul":null/g')
+    case $code:$answer in
+      *'"VariableFlags":{"'*) ;;
+      200:*)
+        source=$(printf %s "$answer" | grep -oE '"(Source|Variables)":"([^"\\\\]|\\\\.)*"' | sed 's/^"Source"/"JobHCL"/' | paste -sd , -)
+        ask /v1/jobs/parse POST "{\\"Canonicalize\\":true,$source}"
+        [ "$code" != 200 ] || job=$answer ;;
+    esac
+    ask_job ${quote(`${path}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
+    report
+  fi
 else
   report
   report
 fi
-${planJob(id, hcl)}
+${planJob(job)}
 report
 [ -z "$same" ] || report
 `
+}
 
 /** The job, unless it is missing or stopped. */
 export const runningIn = (reported: Answer | undefined): SubmittedJob | undefined => {
@@ -113,7 +123,9 @@ export const jobPlanIn = (answers: readonly Answer[], hcl: string): JobPlan | Un
     const inPlace =
       updates.some(({ InPlaceUpdate }) => InPlaceUpdate) && !updates.some(({ DestructiveUpdate }) => DestructiveUpdate)
     const nomads: JobDiff = again.status === 200 ? JSON.parse(again.text).Diff : { Type: 'None' }
-    const changes = jobChanges(declaredDiff(Diff, nomads, submission.status === 200 ? undefined : hcl))
+    const changes = jobChanges(declaredDiff(Diff, nomads, submission.status === 200 ? undefined : hcl)).filter(
+      ({ property }) => !Object.values(STAMPS).some((key) => property === `Meta[${key}]`),
+    )
     // both plans start a stopped job, so their difference does not show it
     const isStopped = job.status === 200 && runningIn(job) === undefined && changes.length === 0
     return { kind: 'planned', changes: isStopped ? [STARTS] : changes, index: JobModifyIndex, inPlace }

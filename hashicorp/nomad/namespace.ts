@@ -2,6 +2,12 @@ import { quote } from '../../core/remote/shell.ts'
 import type { HttpAccess } from '../../core/resources/http/access.ts'
 import { ASK, accessOf } from '../../core/resources/http/client.ts'
 
+/** A declared job. `id` is its name, or `NAMESPACE/NAME`. `variables` is the text of a variable file. */
+export type JobText = Readonly<{ id: string; access: HttpAccess; hcl: string; variables?: string | undefined }>
+
+/** `staging/api` → `api` */
+export const nameIn = (id: string): string => id.slice(id.indexOf('/') + 1)
+
 /** `ASK`, and `ask_job`, which is `ask` in the job's namespace. `report` prints the path without the namespace. */
 export const ASK_JOB = `${ASK}
 ask_job() {
@@ -17,12 +23,15 @@ ask_job() {
 `
 
 /** Sets `$answer` to the job as JSON. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Parse Job" */
-export const parseJob = (hcl: string): string =>
-  `ask /v1/jobs/parse POST ${quote(JSON.stringify({ JobHCL: hcl, Canonicalize: true }))}`
+export const parseJob = ({ hcl, variables }: JobText): string =>
+  `ask /v1/jobs/parse POST ${quote(JSON.stringify({ JobHCL: hcl, Variables: variables, Canonicalize: true }))}`
 
 /** Sets the API and the namespace for later calls. Nomad reads the namespace, because it may come from a variable. */
-export const accessTo = (access: HttpAccess, hcl: string): string =>
-  `${accessOf(access)}namespace=\n${/\bnamespace"?\s*[=:]/.test(hcl) ? `${parseJob(hcl)}\n${NAMESPACE}\n` : ''}`
+export const accessTo = (job: JobText): string => {
+  const { id, access, hcl } = job
+  if (id.includes('/')) return `${accessOf(access)}namespace=${quote(id.slice(0, id.indexOf('/')))}\n`
+  return `${accessOf(access)}namespace=\n${/\bnamespace"?\s*[=:]/.test(hcl) ? `${parseJob(job)}\n${NAMESPACE}\n` : ''}`
+}
 
 // a `consul` block has a Namespace too, but never before the job's own
 const NAMESPACE = 'namespace=$(field Namespace)'

@@ -6,8 +6,10 @@ import { type HttpAccess, noAnswer } from '../../core/resources/http/access.ts'
 import { type Answer, answersIn, requestsTo } from '../../core/resources/http/client.ts'
 import { awaitJob } from './await-job.ts'
 import { EVIDENCE, type Explanation, explained } from './explain.ts'
-import { ASK_JOB, accessTo } from './namespace.ts'
+import { isDone } from './kept-job.ts'
+import { ASK_JOB, accessTo, nameIn } from './namespace.ts'
 import { OUTCOME } from './outcome.ts'
+import { findReverted } from './submission.ts'
 
 export type NomadDeploymentWant = Readonly<{
   access: HttpAccess
@@ -19,12 +21,11 @@ export type NomadDeploymentWant = Readonly<{
 }>
 
 /** The deployment of the declared job, or else the state of its allocations. Status `none`: there is nothing to judge. */
-export type NomadDeploymentHave = Explanation & Readonly<{ status: string; progress: string; isRolledBack?: true }>
+export type NomadDeploymentHave = Explanation & Readonly<{ status: string; progress: string }>
 
 type Deployment = Readonly<{
   ID: string
   Namespace: string
-  JobVersion: number
   JobSpecModifyIndex: number
   Status: string
   StatusDescription: string
@@ -39,32 +40,36 @@ export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploym
   probe: (all) => `${ASK_JOB}${OUTCOME}${EVIDENCE}\n${all.map(({ want }) => look(want)).join('\n')}`,
   parse: (output, all) => {
     const answers = answersIn('nomadDeployment', output)
-    return all.map(({ want }) => haveOf(want, answers))
+    const starts = answers.flatMap(({ asked }, at) => (asked.startsWith('JOB ') ? [at] : []))
+    if (starts.length !== all.length) unexpectedOutput('nomadDeployment', `answers for ${starts.length} jobs`)
+    return all.map(({ want }, index) => haveOf(want, answers.slice(starts[index], starts[index + 1])))
   },
   diff: ({ job, within, again }, have, plan) => {
     // the deployment belongs to the version that is about to be replaced
-    if (plan.triggersRestart(job) && !have.isRolledBack) return []
-    if (have.status === 'failed')
-      throw new ProbeError(failureOf(job, have), {
-        detail: have.lines.join('\n'),
-        hint: `fix the cause; Caravan does not submit the same job again: change it, or ${again}`,
-      })
-    return UNDER_WAY.includes(have.status) ? [settles(have, within)] : []
+    if (plan.triggersRestart(job)) return []
+    if (have.status !== 'failed') return UNDER_WAY.includes(have.status) ? [settles(have, within)] : []
+    // a failed application must not keep the other changes from its host, so it fails in its turn
+    if (job.want.kept !== undefined && plan.nothingBefore === false) return [settles(have, within)]
+    throw new ProbeError(failureOf(job, have), { detail: have.lines.join('\n'), hint: hintOf(again) })
   },
-  apply: ({ want: { job, access, within } }) => awaitJob(job.id, job.want.hcl, access, within),
+  apply: ({ want: { job, within } }) => awaitJob({ id: job.id, ...job.want }, within),
   waits: {
-    explain: ({ job, within }, have) => {
+    explain: ({ job, within, again }, have) => {
       if (['none', 'successful'].includes(have.status) && have.reason === '') return undefined
       const progress = have.progress === '' ? '' : ` (${have.progress})`
       const late = have.isFinal
         ? `${job.id} cannot run: ${have.reason.replace(/^; /, '')}`
         : `${job.id} was not deployed within ${within} s${progress}${have.reason}`
-      return [...have.lines, ['failed', 'unhealthy'].includes(have.status) ? failureOf(job, have) : late].join('\n')
+      const hint = job.want.kept !== undefined && have.status === 'failed' ? [hintOf(again)] : []
+      return [...have.lines, ...hint, ['failed', 'unhealthy'].includes(have.status) ? failureOf(job, have) : late].join(
+        '\n',
+      )
     },
   },
   order: { asksProgram: true },
   batches: {
-    requests: (_, { access, job: { id } }) => requestsTo(access, [`/v1/job/${id}`, `/v1/job/${id}/deployment`]),
+    requests: (_, { access, job: { id } }) =>
+      id.includes('/') ? [] : requestsTo(access, [`/v1/job/${id}`, `/v1/job/${id}/deployment`]),
   },
 }
 
@@ -74,6 +79,9 @@ export const nomadDeployment = (want: NomadDeploymentWant): Resource<NomadDeploy
 const failureOf = ({ id }: Resource, { progress, reason }: NomadDeploymentHave): string =>
   `the deployment of ${id} failed: ${progress}${reason}`
 
+const hintOf = (again: string): string =>
+  `fix the cause; Caravan does not submit the same job again: change it, or ${again}`
+
 const settles = ({ status, progress }: NomadDeploymentHave, within: number): Change => ({
   property: 'deployment',
   from: `${status}, ${progress}`,
@@ -81,13 +89,15 @@ const settles = ({ status, progress }: NomadDeploymentHave, within: number): Cha
 })
 
 // A successful job needs no diagnostics.
-const look = ({
-  access,
-  job: { id, want },
-  tasks,
-}: NomadDeploymentWant): string => `${accessTo(access, want.hcl)}ask_job ${quote(`/v1/job/${id}`)}
+const look = ({ job, tasks }: NomadDeploymentWant): string => {
+  const [id, text] = [nameIn(job.id), { id: job.id, ...job.want }]
+  return `${accessTo(text)}if ${isDone(job.want.kept)}; then state=done; else state=; fi
+asked=${quote(`JOB ${id}`)} code=200 answer=$state
 report
-version=$(field JobModifyIndex) number=$(printf %s "$answer" | grep -oE '"Version":[0-9]+' | tail -n 1)
+if [ "$state" != done ]; then
+ask_job ${quote(`/v1/job/${id}`)}
+report
+version=$(field JobModifyIndex) job=$answer
 outcome ${quote(id)}
 asked=${quote(`OUTCOME ${id}`)} code=200 answer="$kind,$state,$progress"
 report
@@ -95,37 +105,33 @@ ask_job ${quote(`/v1/job/${id}/deployment`)}
 report
 deployment=
 [ "$(field JobSpecModifyIndex)" != "$version" ] || { state=$(field Status) deployment=$(field ID); }
-${/\bauto_revert\b/.test(want.hcl) ? rolledBack(id, want.hcl) : ''}
-[ "$state" = successful ] || evidence ${quote(id)} "$deployment" ${quote(tasks.join(' '))}`
+answer=$job
+${findReverted(text)}
+if [ -n "$reverted" ]; then
+  ask_job "/v1/deployment/$reverted"
+  asked=${quote(`REVERTED ${id}`)} state=failed deployment=$reverted
+  report
+fi
+[ "$state" = successful ] || evidence ${quote(id)} "$deployment" ${quote(tasks.join(' '))}
+fi`
+}
 
-/** Reports the deployments if the version before the current one is the declared job, and finds a failed one's ID. */
-const rolledBack = (id: string, hcl: string): string => `number=\${number#*:}
-ask_job ${quote(`/v1/job/${id}/submission?version=`)}$((\${number:-0} - 1))
-case $code:$answer in
-  200:*${quote(`"Source":${JSON.stringify(hcl)}`)}*)
-    ask_job ${quote(`/v1/job/${id}/deployments`)}
-    report
-    failed=$(printf %s "$answer" | grep -oE '"(ID|JobVersion|Status)":("[^"]*"|[0-9]+)' | paste - - - |
-      grep '"Status":"failed"' | grep -w '"JobVersion":'$((number - 1)) | grep -oE '[0-9a-f-]{36}' | head -n 1)
-    [ -z "$failed" ] || { state=failed deployment=$failed; } ;;
-esac`
+const NOTHING: NomadDeploymentHave = { status: 'none', progress: '', reason: '', lines: [] }
 
-const haveOf = ({ job: { id } }: NomadDeploymentWant, answers: readonly Answer[]): NomadDeploymentHave | Unknown => {
+const haveOf = (want: NomadDeploymentWant, answers: readonly Answer[]): NomadDeploymentHave | Unknown => {
+  if (answers[0]?.text === 'done') return NOTHING
+  const id = nameIn(want.job.id)
   const find = (request: string) => answers.find(({ asked }) => asked === request)
   const to = (request: string): Answer =>
     find(request) ?? unexpectedOutput('nomadDeployment', `no answer to ${request}`)
   const [job, latest] = [to(`GET /v1/job/${id}`), to(`GET /v1/job/${id}/deployment`)]
-  if (job.status === 404) return { status: 'none', progress: '', reason: '', lines: [] }
+  if (job.status === 404) return NOTHING
   const refused = [job, latest].find(({ status }) => status !== 200)
   if (refused !== undefined) return noAnswer(refused.status, refused.text)
-  const { JobModifyIndex, Version } = JSON.parse(job.text)
+  const { JobModifyIndex } = JSON.parse(job.text)
   const explanation = explained(answers, id)
-  const all = find(`GET /v1/job/${id}/deployments`)
-  const reverted = (JSON.parse(all?.status === 200 ? all.text : '[]') as readonly Deployment[]).find(
-    ({ JobVersion, Status, StatusDescription }) =>
-      JobVersion === Version - 1 && Status === 'failed' && StatusDescription.includes('rolling back'),
-  )
-  if (reverted) return { status: 'failed', progress: reverted.StatusDescription, isRolledBack: true, ...explanation }
+  const reverted = find(`REVERTED ${id}`)
+  if (reverted?.status === 200) return { ...stateOf(JSON.parse(reverted.text)), ...explanation }
   const deployment: Deployment | null = JSON.parse(latest.text)
   if (deployment !== null && deployment.JobSpecModifyIndex === JobModifyIndex)
     return { ...stateOf(deployment), ...explanation }
@@ -137,7 +143,7 @@ const haveOf = ({ job: { id } }: NomadDeploymentWant, answers: readonly Answer[]
 const stateOf = (deployment: Deployment): Pick<NomadDeploymentHave, 'status' | 'progress'> => {
   const { ID, Namespace, Status: status, StatusDescription } = deployment
   if (status === 'failed') return { status, progress: StatusDescription }
-  const promote = `nomad deployment promote${Namespace === 'default' ? '' : ` -namespace ${Namespace}`} ${ID.slice(0, 8)}`
+  const promote = `npx caravan nomad deployment promote${Namespace === 'default' ? '' : ` -namespace ${Namespace}`} ${ID.slice(0, 8)}`
   const canaries = StatusDescription.includes('manual promotion') ? `, and its canaries wait for: ${promote}` : ''
   return { status, progress: `${progressOf(deployment)}${canaries}` }
 }

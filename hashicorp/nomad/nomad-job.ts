@@ -1,6 +1,7 @@
 import { checkOptions } from '../../core/declare/options.ts'
-import { declare, type Resource, type ResourceType, Unknown } from '../../core/declare/resource.ts'
+import { declare, type Resource, type ResourceType, Unknown, type Warning } from '../../core/declare/resource.ts'
 import { ForeignError, ProbeError } from '../../core/errors.ts'
+import { projectRoot } from '../../core/local/project.ts'
 import { checkText, declarationError } from '../../core/resources/common/declared.ts'
 import { unexpectedOutput } from '../../core/resources/common/observe.ts'
 import { checkSeconds } from '../../core/resources/common/seconds.ts'
@@ -8,10 +9,14 @@ import { checkStep, type Wanted } from '../../core/resources/common/step.ts'
 import type { HttpAccess } from '../../core/resources/http/access.ts'
 import { answersIn, requestsTo } from '../../core/resources/http/client.ts'
 import { isSecret, type Secret } from '../../core/secrets/secret.ts'
+import { withFiles } from './hcl.ts'
 import { ANSWERS, askJob, type JobPlan, jobPlanIn, runningIn, type SubmittedJob } from './job-plan.ts'
+import { askState, type JobState, jobStateIn, type ParsedJob } from './job-state.ts'
+import type { KeptJob } from './kept-job.ts'
 import { ASK_JOB, accessTo } from './namespace.ts'
 import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from './nomad.ts'
 import { nomadDeployment } from './nomad-deployment.ts'
+import { OUTCOME } from './outcome.ts'
 import { registerJob } from './register-job.ts'
 
 export type { SubmittedJob }
@@ -19,7 +24,7 @@ export type { SubmittedJob }
 /** A Nomad job. */
 export type NomadJobOptions = NomadAccess &
   Readonly<{
-    /** The job in HCL, as `nomad job run` accepts it. It must not contain secrets. */
+    /** The job in HCL, as `nomad job run` accepts it, without secrets. `file()` reads from the project. */
     hcl: string
     /** The tasks whose logs are shown when a deployment fails. */
     tasks: readonly string[]
@@ -42,53 +47,86 @@ export type NomadJobOptions = NomadAccess &
     stopsFor?: string
   }>
 
-export type NomadJobWant = Readonly<{ access: HttpAccess }> &
+export type NomadJobWant = Readonly<{
+  access: HttpAccess
+  /** The text of a variable file. */
+  variables?: string
+  kept?: KeptJob
+  /** The warnings about the job as Nomad has parsed it. */
+  advise?: (job: ParsedJob, willChange: boolean) => readonly Warning[]
+}> &
   Pick<NomadJobOptions, 'hcl' | 'mayReplace' | 'isOurs' | 'release' | 'notWorthRestart' | 'stopsFor'>
 
 /** `from`: the running version, if known. `mustStop`: the running job differs in `stopsFor`. */
 export type NomadJobHave =
   | Readonly<{ kind: 'foreign' }>
-  | (JobPlan & Readonly<{ from?: string | undefined; mustStop?: true }>)
+  | (JobPlan & JobState & Readonly<{ from?: string | undefined; mustStop?: true }>)
 
 const OUTAGE = { property: 'outage', from: 'running', to: 'stopped on all hosts, then started again' }
+const RETRY = { property: 'attempt', from: 'failed', to: 'submitted again' }
+const ROLL = { property: 'secrets', from: 'earlier values', to: 'current values, in new tasks' }
 
 export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
   name: 'nomadJob',
   probe: (all) =>
-    `${ASK_JOB}${all.map(({ id, want }) => `${accessTo(want.access, want.hcl)}${askJob(id, want.hcl)}`).join('')}`,
+    `${ASK_JOB}${OUTCOME}\n${all
+      .map(({ id, want }) => ({ id, ...want }))
+      .map((job, index) => `${accessTo(job)}${askJob(job)}${askState(job, index)}`)
+      .join('')}`,
   parse: (output, all) => {
-    const answers = answersIn('nomadJob', output)
-    if (answers.length !== ANSWERS * all.length) unexpectedOutput('nomadJob', `${answers.length} answers`)
+    const { plans = [], states = [] } = Object.groupBy(answersIn('nomadJob', output), ({ asked }) =>
+      /^\d/.test(asked) ? 'states' : 'plans',
+    )
+    if (plans.length !== ANSWERS * all.length) unexpectedOutput('nomadJob', `${plans.length} answers`)
     return all.map(({ want }, index) => {
-      const own = answers.slice(ANSWERS * index, ANSWERS * (index + 1))
+      const own = plans.slice(ANSWERS * index, ANSWERS * (index + 1))
       const running = runningIn(own[0])
       if (running !== undefined && want.isOurs?.(running) === false) return { kind: 'foreign' }
-      const have = jobPlanIn(own, want.hcl)
-      if (running === undefined || Unknown.is(have)) return have
+      const plan = jobPlanIn(own, want.hcl)
+      if (Unknown.is(plan)) return plan
+      const have = { ...plan, ...jobStateIn(states, index, running) }
+      if (running === undefined) return have
       const { stopsFor, hcl, release } = want
       const has = (text = '') => stopsFor !== undefined && text.includes(JSON.stringify(stopsFor))
       return { ...have, from: release?.of(running), ...(has(own[0]?.text) !== has(hcl) && { mustStop: true }) }
     })
   },
-  diff: ({ release, notWorthRestart = [] }, have) => {
+  diff: ({ release, notWorthRestart = [], kept }, have, plan) => {
     if (have.kind === 'foreign')
       throw new ForeignError('a foreign job of this name is running', {
         hint: 'stop it, or take over its data: docs/adopt.md',
       })
-    if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: 'change the job' })
+    if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: hintFor(have.problem) })
+    if (have.ended === 'done') return []
+    const hasNewSecrets = kept?.secrets !== undefined && plan.triggersRestart(kept.secrets)
+    const isRetry = have.ended !== undefined && (kept?.retry || hasNewSecrets)
+    if (isRetry) return [RETRY, ...have.changes]
+    if (have.ended === 'reverted') return []
+    if (kept?.rolls && have.stamp !== undefined && (hasNewSecrets || have.stamp === 'outdated'))
+      return [ROLL, ...have.changes]
     const isMinor = (property: string) =>
       notWorthRestart.some((name) => property === name || property.startsWith(`${name}.`))
     if (!have.inPlace && have.changes.every(({ property }) => isMinor(property))) return []
     if (release !== undefined && have.changes.length > 0) checkStep(release, have.from)
     return have.mustStop ? [OUTAGE, ...have.changes] : have.changes
   },
-  apply: ({ id, want, have }) =>
+  apply: ({ id, want, have, changes }) =>
     Unknown.is(have) || have.kind !== 'planned'
-      ? registerJob(id, want)
-      : registerJob(id, want, have.index, have.mustStop),
+      ? registerJob({ id, ...want })
+      : registerJob({ id, ...want }, { ...have, isRetry: changes.includes(RETRY) }),
+  warnings: ({ advise }, have) =>
+    have.kind === 'planned' && have.parsed !== undefined ? (advise?.(have.parsed, have.changes.length > 0) ?? []) : [],
   order: { asksProgram: true, installs: () => 'program' },
-  batches: { requests: (id, { access }) => requestsTo(access, [`/v1/job/${id}`]) },
+  batches: { requests: (id, { access }) => (id.includes('/') ? [] : requestsTo(access, [`/v1/job/${id}`])) },
 }
+
+const HINTS: readonly (readonly [refusal: RegExp, hint: string])[] = [
+  [/filesystem function disabled/, 'give file() a plain path, as in file("app.conf"), so that Caravan can read it'],
+  [/nonexistent namespace/, 'create it: npx caravan nomad namespace apply NAME'],
+  [/Unset variable/, 'give the variable a value, or a default in the job'],
+]
+
+const hintFor = (problem: string): string => HINTS.find(([refusal]) => refusal.test(problem))?.[1] ?? 'change the job'
 
 /**
  * A Nomad job and its outcome: two resources for `onOne`. The diff comes from Nomad's own plan.
@@ -116,7 +154,8 @@ export const nomadJob = (name: string, options: NomadJobOptions): readonly Resou
   const access = nomadAccess(resource, options)
   for (const task of options.tasks) checkNomadName(resource, task)
   const within = checkSeconds(resource, 'within', options.within)
-  const { hcl, mayReplace, isOurs, release, notWorthRestart, stopsFor } = options
+  const hcl = withFiles(resource, options.hcl, [projectRoot])
+  const { mayReplace, isOurs, release, notWorthRestart, stopsFor } = options
   const job = declare(nomadJobType, name, {
     ...{ access, hcl },
     ...(mayReplace && { mayReplace }),

@@ -1,24 +1,29 @@
 import { quote } from '../../core/remote/shell.ts'
-import type { HttpAccess } from '../../core/resources/http/access.ts'
 import { revealed, type Secret } from '../../core/secrets/secret.ts'
 import { planJob } from './job-plan.ts'
-import { ASK_JOB, accessTo } from './namespace.ts'
+import { askStamps, type KeptJob } from './kept-job.ts'
+import { ASK_JOB, accessTo, type JobText, nameIn } from './namespace.ts'
 
-type Submission = Readonly<{ access: HttpAccess; hcl: string; mayReplace?: string | Secret }>
+type Submission = JobText & Readonly<{ mayReplace?: string | Secret; kept?: KeptJob }>
+
+type Planned = Readonly<{
+  /** The job's modify index at plan time. */
+  index?: number
+  /** Old and new allocations cannot run together. */
+  mustStop?: boolean | undefined
+  /** The job failed, and gets new allocations even if it is unchanged. */
+  isRetry?: boolean
+}>
 
 /**
  * Submits a job with its text, because the parsed job depends on Nomad's release and the text does not.
  * Retries for a while: nodes may still be starting, or the last replacement may still be in progress.
  * CARAVAN_PAUSE is for tests that cannot wait. Source of Nomad's task and update annotations: scheduler/annotate.go
- * @param index the job's modify index at plan time
- * @param mustStop old and new allocations cannot run together
  */
-export const registerJob = (
-  id: string,
-  { access, hcl, mayReplace }: Submission,
-  index?: number,
-  mustStop = false,
-): string => `${ASK_JOB}${accessTo(access, hcl)}
+export const registerJob = (job: Submission, { index, mustStop, isRetry = false }: Planned = {}): string => {
+  const { hcl, variables, mayReplace, kept } = job
+  const id = nameIn(job.id)
+  return `${ASK_JOB}${accessTo(job)}stamps=${kept === undefined ? '' : askStamps(id, kept, isRetry)}
 changed() {
   printf 'the job changed after the plan, so it was not submitted: run again\\n' >&2
   exit 1
@@ -44,7 +49,7 @@ all_ended() {
 index=${index ?? ''} stop=${mustStop ? 'yes' : ''}
 tries=30
 while :; do
-${planJob(id, hcl)}
+${planJob(job)}
   [ "$code" = 200 ] || { printf 'Nomad refuses the job (%s %s): %s\\n' "$step" "$code" "$(said)" >&2; exit 1; }
   printf %s "$answer" | grep -qE '"Type":"(Added|Edited|Deleted)"' || exit 0
   case $answer in *'forces create/destroy update'*) all=yes ;; *) all=no ;; esac
@@ -71,10 +76,11 @@ ${planJob(id, hcl)}
   tries=$((tries - 1))
   sleep "\${CARAVAN_PAUSE:-2}"
 done
-submission=${quote(JSON.stringify({ Source: hcl, Format: 'hcl2' }))}
+submission=${quote(JSON.stringify({ Source: hcl, Format: 'hcl2', Variables: variables }))}
 ask_job /v1/jobs POST "{\\"Job\\":$job,\\"Submission\\":$submission\${index:+,\\"EnforceIndex\\":true,\\"JobModifyIndex\\":$index}}"
 case $code:$answer in
   200:*) ;;
   *'modify index'*) changed ;;
   *) printf 'Nomad did not take the job (%s): %s\\n' "$code" "$(said)" >&2; exit 1 ;;
 esac`
+}

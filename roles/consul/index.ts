@@ -11,6 +11,7 @@ import {
   template,
 } from '../../core/index.ts'
 import { FirewallVars, guarded } from '../firewall/index.ts'
+import { cliOf } from '../shared/cli.ts'
 import acl from './acl.ts'
 import { consulCluster } from './cluster.ts'
 import { noServerOfConsul } from './departure.ts'
@@ -43,6 +44,7 @@ const consul = defineRole(
       agentIdentity(input),
       ...installed.resources,
       ...files.resources,
+      ...cliOf('consul', installed.program, input),
       unit,
       service('consul', {
         enabled: true,

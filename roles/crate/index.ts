@@ -10,11 +10,11 @@ import { crateKeys } from './keys.ts'
 import { crateUser } from './resource/crate-user.ts'
 import { crateSizing, memoryFindings, sizesFor } from './sizes.ts'
 import { HTTPS, TLS_ARGUMENT, usesTls } from './tls.ts'
-import { type CrateSettings, CrateVars } from './vars.ts'
+import { type CrateSettings, CrateVars, passwordOf } from './vars.ts'
 
 const TASK = 'crate'
 
-/** CrateDB as a Nomad job: one node per host with a slot, and a user with all privileges. */
+/** CrateDB as a Nomad job: one node per host with a slot, a user with all privileges, and those of applications. */
 const crate = defineRole(
   'crate',
   CrateVars,
@@ -41,14 +41,13 @@ const crate = defineRole(
       ...(sparesCopies(vars) && { mayReplace: mayReplace(secrets) }),
     })
     if (vars.authentication === 'none') return onOne(...job)
+    const place = { ...apiOf(secrets), job: 'crate', task: TASK }
     return onOne(
       ...job,
-      crateUser(vars.adminUser, {
-        ...apiOf(secrets),
-        job: 'crate',
-        task: TASK,
-        password: secrets.value('crate-admin-password'),
-      }),
+      crateUser(vars.adminUser, { ...place, password: secrets.value('crate-admin-password') }),
+      ...Object.entries(vars.users).map(([name, { schemas }]) =>
+        crateUser(name, { ...place, password: secrets.value(passwordOf(name)), schemas }),
+      ),
     )
   },
   {
@@ -57,6 +56,7 @@ const crate = defineRole(
     sizing: crateSizing,
     reads: [NomadVars],
     secrets: { 'nomad-management-token': 'uuid', 'crate-admin-password': 'password', 'consul-dns-token': 'uuid' },
+    secretsOf: ({ users }) => Object.fromEntries(Object.keys(users).map((name) => [passwordOf(name), 'password'])),
     // this role does not install Nomad, but the job depends on its version
     products: () => ({ nomad: undefined }),
     images: ({ image }) => [image],
@@ -101,4 +101,4 @@ export { BACKUP, CATALOG, ROLE } from './resource/statements.ts'
 /** @internal */
 export { CA, HTTPS, namesOf, usesTls } from './tls.ts'
 /** @internal */
-export { type CrateSettings, CrateVars, mib, USED_AFTER_LEAVING } from './vars.ts'
+export { type CrateSettings, CrateVars, mib, passwordOf, USED_AFTER_LEAVING } from './vars.ts'

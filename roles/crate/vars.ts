@@ -5,6 +5,20 @@ export const USED_AFTER_LEAVING = 8
 
 const size = z.string().regex(/^[1-9]\d{0,5}[mg]$/, 'must be a size such as 512m or 2g')
 
+const userName = z
+  .string()
+  .regex(/^(?!crate$)[a-z_][a-z0-9_]{0,62}$/, 'must be small letters, digits and _, and not crate')
+
+const schemaName = z
+  .string()
+  .regex(
+    /^(?!(sys|information_schema|pg_catalog)$)[a-z][a-z0-9_]{0,62}$/,
+    'must be small letters, digits and _, and not a system schema',
+  )
+
+/** The name of the secret with the password of a user in `users`. */
+export const passwordOf = (user: string): string => `crate-user-${user.replaceAll('_', '-')}`
+
 export const CrateVars = z
   .strictObject({
     nodes: z
@@ -37,11 +51,13 @@ export const CrateVars = z
       description:
         'TLS between nodes and for clients. A change stops CrateDB once. Default: true, except in clusters older than this var',
     }),
-    adminUser: z
-      .string()
-      .regex(/^(?!crate$)[a-z_][a-z0-9_]{0,62}$/, 'must be small letters, digits and _, and not crate')
+    adminUser: userName
       .default('admin')
       .meta({ description: 'The user with all privileges; its password is the secret crate-admin-password' }),
+    users: z
+      .record(userName, z.strictObject({ schemas: z.array(schemaName).min(1) }))
+      .default({})
+      .meta({ description: 'Users for applications, each { schemas }. The password is the secret crate-user-NAME' }),
     settings: z
       .record(
         z.string().regex(/^[a-z][\w.]*$/, 'must be the name of a setting'),
@@ -88,7 +104,11 @@ export const CrateVars = z
       .meta({ description: 'Seconds in which a node must become healthy, with all copies of data that it keeps' }),
     attempt: z.int().min(0).default(0).meta({ description: 'Raise it to retry a failed deployment' }),
   })
-  .superRefine(({ heap, memory }, { addIssue }) => {
+  .superRefine(({ heap, memory, users, adminUser, authentication }, { addIssue }) => {
+    if (Object.hasOwn(users, adminUser))
+      addIssue({ code: 'custom', path: ['users', adminUser], message: 'is adminUser, which has all privileges' })
+    if (authentication === 'none' && Object.keys(users).length > 0)
+      addIssue({ code: 'custom', path: ['users'], message: 'requires authentication: password' })
     if (mib(heap) > memory * 0.75)
       addIssue({
         code: 'custom',

@@ -11,11 +11,11 @@ import {
   serversOf,
   template,
 } from '../../core/index.ts'
-import { jobsLogToJournal } from '../logs/index.ts'
 import { CA_FILE } from '../shared/nomad-api.ts'
 import { AFTER_BOOT } from './after-boot.ts'
 import { hasIdentities } from './consul.ts'
 import { totalCompute } from './cpu.ts'
+import { dockerOf, settingsOf } from './docker.ts'
 import { consulTokenOf } from './secrets.ts'
 import type { NomadVars } from './vars.ts'
 
@@ -70,10 +70,10 @@ export const certificates = ({ host, cluster, secrets, vars }: Input): readonly 
 
 /** The files whose changes restart the agent. */
 export const configuration = (input: Input): readonly Resource[] => {
-  const { host, secrets, vars, releases, image } = input
+  const { host, secrets, vars, releases } = input
   const content = template('nomad/nomad.hcl.ejs', {
     ...vars,
-    infraImage: image(vars.infraImage).name,
+    ...dockerOf(input),
     name: host.name,
     datacenter: input.cluster.datacenter,
     privateIp: host.privateIp,
@@ -82,7 +82,6 @@ export const configuration = (input: Input): readonly Resource[] => {
     // preflight rejects a host without a private interface: see health.ts
     interface: host.facts.privateInterface ?? 'none',
     volumes: volumesOf(input),
-    journal: jobsLogToJournal(host),
     compute: totalCompute(host, releases('nomad').version),
   })
   const token = secrets.value(consulTokenOf(host))
@@ -92,7 +91,7 @@ export const configuration = (input: Input): readonly Resource[] => {
     file(CONFIG, { content, mode: '0640', validate: VALIDATE, siblings: [CONSUL, JOIN, ...besides(input)] }),
     // read last, so it overrides the other files
     file(SETTINGS, {
-      content: `${JSON.stringify(vars.settings, null, 2)}\n`,
+      content: `${JSON.stringify(settingsOf(input), null, 2)}\n`,
       mode: '0640',
       validate: VALIDATE,
       siblings: [CONSUL, CONFIG, JOIN, ...besides(input)],

@@ -15,6 +15,7 @@ import {
   withApi,
 } from '../../core/index.ts'
 import { FirewallVars, guarded } from '../firewall/index.ts'
+import { cliOf } from '../shared/cli.ts'
 import { API, LEADER } from '../shared/nomad-api.ts'
 import { accessControl } from './acl.ts'
 import { afterBoot } from './after-boot.ts'
@@ -22,6 +23,7 @@ import { nomadCluster } from './cluster.ts'
 import inConsul from './consul.ts'
 import { cpuTools } from './cpu.ts'
 import { noFormerNodes, noServerOfNomad } from './departure.ts'
+import { imageCleaner, registryLogins } from './docker.ts'
 import {
   CERTIFICATE,
   certificates,
@@ -70,9 +72,11 @@ const nomad = defineRole(
       ...tls,
       ...config,
       joining(input),
+      registryLogins(input),
+      ...cliOf('nomad', '/usr/local/bin/nomad', input),
       // a client does not start without them
       ...volumeDirectories(input),
-      ...(vars.client ? [directory('/usr/local/lib/caravan'), afterBoot()] : []),
+      ...(vars.client ? [directory('/usr/local/lib/caravan'), afterBoot(), ...imageCleaner(input)] : []),
       unit,
       ...(vars.client ? startedWithDocker() : []),
       service('nomad', {
@@ -105,6 +109,7 @@ const nomad = defineRole(
     }),
     reads: [FirewallVars],
     secrets: nomadSecrets,
+    secretsOf: ({ registries }) => Object.fromEntries(Object.values(registries).map(({ secret }) => [secret, 'text'])),
     products: ({ version }) => ({ nomad: version }),
     images: ({ infraImage, checkImage }) => [infraImage, checkImage],
   },

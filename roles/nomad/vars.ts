@@ -1,4 +1,4 @@
-import { account, keptFiles, versionSchema, z } from '../../core/index.ts'
+import { account, keptFiles, secretName, versionSchema, z } from '../../core/index.ts'
 import { adopt, raftMultiplier } from '../../hashicorp/index.ts'
 
 const duration = z.string().regex(/^\d+(s|m|h)$/, 'must be a duration such as 60s')
@@ -42,6 +42,18 @@ const schema = z.strictObject({
     .boolean()
     .default(false)
     .meta({ description: 'Whether jobs may mount any path of the host into a container' }),
+  registries: z
+    .record(
+      z.string().regex(/^[a-z0-9.-]+(:\d+)?$/, 'must be the host of a registry, such as ghcr.io or docker.io'),
+      z.strictObject({ user: z.string().regex(/^[^:\s]+$/, 'must be one word, without a colon'), secret: secretName }),
+    )
+    .default({})
+    .meta({
+      description: 'Logins by registry. Each { user, secret }, with the name of the secret that holds the password',
+    }),
+  keepImages: z.int().min(1).optional().meta({
+    description: 'Unused images of each repository that stay for a rollback. Default: 2',
+  }),
   hostVolumes: z
     .record(z.string().regex(/^[\w-]+(\[(\d+|slot)\])?$/, 'must be a name such as data or data[slot]'), hostVolume)
     .default({})

@@ -28,7 +28,7 @@ test('each playbook in the docs exists and accepts the documented flags', async 
   )
   // these are examples to copy
   const playbooks = [...new Set(commands.map(({ playbook }) => playbook))].filter(
-    (name) => !['uptime', 'hello', 'plays'].includes(name),
+    (name) => !['uptime', 'plays'].includes(name),
   )
   const helps = new Map(
     await Promise.all(

@@ -32,6 +32,8 @@ const agent = [
   'file /etc/consul.d/consul.hcl',
   'file /etc/consul.d/consul-join.hcl',
   'file /etc/consul.d/settings.json',
+  'file /etc/consul.d/cli-token',
+  'file /usr/local/sbin/consul',
   'file /etc/systemd/system/consul.service',
   'service consul.service',
   'ready consul shows its certificate',
@@ -42,9 +44,13 @@ const release = ['agent consul', 'name of agent consul', ...tools, 'artifact con
 for (const [machine, known] of Object.entries(facts)) {
   for (const version of ['1.16.1', '1.16.6', '1.21.5']) {
     for (const expose of ['private', 'management'] as const) {
-      test(`consul ${version} on ${machine}, ${expose}: the same resources for a server and a client`, (t) => {
+      test(`consul ${version} on ${machine}, ${expose}: the same resources, but only a server has the CLI's token`, (t) => {
         const more = given({ cluster: { ...cluster, expose } }, version)
-        for (const own of [server, client]) t.deepEqual(names(declared(consul, own, known, {}, more)), release)
+        t.deepEqual(names(declared(consul, server, known, {}, more)), release)
+        t.deepEqual(
+          names(declared(consul, client, known, {}, more)),
+          release.map((name) => name.replace(/^file(?=.*cli-token)/, 'absent')),
+        )
       })
     }
   }
@@ -179,8 +185,9 @@ for (const [expose, publicInterface, addresses, port] of listening) {
 
 test('keeps secrets in two files that only consul reads, and validates each file before install', (t) => {
   const resources = [...on(server), ...tokensOn(server)].filter(
-    ({ id, type }) => type.name === 'file' && id.startsWith('/etc/consul.d/'),
+    ({ id, type }) => type.name === 'file' && id.startsWith('/etc/consul.d/') && !id.endsWith('cli-token'),
   )
+  t.like(byId(on(server), '/etc/consul.d/cli-token').want, { owner: 'root', mode: '0600' })
   const secret = resources.filter(({ want }) => want.content instanceof Secret).map(({ id }) => id)
   t.deepEqual(secret, ['/etc/consul.d/consul-join.hcl', TOKENS])
   for (const { id, want } of resources) {

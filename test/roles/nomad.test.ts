@@ -50,8 +50,15 @@ const agent = [
   'file /etc/nomad.d/nomad.hcl',
   'file /etc/nomad.d/settings.json',
   'file /etc/nomad.d/nomad-join.hcl',
+  'absent /etc/nomad.d/registries.auth',
+  'file /etc/nomad-ca.pem',
+  'file /etc/nomad.d/cli-token',
+  'file /usr/local/sbin/nomad',
   'directory /usr/local/lib/caravan',
   'file /usr/local/lib/caravan/nomad-after-boot',
+  'file /usr/local/lib/caravan/nomad-images',
+  'file /etc/systemd/system/caravan-images.service',
+  'service caravan-images.service',
   'file /etc/systemd/system/nomad.service',
   'directory /etc/systemd/system/docker.service.wants',
   'symlink /etc/systemd/system/docker.service.wants/nomad.service',
@@ -62,6 +69,8 @@ const agent = [
 const agentFor = (version: string) =>
   version.startsWith('1.6.') ? agent : [...agent.slice(0, 4), 'package dmidecode', ...agent.slice(4)]
 
+const ofClient = (all: readonly string[]) => all.map((name) => name.replace(/^file(?=.*cli-token)/, 'absent'))
+
 const READY = 'ready nomad runs jobs here, by a healthy docker'
 
 for (const [machine, known] of Object.entries(facts)) {
@@ -70,7 +79,7 @@ for (const [machine, known] of Object.entries(facts)) {
       test(`nomad ${version} on ${machine}, ${expose}: declares the same resources, and waits for a client`, (t) => {
         const more = given({ cluster: { ...cluster, expose } }, version)
         t.deepEqual(names(declared(nomad, server, known, {}, more)), agentFor(version))
-        t.deepEqual(names(declared(nomad, client, known, {}, more)), [...agentFor(version), READY])
+        t.deepEqual(names(declared(nomad, client, known, {}, more)), [...ofClient(agentFor(version)), READY])
         t.true(
           textOf(declared(nomad, server, known, {}, more), CONFIG).includes(
             `network_interface = "${known.privateInterface}"\n`,
@@ -184,7 +193,7 @@ test('configures a client-only host and a server-only host', (t) => {
   t.deepEqual(blocks(textOf(alone, CONFIG)), [...common, 'server'])
   t.deepEqual(
     names(alone),
-    agent.filter((name) => !name.includes('/caravan') && !name.includes('docker')),
+    agent.filter((name) => !name.includes('caravan') && !name.includes('docker')),
   )
   t.false(textOf(alone, UNIT).includes('ExecStartPre'))
   t.regex(textOf(on(server), UNIT), /^ExecStartPre=-\/usr\/local\/lib\/caravan\/nomad-after-boot$/m)
@@ -350,7 +359,10 @@ test('declares host volume directories, also in the unit, and slot volumes only 
   t.deepEqual(volumes(own), ['host_volume "crate-data[0]" { path = "/srv/crate" read_only = false }'])
   t.like(byId(own, '/srv/crate'), { want: { owner: '1000', group: '1000', mode: '0750', parents: true } })
   t.regex(textOf(own, UNIT), /^RequiresMountsFor=\/srv\/crate$/m)
-  t.deepEqual(names(on(client, given(), { hostVolumes: { 'data[slot]': { path: '/srv/crate' } } })), [...agent, READY])
+  t.deepEqual(names(on(client, given(), { hostVolumes: { 'data[slot]': { path: '/srv/crate' } } })), [
+    ...ofClient(agent),
+    READY,
+  ])
   // a unit cannot name such a path
   t.throws(() => on(server, given(), { hostVolumes: { log: vars.hostVolumes['log-2'] } }), { message: /into a unit/ })
 })

@@ -57,5 +57,6 @@ test('keeps the order and the options of the plays', (t) => {
     'nomad#6 on all, except servers, needs nomad',
     'backup#2 on all, except servers',
     'base#2 on all',
+    'jobs on servers, needs nomad',
   ])
 })

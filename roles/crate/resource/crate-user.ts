@@ -8,6 +8,7 @@ import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../../../core
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
 import { insideTask } from '../../../hashicorp/nomad/container.ts'
 import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from '../../../hashicorp/nomad/nomad.ts'
+import { type Grant, grantChanges, grantStatements, grantsIn, quoted } from './grants.ts'
 import { ROLE, statement } from './statements.ts'
 
 /** Access to Nomad is needed to check which job a container belongs to. */
@@ -18,9 +19,17 @@ export type CrateUserOptions = NomadAccess &
     /** The task that runs a CrateDB node. */
     task: string
     password: Secret
+    /** The user may read, write and define tables only in these schemas. Default: it has all privileges. */
+    schemas?: readonly string[]
   }>
 
-export type CrateUserWant = Readonly<{ nomad: HttpAccess; job: string; task: string; password: Secret }>
+export type CrateUserWant = Readonly<{
+  nomad: HttpAccess
+  job: string
+  task: string
+  password: Secret
+  schemas?: readonly string[]
+}>
 
 export type CrateUserHave = Readonly<{
   exists: boolean
@@ -28,6 +37,8 @@ export type CrateUserHave = Readonly<{
   opens: boolean
   /** The number of cluster-wide privileges that the user has, out of DQL, DML, DDL and AL. */
   privileges: number
+  /** All that a user with `schemas` is granted. */
+  grants?: readonly Grant[]
   /** CrateDB has no master, for example after losing a node, so the other fields are unknown. */
   electing?: true
 }>
@@ -40,21 +51,24 @@ export const crateUserType: ResourceType<CrateUserWant, CrateUserHave> = {
   parse: (output, all) => {
     const answers = answersIn('crateUser', output)
     if (answers.length !== all.length * QUESTIONS) unexpectedOutput('crateUser', `${answers.length} answers`)
-    return all.map((_, index) => haveOf(answers.slice(index * QUESTIONS, (index + 1) * QUESTIONS)))
+    return all.map(({ want }, index) => haveOf(want, answers.slice(index * QUESTIONS, (index + 1) * QUESTIONS)))
   },
-  diff: ({ password }, { exists, opens, privileges, electing }) => [
+  diff: ({ password, schemas }, { exists, opens, privileges, grants = [], electing }) => [
     ...(exists ? [] : [{ property: 'state', from: electing ? '(CrateDB elects a master)' : 'absent', to: 'present' }]),
     ...(exists && !opens ? [{ property: 'password', from: 'another', to: hidden(password.reveal()) }] : []),
-    ...(exists && privileges < ALL ? [{ property: 'privileges', from: `${privileges} of ${ALL}`, to: 'all' }] : []),
+    ...(schemas === undefined ? [] : grantChanges(schemas, grants)),
+    ...(exists && schemas === undefined && privileges < ALL
+      ? [{ property: 'privileges', from: `${privileges} of ${ALL}`, to: 'all' }]
+      : []),
   ],
-  apply: ({ id, want }) => change(id, want),
+  apply: ({ id, want, have }) => change(id, want, Unknown.is(have) ? [] : (have.grants ?? [])),
   sensitive: () => true,
   order: { asksProgram: true },
   batches: { requests: (_, { nomad, job }) => requestsTo(nomad, [`/v1/job/${job}/allocations`]) },
 }
 
 /**
- * A CrateDB user with a password and all privileges. Probe and apply use the loopback of a local container, where
+ * A CrateDB user with a password, and all privileges or those of some schemas. Probe and apply use the loopback of a local container, where
  * CrateDB trusts its superuser `crate`. Use it with `onOne`.
  * @throws DeclarationError
  */
@@ -65,8 +79,9 @@ export const crateUser = (name: string, options: CrateUserOptions): Resource<Cra
     job: 'text!',
     task: 'text!',
     password: 'any!',
+    schemas: 'list',
   })
-  const { job, task, password } = options
+  const { job, task, password, schemas } = options
   if (!/^[a-z_][a-z0-9_]{0,62}$/.test(name) || name === 'crate')
     throw declarationError(
       resource,
@@ -75,7 +90,13 @@ export const crateUser = (name: string, options: CrateUserOptions): Resource<Cra
     )
   checkNomadName(resource, job)
   checkNomadName(resource, task)
-  return declare(crateUserType, name, { nomad: nomadAccess(resource, options), job, task, password })
+  return declare(crateUserType, name, {
+    nomad: nomadAccess(resource, options),
+    job,
+    task,
+    password,
+    ...(schemas && { schemas }),
+  })
 }
 
 // The port within the container. Source: https://cratedb.com/docs/crate/reference/en/latest/interfaces/http.html
@@ -100,19 +121,21 @@ const look = (id: string, want: CrateUserWant): string =>
   [
     enter(want),
     sql(ROLE.countUsers, id),
-    sql(ROLE.countPrivileges, id),
+    sql(want.schemas === undefined ? ROLE.countPrivileges : ROLE.listGrants, id),
     `${accessOf({ ...CRATE, user: id, token: want.password })}${sql(ROLE.logIn)}`,
     '',
   ].join('report\n')
 
-const haveOf = (answers: readonly Answer[]): CrateUserHave | Unknown => {
+const haveOf = ({ schemas }: CrateUserWant, answers: readonly Answer[]): CrateUserHave | Unknown => {
   const [allocations, users, privileges, own] = answers as readonly [Answer, Answer, Answer, Answer]
   if (allocations.status !== 200) return noAnswer(allocations.status, allocations.text)
   const refused = [users, privileges, own].find((one) => one.status !== 200 && !(one === own && one.status === 401))
   if (refused?.status === 0) return new Unknown('no CrateDB of the job answers on this host')
   if (refused?.status === 503) return { exists: false, opens: false, privileges: 0, electing: true }
   if (refused !== undefined) return new Unknown(`CrateDB answers ${refused.status}`)
-  return { exists: countIn(users) > 0, opens: own.status === 200, privileges: countIn(privileges) }
+  const granted =
+    schemas === undefined ? { privileges: countIn(privileges) } : { privileges: 0, grants: grantsIn(privileges.text) }
+  return { exists: countIn(users) > 0, opens: own.status === 200, ...granted }
 }
 
 const countIn = ({ text }: Answer): number => {
@@ -122,7 +145,12 @@ const countIn = ({ text }: Answer): number => {
 
 // CARAVAN_PAUSE is for tests that cannot wait.
 // Source: https://cratedb.com/docs/crate/reference/en/latest/admin/user-management.html and …/privileges.html
-const change = (id: string, want: CrateUserWant): string => `${ASK}
+const change = (id: string, want: CrateUserWant, grants: readonly Grant[]): string => {
+  // an application's name may be a keyword, such as order
+  const user = want.schemas === undefined ? id : quoted(id)
+  const granting =
+    want.schemas === undefined ? [statement('grantAll', { user })] : grantStatements(user, want.schemas, grants)
+  return `${ASK}
 must() { [ $code = 200 ] || { refused >&2; exit 1; }; }
 tries=90
 while :; do
@@ -133,10 +161,11 @@ while :; do
 done
 must
 case $answer in
-*'"rows":[[0]]'*) ${sql(statement('createUser', { user: id }), want.password.reveal())};;
+*'"rows":[[0]]'*) ${sql(statement('createUser', { user }), want.password.reveal())};;
 *) code=409 ;;
 esac
 # CrateDB also answers 409 to a statement that it has repeated itself
-if [ $code = 409 ]; then ${sql(statement('setPassword', { user: id }), want.password.reveal())}fi
+if [ $code = 409 ]; then ${sql(statement('setPassword', { user }), want.password.reveal())}fi
 must
-${sql(statement('grantAll', { user: id }))}must`
+${granting.map((one) => `${sql(one)}must`).join('\n')}`
+}

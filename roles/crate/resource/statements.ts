@@ -83,6 +83,10 @@ export const ROLE = {
   createUser: 'CREATE USER {user} WITH (password = ?)',
   setPassword: 'ALTER USER {user} SET (password = ?)',
   grantAll: 'GRANT ALL PRIVILEGES TO {user}',
+  listGrants: "SELECT class, ident, type FROM sys.privileges WHERE grantee = ? AND state = 'GRANT'",
+  grantSchema: 'GRANT DQL, DML, DDL ON SCHEMA {schema} TO {user}',
+  revokeAll: 'REVOKE ALL PRIVILEGES FROM {user}',
+  revokeAllOn: 'REVOKE ALL PRIVILEGES ON {on} FROM {user}',
 } as const
 
 const SNAPSHOT = '{repository}."{snapshot}"'

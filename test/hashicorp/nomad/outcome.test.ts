@@ -1,17 +1,10 @@
-// Each type of job on a real Nomad, which is server and client on loopback and runs its tasks without isolation.
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+// Each type of job on a real Nomad.
 import type { Resource } from '../../../core/declare/resource.ts'
-import { poll } from '../../../core/local/poll.ts'
 import { nomadJob } from '../../../hashicorp/nomad/nomad-job.ts'
-import { locate } from '../../programs/known.ts'
 import { fileNeeds } from '../../programs/needs.ts'
-import { freePort } from '../../remote/sshd.ts'
 import { applyOnce, observe, unobserved } from '../../resources/law.ts'
 import { fragment } from '../../resources/sh.ts'
+import { realNomad } from './real-nomad.ts'
 
 const test = fileNeeds('nomad', 'curl')
 
@@ -19,33 +12,8 @@ let url: string
 let stop = async (): Promise<unknown> => undefined
 
 test.before(async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'caravan-nomad-'))
-  const ports = { http: await freePort(), rpc: await freePort(), serf: await freePort() }
-  const settings = {
-    ports,
-    disable_update_check: true,
-    consul: { auto_advertise: false, server_auto_join: false, client_auto_join: false },
-    client: { cpu_total_compute: 4000, options: OPTIONS },
-  }
-  writeFileSync(join(directory, 'a.json'), JSON.stringify(settings))
-  // it ends with this process, also where that is killed, and -dev ends its tasks with it. Source: setpriv(1)
-  const words = ['--pdeathsig', 'INT', locate('nomad') ?? 'nomad', 'agent', '-dev', `-config=${directory}`]
-  const agent = spawn('setpriv', words, { stdio: 'ignore', env: { ...process.env, TMPDIR: directory } })
-  const ended = once(agent, 'exit')
-  stop = async () => agent.kill('SIGINT') && ended.then(() => rmSync(directory, { recursive: true }))
-  url = `http://127.0.0.1:${ports.http}`
-  await poll(Date.now() + 120_000, async () => {
-    const nodes = await fetch(`${url}/v1/nodes`).then((answer) => answer.text(), String)
-    return nodes.includes('"Status":"ready"') || undefined
-  })
-  await fetch(`${url}/v1/namespace/staging`, { method: 'POST', body: '{"Name":"staging"}' })
+  ;({ url, stop } = await realNomad())
 })
-
-// Without these lists, Nomad would ask the metadata addresses of clouds, and this computer's Consul, Vault and Docker
-const OPTIONS = {
-  'driver.allowlist': 'raw_exec',
-  'fingerprint.allowlist': 'arch,cgroup,cpu,host,memory,network,nomad,signal,storage',
-}
 
 test.after.always(() => stop())
 
@@ -122,7 +90,9 @@ for (const [name, block] of [
   ['periodic', 'periodic {\ncron = "@yearly"\n}'],
   ['parameterized', 'parameterized {}'],
 ] as const)
-  test(`does not wait for a ${name} job`, async (t) => {
+  test(`does not wait for a ${name} job, and fails the plan if Nomad rejects it`, async (t) => {
+    const invalid = deploy(name, { script: ENDS, job: `type = "service"\n${block}` })
+    await t.throwsAsync(invalid, { message: /^Nomad refuses the job.*can only be used with/s })
     const { failure, next } = await deploy(name, { script: FAILS, job: `type = "batch"\n${block}` }, '5s')
     t.deepEqual([failure, next()], ['', []])
   })
@@ -148,5 +118,5 @@ test('names the command that promotes a canary', async (t) => {
   const group = update('canary = 1')
   t.is((await deploy('canary', { script: RUNS, group })).failure, '')
   const { failure } = await deploy('canary', { script: `${RUNS}1`, group }, '10s')
-  t.regex(failure, /its canaries wait for: nomad deployment promote [0-9a-f]{8}/)
+  t.regex(failure, /its canaries wait for: npx caravan nomad deployment promote [0-9a-f]{8}/)
 })

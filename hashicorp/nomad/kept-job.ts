@@ -1,0 +1,46 @@
+/** What Caravan adds to the jobs of the inventory. */
+
+import type { Resource } from '../../core/declare/resource.ts'
+import { quote } from '../../core/remote/shell.ts'
+
+export type KeptJob = Readonly<{
+  /** True: a failed job is submitted again, although it is unchanged. */
+  retry: boolean
+  /** The resource that writes the job's variable. A change of it retries a failed job. */
+  secrets?: Resource | undefined
+  /** True: tasks that were started with an earlier version of the variable are replaced. */
+  rolls: boolean
+  /** For a job that runs once: the variable that holds `digest` after it has succeeded. */
+  done?: Readonly<{ path: string; digest: string }> | undefined
+}>
+
+/** Keys of the job's `meta`. Nomad replaces the tasks when one changes. */
+export const STAMPS = { secrets: 'caravan_secrets', attempt: 'caravan_attempt' } as const
+
+/** The variable that a job's tasks may read. Source: Nomad's "Variables", "Task access to variables" */
+export const variableOf = (name: string): string => `/v1/var/nomad/jobs/${name}`
+
+/** A shell condition: the job has succeeded as it is declared. Nomad itself forgets a finished job after four hours. */
+export const isDone = (kept: KeptJob | undefined): string =>
+  kept?.done === undefined
+    ? 'false'
+    : `{ ask ${quote(kept.done.path)}; case $answer in *${kept.done.digest}*) ;; *) false ;; esac; }`
+
+/** Sets `$stamp` to the index of the job's variable. An index, unlike a digest, tells readers nothing about a secret. */
+export const askStamp = (name: string): string => `ask_job ${quote(variableOf(name))}\nstamp=$(field ModifyIndex)`
+
+/**
+ * Sets `$stamps` to JSON members for the job's `meta`. The attempt of the running job is kept, because dropping it
+ * would replace the tasks.
+ */
+export const askStamps = (name: string, { rolls }: KeptJob, isRetry: boolean): string => `
+ask_job ${quote(`/v1/job/${name}`)}
+attempt=$(field ${isRetry ? 'JobModifyIndex' : STAMPS.attempt} | tr -cd 0-9)
+stamps=\${attempt:+\\"${STAMPS.attempt}\\":\\"$attempt\\"}
+${
+  rolls
+    ? `${askStamp(name)}
+[ "$code" = 200 ] || { echo "Nomad does not return the secrets of ${name} ($code)" >&2; exit 1; }
+stamps="\${stamps:+$stamps,}\\"${STAMPS.secrets}\\":\\"$stamp\\""`
+    : ''
+}`
