@@ -74,7 +74,9 @@ export const secretsCommand = (findLab: FindLab, loadSite: LoadSite): Promise<vo
     }
     const lab = options.lab ? (await findLab()).labDir() : undefined
     const { inventory } = inventoryPaths(options.inventory)
-    const cluster = lab === undefined ? await clusterNameOf(inventory) : undefined
+    // git merges while the inventory may have conflicts too
+    const cluster =
+      lab === undefined && command !== 'merge' && command !== 'init' ? await clusterNameOf(inventory) : undefined
     const place = { file: secretsPath(lab ?? homeOf(inventory), cluster), cluster, identity: identityPath(lab) }
     if (options.positionals.join(' ') === 'rekey') return rekeyFile(place, options)
     const [file, ...chosen] = names

@@ -67,6 +67,8 @@ export type SshSettings = Readonly<{
   acceptsNewKey?: boolean
   /** Why Caravan cannot connect as the inventory asks. */
   refused?: Readonly<{ message: string; hint: string | undefined }>
+  /** Why `address` is only the host's name. A role that reads it fails. */
+  unknownAddress?: string
 }>
 
 /** A host with its facts, as its own roles see it. */

@@ -10,16 +10,24 @@ export const privateIpOf = (host: Pick<Host, 'privateIp'>): string | undefined =
   Object.getOwnPropertyDescriptor(host, 'privateIp')?.value || undefined
 
 // The property is not enumerable, so that a role can still copy the host or pass it to a template.
-const failing = <T extends object>(value: T, key: keyof T, message: string, hint: string): T =>
-  Object.defineProperty({ ...value }, key, {
-    enumerable: false,
-    get: () => {
-      throw new UnavailableError(message, { hint })
+const failing = <T extends object>(value: T, key: keyof T, message: string, hint?: string): T =>
+  Object.create(Object.prototype, {
+    ...Object.getOwnPropertyDescriptors(value),
+    [key]: {
+      enumerable: false,
+      get: () => {
+        throw new UnavailableError(message, { hint })
+      },
     },
   })
 
-/** The host as a user's code gets it: reading a missing `privateIp` throws. */
-export const strictHost = <Own extends Host>(host: Own): Own =>
+/** The host as a user's code gets it: reading an address that is missing throws. */
+export const strictHost = <Own extends Host>(host: Own): Own => {
+  const { unknownAddress } = host.ssh
+  return withoutPrivateIp(unknownAddress === undefined ? host : failing(host, 'address', unknownAddress))
+}
+
+const withoutPrivateIp = <Own extends Host>(host: Own): Own =>
   privateIpOf(host) === undefined
     ? failing(
         host,
@@ -46,7 +54,7 @@ const strictCluster = (cluster: Cluster): Cluster =>
 const lists = new WeakMap<readonly Host[], readonly Host[]>()
 
 const strictHosts = (hosts: readonly Host[]): readonly Host[] => {
-  const known = lists.get(hosts) ?? (hosts.every(privateIpOf) ? hosts : hosts.map(strictHost))
+  const known = lists.get(hosts) ?? (hosts.every((host) => strictHost(host) === host) ? hosts : hosts.map(strictHost))
   lists.set(hosts, known)
   return known
 }

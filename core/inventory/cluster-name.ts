@@ -35,7 +35,8 @@ export const isPlainInventory = (file: string): boolean => {
       hosts: Record<string, { privateIp?: string }>
       hetzner?: unknown
     }
-    return hetzner === undefined && Object.values(hosts).every(({ privateIp }) => privateIp === undefined)
+    const all = Object.values(hosts)
+    return hetzner === undefined && all.length > 0 && all.every(({ privateIp }) => privateIp === undefined)
   } catch {
     return false
   }

@@ -5,6 +5,7 @@ import { parseDocument } from 'yaml'
 import { InventoryError } from '../errors.ts'
 import { withHome } from '../local/directories.ts'
 import { projectRoot } from '../local/project.ts'
+import { aliasComplaints } from '../text/yaml.ts'
 
 /** A pipe can be read only once, as in `-i <(ansible-inventory --list)`. */
 const piped = new Map<string, string>()
@@ -59,8 +60,9 @@ export const isAnsible = (path: string): boolean => {
 const isAnsibleText = (text: string, path: string): boolean => {
   if (/^\uFEFF?hosts:(\s|$)/m.test(text)) return false
   if (/^\uFEFF?(["']?(all|plugin)["']?:(\s|$)|\[[\w.-]+(:\w+)?\]|\$ANSIBLE_VAULT;)|"_meta"\s*:/m.test(text)) return true
-  const document = parseDocument(text, { logLevel: 'silent' })
-  const value: unknown = document.errors.length === 0 ? document.toJS() : undefined
+  const document = parseDocument(text, { logLevel: 'silent', uniqueKeys: false })
+  const value: unknown =
+    [...document.errors, ...aliasComplaints(document)].length === 0 ? document.toJS({ maxAliasCount: -1 }) : undefined
   if (!isMap(value))
     return /\bansible_\w+\s*[:=]/.test(text) || (!/\.(ya?ml|json)$/.test(path) && !/^[\w-]+:\s/m.test(text))
   const isGroup = (group: unknown) =>

@@ -35,8 +35,11 @@ const exampleLines = (command: string, examples: readonly string[]): readonly st
 
 const flagLines = (flags: Flags): readonly string[] =>
   described(
-    Object.entries(flags).map(([name, { value, summary, short, also }]) => [
-      `  --${flagName(name)}${value === undefined ? '' : ` ${value}`}`,
-      [summary, ...(short ? [`or -${short}`] : []), ...(also ? [`or --${also}`] : [])].join('; '),
-    ]),
+    Object.entries(flags).flatMap(([name, { value, summary, short, also }]) => {
+      const label = (word: string) => `  --${flagName(word)}${value === undefined ? '' : ` ${value}`}`
+      const own = [label(name), short === undefined ? summary : `${summary}; or -${short}`] as const
+      return also === undefined || also in flags
+        ? [own]
+        : [own, [label(also), `the same as --${flagName(name)}`] as const]
+    }),
   )

@@ -15,7 +15,7 @@ const COMMON = Object.entries({ ...commonFlags, ...ansibleFlags }).map(([name, f
 const shortened = (help: string): string =>
   help
     .replace(/^flags:\n(?: .*\n)+/m, (block) => {
-      const names = block.match(/(?<=^ {2})--[\w-]+/gm) ?? []
+      const names = block.match(/(?<=^ {2})--[\w-]+(?!.* the same as --)(?= )/gm) ?? []
       if (names.some((name) => !COMMON.some((one) => one.name === name))) return block
       const others = names.filter((name) => !['--verbose', '--version', '--help'].includes(name))
       return others.length === 0 ? '' : `common flags: ${others.join(' ')}\n`

@@ -59,15 +59,13 @@ const publicRules = ({ host, hosts, cluster, vars, portsOf }: Input) => {
     ...(management.length === 0 && firewall === 'external' ? declared('management') : []),
     ...vars.publicPorts.map(String),
   ]
-  const addresses = hosts.flatMap(({ address }) => (isNetwork(address) ? [address] : []))
+  // hosts without a private network reach each other at their public addresses
+  const among = privateIpOf(host) === undefined ? declared('cluster', 'network') : []
+  const addresses = among.length === 0 ? [] : hosts.map(({ address }) => address).filter(isNetwork)
   return {
     trusted: byFamily(vars.trusted),
     open: byProtocol(everybody),
-    limited: [
-      ...from(management, declared('management')),
-      // hosts without a private network reach each other at their public addresses
-      ...(privateIpOf(host) === undefined ? from([...new Set(addresses)], declared('cluster', 'network')) : []),
-    ],
+    limited: [...from(management, declared('management')), ...from([...new Set(addresses)], among)],
   }
 }
 
@@ -88,8 +86,11 @@ const byProtocol = (ports: readonly string[]) =>
 export const unadmitted = ({ host, hosts, vars, portsOf }: Input): readonly Finding[] => {
   if (!vars.enabled || !vars.public || privateIpOf(host) !== undefined || vars.trusted.length > 0) return []
   const ports = portsOf(host).flatMap((one) => (one.for === 'cluster' || one.for === 'network' ? [one.port] : []))
-  const names = hosts.flatMap(({ name, address }) => (name === host.name || isNetwork(address) ? [] : [name]))
-  if (ports.length === 0 || names.length === 0) return []
+  const names =
+    ports.length === 0
+      ? []
+      : hosts.flatMap(({ name, address }) => (name === host.name || isNetwork(address) ? [] : [name]))
+  if (names.length === 0) return []
   return [
     {
       ...{ level: 'warning', name: 'unadmitted' },

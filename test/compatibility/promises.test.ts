@@ -46,10 +46,8 @@ test('every playbook still takes its flags', async (t) => {
 
 test('a role still takes its options by their former names', (t) => {
   const options = { spares: () => 'true', handsOver: () => 'sync' }
-  t.like(
-    defineRole('old', z.strictObject({}), () => [], options),
-    options,
-  )
+  const { spares, handsOver } = defineRole('old', z.strictObject({}), () => [], options)
+  t.deepEqual([spares({} as never), handsOver({} as never)], ['true', 'sync'])
 })
 
 type Schema = Readonly<{

@@ -9,6 +9,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   Begin: ['README', 'docs/first-hour', 'docs/concepts', 'docs/setup', 'docs/adopt', 'docs/coming-from', 'docs/lab'],
   'Every day': [
     'inventory',
+    'ansible',
     'hetzner',
     'status',
     'secrets',

@@ -48,9 +48,11 @@ export const connectionOf = (vars: Vars, hasSudoPassword: boolean): Connection =
     }
   }
   const get = (key: keyof typeof NAMES) => settingOf(vars, key)
+  const address = tried(() => checked('address', get('address')))
   const parts = [
+    problems[0] === undefined ? address : { unknownAddress: problems[0].message },
     tried(() => refuseOthers(get)),
-    ...(['address', 'user', 'port', 'identityFile'] as const).map((key) => tried(() => checked(key, get(key)))),
+    ...(['user', 'port', 'identityFile'] as const).map((key) => tried(() => checked(key, get(key)))),
     tried(() => (isNo(get('checksKeys')) ? { acceptsNewKey: true } : {})),
     ...(['args', 'commonArgs', 'extraArgs'] as const).map((key) => tried(() => fromArguments(get(key)))),
     tried(() => {

@@ -27,6 +27,8 @@ export type Loaded = Readonly<{
 export const load = (source: string, playbookDirectories: readonly string[]): Loaded => {
   const graph = newGraph()
   if (existsSync(source)) addPath(graph, source)
+  else if (source.includes('/'))
+    throw wrong(source, 'does not exist', 'put several inventories into one directory, and name that')
   else
     for (const host of source.split(','))
       if (host.trim()) addHosts(graph, groupIn(graph, 'ungrouped'), host.trim(), new Map(), '--inventory')

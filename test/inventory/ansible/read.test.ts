@@ -4,9 +4,10 @@ import { inspect } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { refuseUnusableVars } from '../../../commands/shared/selection.ts'
 import { InventoryError } from '../../../core/errors.ts'
-import { defineRole, play, z } from '../../../core/index.ts'
+import { defineRole, file, play, z } from '../../../core/index.ts'
 import { type AnsibleOptions, readAnsible } from '../../../core/inventory/ansible/index.ts'
 import { defaultInventory, isAnsible } from '../../../core/inventory/source.ts'
+import { resourcesOf } from '../../../testing/index.ts'
 import { runHere } from '../../commands/in-process.ts'
 import { directoryWith } from './files.ts'
 
@@ -93,6 +94,14 @@ for (const [setting, message] of [
     t.true(hosts[0]?.ssh.refused?.message.startsWith(`${file}:2: ${message}`), hosts[0]?.ssh.refused?.message)
     t.notRegex(JSON.stringify(hosts), /hunter2/)
   })
+
+test('a role cannot read an address that holds Jinja', (t) => {
+  const { hosts, cluster } = read(t, { hosts: 'a\ndb ansible_host="{{ ip }}"' }).inventory
+  const app = defineRole('app', z.strictObject({}), ({ hosts }) => [
+    file('/etc/db', { content: `${hosts[1]?.address}` }),
+  ])
+  t.throws(() => resourcesOf(app, { hosts, cluster }), { message: /hosts:2: ansible_host holds Jinja/ })
+})
 
 const BOMB = Array.from({ length: 30 }, (_, at) => `a${at + 1}: &a${at + 1} { <<: [*a${at}, *a${at}] }`).join('\n')
 
