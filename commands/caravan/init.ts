@@ -183,7 +183,7 @@ const nextSteps = (project: string, kind: Kind): string => {
     ...(directory === '' ? [] : [`cd ${quote(directory)}`]),
     ...(isAnsible(inventory)
       ? [
-          `npx caravan exec uptime       on the hosts of ${relative(project, inventory)}`,
+          `npx caravan exec uptime       on the hosts in ./${relative(project, inventory)}`,
           'npx caravan site --check      what the example role motd would change there',
         ]
       : ['npx caravan setup             asks for your machines, and offers to run the site']),

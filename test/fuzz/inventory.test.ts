@@ -40,7 +40,7 @@ const found: readonly [title: string, text: string, message: RegExp][] = [
   ['bytes as a key', 'vars: { !!binary "////": 1 }', /^inventory.yaml:1:18: a key must be a plain text/],
   ['__proto__', 'hosts: { __proto__: {} }', /^inventory.yaml:1:10: __proto__ is not a valid name/],
   ['a key of two lines', '"a\\nb": 1', /^inventory.yaml:1:1: .*\ninventory.yaml:1:1: unknown key "a b"/],
-  ['aliases of aliases', bomb(9, 9), /^inventory.yaml:1:1: Excessive alias count/],
+  ['aliases of aliases', bomb(9, 9), /^inventory.yaml:\d+:\d+: aliases add more than 200000 values/],
 ]
 for (const [title, text, message] of found)
   test(`rejects: ${title}`, (t) => {

@@ -79,6 +79,8 @@ slow('only SSH and the declared ports answer, over IPv4 and IPv6, also those of 
   for (const port of [8001, 8002])
     await on(NODE, `systemd-run -q --unit=open${port} --socket-property=ListenStream=${port} sleep 999`)
   for (const port of [8003, 8004]) await on(NODE, `docker run -d -p ${port}:80 ${container}`)
+  // they ignore SIGTERM, which would delay a reboot by 90 s
+  t.teardown(() => on(NODE, 'docker rm -f $(docker ps -q)'))
   sh(`ip netns add ${VISITOR}
 ip -n ${ROUTER} link add visitor link pub-${NODE} type macvlan
 ip -n ${ROUTER} link set visitor netns ${VISITOR}

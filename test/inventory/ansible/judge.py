@@ -1,12 +1,15 @@
 """Prints what Ansible makes of inventories. One process reads all of them, because each start takes a second."""
 import json
+import re
 import sys
 
-from ansible.cli.inventory import INTERNAL_VARS
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins import loader as plugins
 from ansible.vars.manager import VariableManager
+
+# the vars that Ansible adds itself
+MAGIC = re.compile(r'inventory_.*|group_names|groups|omit|playbook_dir|ansible_(config_file|facts|playbook_python|version)')
 
 # since Ansible 2.15
 getattr(plugins, 'init_plugin_loader', lambda: None)()
@@ -20,7 +23,7 @@ def answer(source, playbooks, patterns):
 
     def vars_of(host):
         found = manager.get_vars(host=host, include_hostvars=False, stage='all')
-        return {name: value for name, value in found.items() if name not in INTERNAL_VARS}
+        return {name: value for name, value in found.items() if not MAGIC.fullmatch(name)}
 
     def limited(pattern):
         inventory.subset(pattern)
