@@ -61,8 +61,12 @@ export const aliasComplaints = (document: Document): readonly Complaint[] => {
     if (node.anchor) sizes.set(node.anchor, size)
     return size
   }
-  sizeOf(document.contents)
-  return found
+  try {
+    sizeOf(document.contents)
+    return found
+  } catch {
+    return [{ offset: 0, message: 'the values are nested too deeply' }]
+  }
 }
 
 const wordsOf = ({ code, message, pos }: YAMLError, text: string): string => {

@@ -26,7 +26,7 @@ const speeches: readonly [title: string, script: string, message: RegExp][] = [
   [
     'a user that is an escape code',
     'printf \'Please login as the user "\\033[2J\\r"\'; exit 1',
-    /wants the user \\x1b\[2J\\r/,
+    /expects the user \\x1b\[2J\\r/,
   ],
   ['prompts that nobody asked for', 'exec yes "caravan-sudo-0123456789abcdef01:" >&2', /printed more than/],
   ['a status that is none', `${becomeRoot}; ${endOf}; printf "\\n%s 999999999999\\n" "$end" >&2; exit 255`, /^$/],
