@@ -41,6 +41,7 @@ export const parsePlacedYaml = (text: string, file: string): PlacedYaml => {
       return isScalar(node) ? node.source : undefined
     },
     oddSpaceAt: (path) => {
+      if (!text.includes('\u00a0')) return undefined
       const node = getNode(document, path)
       const key = String(path.at(-1)).includes('\u00a0') ? keyOffset(document, path) : undefined
       const plain =

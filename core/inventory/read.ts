@@ -102,7 +102,7 @@ const refuseUnmade = (value: unknown, file: string): void => {
 
 const withAnchorHint = (problem: SchemaProblem, text: string): SchemaProblem => {
   const [key, ...deeper] = problem.path
-  const hasAnchor = problem.key && deeper.length === 0 && text.split('\n').some((line) => line.startsWith(`${key}: &`))
+  const hasAnchor = problem.key && deeper.length === 0 && text.includes(`${key}: &`)
   return hasAnchor
     ? { ...problem, message: `unknown key "${key}": a section for anchors begins with x-, as in x-${key}` }
     : problem
