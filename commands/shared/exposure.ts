@@ -84,6 +84,7 @@ type Task = readonly [what: string, how: string]
 /** Secrets outside secrets.age, by the role that brings them. */
 const OF_ROLES: readonly (readonly [role: string, ...Task])[] = [
   ['consul', 'Consul tokens that Caravan did not create still work', 'consul acl token list shows them'],
+  ['nomad', 'the Consul tokens of running jobs work until their allocations end', 'nomad job restart -reschedule JOB'],
   ['nomad', 'Nomad tokens that Caravan did not create still work', 'nomad acl token list shows them'],
   ['nomad', "secrets that you put into jobs, Nomad's variables and Consul's keys did not change", 'replace them'],
   ['nomad', "Nomad's key for variables and workload identities did not change", 'nomad operator root keyring rotate'],

@@ -30,16 +30,16 @@ const copyHostKeys = async () => {
   return () => on('node-2', trusted)
 }
 
-type Token = Readonly<{ SecretID: string; Description: string }>
+type Token = Readonly<{ SecretID: string; Description: string; AuthMethod?: string }>
 
-/** The descriptions of those Consul tokens that have any right. */
+/** The descriptions of those Consul tokens that have any right. Those that jobs got by a login are only listed. */
 const working = async (tokens: readonly Token[]): Promise<readonly string[]> => {
   // sshd drops connections beyond ten at once
   const answers: string[] = []
   for (const { SecretID } of tokens) answers.push(await askConsul('node-1', SecretID, '/v1/acl/token/self'))
   const hasRights = (answer = '') => /"(Policies|Roles|NodeIdentities|ServiceIdentities)":\[\{/.test(answer)
   return tokens
-    .filter((one, index) => one.SecretID !== 'anonymous' && hasRights(answers[index]))
+    .filter((one, index) => one.SecretID !== 'anonymous' && one.AuthMethod === undefined && hasRights(answers[index]))
     .map((one) => one.Description)
 }
 
@@ -102,7 +102,10 @@ slow('ends all access of an admin who leaves by the docs, or lists it', async (t
   t.regex(`${status.stdout}${status.stderr}`, /anna could copy \d+ secrets/)
   const { stdout } = await outputOf('secrets', 'rotate', '--all', '--yes', ...BACKUPS)
   t.log(stdout.slice(stdout.indexOf('Left for you')))
-  t.regex(stdout, /Left for you.*backup-secret-key did not change.*earlier backups.*SSH host keys/s)
+  t.regex(
+    stdout,
+    /Left for you.*backup-secret-key did not change.*earlier backups.*tokens of running jobs.*SSH host keys/s,
+  )
 
   t.deepEqual(await stillWorking(), [])
   t.is(await rightsOf(await tokensOf('ben')), '200 403 200 403')
