@@ -97,8 +97,9 @@ const mayListen = (line: string, { privateIp }: Host, pages: number): boolean =>
 /** A server must close a connection that does not start with TLS. Otherwise it waits for data until the timeout. */
 const refusesPlainRpc = ({ privateIp }: Host): HealthCheck => ({
   name: 'refuses RPC in the clear',
-  // 1 starts a Raft connection. Source: hashicorp/consul, agent/pool/conn.go
-  ask: `{ printf '\\001'; sleep 4; } | timeout 3 curl -q -s --noproxy "*" telnet://${privateIp}:8300; echo $?`,
+  // curl holds its own input open, so only the server can end it. 1 starts a Raft connection.
+  // Source: hashicorp/consul, agent/pool/conn.go
+  ask: `printf '\\001' | timeout 3 curl -q -s --noproxy "*" telnet://${privateIp}:8300 0<>/dev/stdin; echo $?`,
   expect: '0: closed at once',
   problem: 'Consul does not refuse RPC without TLS',
   judge: (answer) => answer === '0',
