@@ -13,7 +13,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'core/declare': ['core/text', 'core/secrets'],
   'core/inventory': ['core/text', 'core/local', 'core/secrets', 'core/declare'],
   'core/artifacts': ['core/text', 'core/local', 'core/declare', 'core/inventory'],
-  'core/remote': ['core/text', 'core/local', 'core/declare'],
+  'core/remote': ['core/text', 'core/local', 'core/secrets', 'core/declare'],
   'core/resources': ['core/text', 'core/local', 'core/secrets', 'core/declare', 'core/artifacts', 'core/remote'],
   'core/converge': [
     'core/text',

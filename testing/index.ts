@@ -4,7 +4,7 @@ import type { Facts, Host } from '../core/declare/host.ts'
 import { play } from '../core/declare/play.ts'
 import { noProviders, type Releases } from '../core/declare/providers.ts'
 import type { Resource } from '../core/declare/resource.ts'
-import type { Role, RoleInput } from '../core/declare/role.ts'
+import { type Role, type RoleInput, secretsWith } from '../core/declare/role.ts'
 import { asCaravanError } from '../core/errors.ts'
 import type { Secrets } from '../core/secrets/handles.ts'
 import type { SecretKind } from '../core/secrets/kinds.ts'
@@ -12,6 +12,7 @@ import { Secret } from '../core/secrets/secret.ts'
 import { authority } from './authority.ts'
 import { machines } from './machines.ts'
 
+export { breachesOf } from './law.ts'
 export { machines } from './machines.ts'
 
 export const host = (name: string, privateIp: string, slot: number, groups: readonly string[] = ['servers']): Host => ({
@@ -50,7 +51,7 @@ export const inputOf = <Vars>(
   hosts,
   cluster,
   vars: role.vars.parse(vars),
-  secrets: secretsOf(role.secrets),
+  secrets: secretsOf(secretsWith(role, role.vars.parse(vars)).secrets),
   releases: releasesOf('1.2.3'),
   portsOf: () => [],
   usesOf: () => [],

@@ -11,6 +11,7 @@ import { createStatusLine } from '../../core/terminal/status-line.ts'
 import { createStyle, wantsColours } from '../../core/terminal/style.ts'
 import { columnsOn, duration, truncate } from '../../core/text/layout.ts'
 import { type BootLab, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
+import { streamed } from './stream.ts'
 import { type Answer, answerEvents, complaintsOf, outputOf } from './view.ts'
 
 const usage = {
@@ -24,12 +25,12 @@ const usage = {
   ],
   common: ['inventory', 'limit', 'json', 'forks', 'lab', 'acceptNewHostKeys'],
   flags: {
+    stream: { type: 'boolean', summary: "print each line at once, behind its host's name; no default timeout" },
     timeout: {
       type: 'string',
       value: 'SECONDS',
       summary: 'stop the command after this time (default: 120)',
       parse: parseNumber(/^[1-9]\d{0,4}$/, 'of seconds from 1 to 99999'),
-      initial: 120,
     },
   },
 } as const
@@ -41,6 +42,7 @@ export const exec = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab }, [], async (input) => {
     const { options, hosts, fleet } = input
     const command = commandIn(options)
+    if (options.stream && options.json) throw new UsageError('--stream and --json cannot be combined')
     const failures = new Map<Host, CaravanError>()
     const failed = (host: Host, error: unknown) => failures.set(host, asCaravanError(error).with({ host: host.name }))
     const stop = new AbortController()
@@ -48,13 +50,19 @@ export const exec = (lab: BootLab): Promise<void> =>
     process.once('SIGINT', () => stop.abort())
     const working = new Set<string>()
     const line = createStatusLine(
-      (text) => input.ui.canAsk && process.env.TERM !== 'dumb' && process.stderr.write(text),
+      (text) => !options.stream && input.ui.canAsk && process.env.TERM !== 'dumb' && process.stderr.write(text),
       (seconds) => workingText([...working], seconds),
     )
     line.start()
     const answers = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
       working.add(host.name)
-      const answer = answerOf(fleet.transport(host), command, options.timeout, stop.signal)
+      const answer = answerOf(
+        fleet.transport(host),
+        command,
+        options.timeout ?? (options.stream ? 0 : 120),
+        stop.signal,
+        options.stream ? host.name : undefined,
+      )
       return { host: host.name, ...(await answer.finally(() => working.delete(host.name))) }
     })
     line.stop()
@@ -85,16 +93,17 @@ const workingText = (hosts: readonly string[], seconds: number): string =>
 
 const printAnswers = (answers: readonly Answer[], { options, ui }: Input): void => {
   if (options.json) return void process.stdout.write(answerEvents(answers))
-  process.stdout.write(outputOf(answers, ui.style))
+  if (!options.stream) process.stdout.write(outputOf(answers, ui.style))
   process.stderr.write(complaintsOf(answers, createStyle(wantsColours(process.stderr.isTTY, process.env))))
 }
 
-/** The host itself ends the command at a timeout or Ctrl-C, even without a connection. Source: timeout(1) */
+/** The host itself ends the command at a timeout (0: none) or Ctrl-C, even without a connection. Source: timeout(1) */
 const answerOf = async (
   transport: Transport,
   command: string,
   timeout: number,
   stop: AbortSignal,
+  streamsAs: string | undefined,
 ): Promise<Omit<Answer, 'host'>> => {
   if (stop.aborted) throw stopped()
   let pid = ''
@@ -107,7 +116,10 @@ const answerOf = async (
   stop.addEventListener('abort', end)
   try {
     const script = `echo $$\nexec timeout -k 5 ${timeout} ${unseenShell(command)}`
-    const { code, stdout, stderr } = await transport.run(script, { timeout: timeout + 30, onOutput: listen })
+    const limit = { timeout: timeout === 0 ? Number.POSITIVE_INFINITY : timeout + 30 }
+    const { code, stdout, stderr } = await (streamsAs === undefined
+      ? transport.run(script, { ...limit, onOutput: listen })
+      : streamed(streamsAs, transport, script, limit, listen))
     if (stop.aborted && code !== 0) throw stopped()
     return { exit: code, stdout: stdout.subarray(stdout.indexOf('\n') + 1).toString(), stderr }
   } finally {

@@ -2,8 +2,8 @@ import { describe, NOT_NEEDED, Unknown } from '../declare/resource.ts'
 import { checkLease } from '../remote/lease.ts'
 import { quote } from '../remote/shell.ts'
 import { prelude } from './frames.ts'
+import { PATH_USERS } from './path-users.ts'
 import type { Planned } from './plan.ts'
-import { ROOT_ALONE } from './root-alone.ts'
 
 export type Fragment = Readonly<{ text: string; works: readonly Planned[] }>
 
@@ -31,7 +31,7 @@ export const applyScript = (
     `base=/run/caravan/${quote(run)} log=$base.log out=$base.output made=$base.made`,
     '(umask 077; : >>"$log"; : >"$out"; : >"$made")',
     FINISH,
-    ROOT_ALONE,
+    PATH_USERS,
     ...(checksApproved
       ? fragments.map(({ works }, index) => works.map((work) => approvedCheck(index, work)).join(''))
       : []),

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { type ResourceType, Unknown } from '../declare/resource.ts'
+import { type Resource, type ResourceType, stamped, stampOf, Unknown } from '../declare/resource.ts'
 import { ApplyError, asCaravanError, ChangedSincePlanError } from '../errors.ts'
 import { leaseLost } from '../remote/lease.ts'
 import type { Transport } from '../remote/transport.ts'
@@ -142,13 +142,20 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
       const many = type.batches?.applyAll !== undefined && inputs.length > 1
       if (first === undefined) continue
       const text = (await (many ? type.batches?.applyAll?.(inputs) : type.apply(first))) ?? ''
-      fragments.push({ works: group, text: `${group.map(({ resource }) => onlyRoot(resource)).join('')}${text}` })
+      fragments.push({
+        works: group,
+        text: `${group.map(({ resource }) => onlyRoot(resource) + stamping(resource)).join('')}${text}`,
+      })
     } catch (error) {
       throw asCaravanError(error).with(detailsOf({ works: group, text: '' }))
     }
   }
   return fragments
 }
+
+// Before the change, so that no failure hides it from those who restart on it.
+const stamping = ({ type, id }: Resource): string =>
+  type.restarts?.inputs === stamped ? `stamp=${stampOf(id)}; mkdir -p "\${stamp%/*}"; date +%s.%N >"$stamp"\n` : ''
 
 const groupsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
   const groups: Work[][] = []

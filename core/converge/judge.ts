@@ -2,16 +2,19 @@ import { dirname } from 'node:path/posix'
 import { describe, pathIdentity } from '../declare/resource.ts'
 import { ProbeError } from '../errors.ts'
 import { eachActive, type HostRun, leaveRun, type RunInput } from './host-run.ts'
-import type { HostPlan, Plan, Planned } from './plan.ts'
-
-type Question = Readonly<{ planned: Planned; script: string }>
+import type { HostPlan, Plan } from './plan.ts'
+import { type Question, rehearsalsOf } from './rehearse.ts'
 
 /**
  * Validates planned content with the program that reads it, such as `haproxy -c` for the merged haproxy.cfg. If
  * validation fails, the host leaves the run before it is changed.
  */
 export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<void> => {
-  const questions = new Map(hostRuns.map((hostRun) => [hostRun, questionsAbout(plan.get(hostRun.host.name))]))
+  const questions = new Map<HostRun, readonly Question[]>()
+  for (const hostRun of hostRuns) {
+    const own = plan.get(hostRun.host.name)
+    questions.set(hostRun, [...questionsAbout(own), ...(await rehearsalsOf(own?.planned ?? [], input.check))])
+  }
   await eachActive(
     hostRuns.filter((hostRun) => questions.get(hostRun)?.length),
     input,
@@ -25,7 +28,7 @@ export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, inp
         const error = new ProbeError(lines.at(-1) ?? '', {
           ...{ role, resource: describe(resource), at: resource.at },
           detail: lines.length > 1 ? lines.slice(-25).join('\n') : undefined,
-          hint: 'nothing was changed on this host: correct the vars of the role, or the file',
+          hint: 'nothing was changed on this host: correct the role, its vars, or the file',
         })
         leaveRun(hostRun, error, input.emit)
       }
@@ -60,7 +63,8 @@ const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
 // apply validates. Exit 124 to 127: the program gave no verdict. Source: unshare(1), timeout(1), POSIX sh
 const judging = (questions: readonly Question[]): string => `unshare -m sh -s <<'CARAVAN_JUDGE'
 { (
-mount -t tmpfs -o mode=0700 tmpfs /tmp || exit 0
+mount -t tmpfs -o mode=0711 tmpfs /tmp || exit 0
+umask 077
 export CARAVAN_RUN_DIRECTORY=/tmp
 ${questions
   .map(

@@ -2,8 +2,9 @@ import { type Change, describe, identityOf, pathIdentity, type Resource, Unknown
 import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../errors.ts'
 import type { Entry } from './compile.ts'
 import { refuseObstacles } from './obstacles.ts'
+import { WHY } from './path-users.ts'
 import { type Haves, placesIn } from './probe.ts'
-import { WHY } from './root-alone.ts'
+import { hintFor } from './root-alone.ts'
 
 /** The plan for one resource. `provisional`: it depends on an earlier change, so the result may differ. */
 export type Planned = Entry &
@@ -175,9 +176,7 @@ const cannotObserve = ({ resource }: Entry, { why, directory }: Unknown): ProbeE
         `${describe(resource)} cannot be observed: ${why}; nothing before it in this run would change that`,
         { hint: 'also select the role that provides it (leave out --roles), or check the host' },
       )
-    : new ProbeError(`${why}: ${WHY}`, {
-        hint: `put it elsewhere, or allow only root to change ${directory}: chown root, chmod go-w`,
-      })
+    : new ProbeError(`${why}: ${WHY}`, { hint: hintFor(resource) })
 
 export const hasChanges = (plan: Plan): boolean =>
   [...plan.values()].some(({ planned }) => planned.some(({ kind }) => kind !== 'wait'))

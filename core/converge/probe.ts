@@ -79,14 +79,14 @@ const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], 
   const directories = completed(frames.get(batches.length + 1), 'directories', result.stderr)
   // Same order as in the script.
   const asked = batches.flatMap(({ resources: batch }) => batch)
-  const refused = parseDirectories(directories, asked)
+  const instead = parseDirectories(directories, asked)
   const placesOf = parsePlaces(completed(frames.get(batches.length + 2), 'paths', result.stderr), asked)
   const haves = new Map<string, unknown>()
   for (const [index, { type, resources: batch }] of batches.entries()) {
     const output = completed(frames.get(index + 1), type.name, result.stderr)
     const found = understand(type, output, batch)
     for (const [position, resource] of batch.entries()) {
-      haves.set(identityOf(resource), refused(resource) ?? found[position])
+      haves.set(identityOf(resource), instead(resource) ?? found[position])
       haves.set(placesIdentity(identityOf(resource)), placesOf(resource))
     }
   }

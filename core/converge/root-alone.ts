@@ -1,70 +1,27 @@
-import { describe, type Resource, Unknown, writtenBy } from '../declare/resource.ts'
+import { ANY_USER, describe, type Resource, Unknown, type Written, writtenBy } from '../declare/resource.ts'
 import { ConflictError, ProbeError } from '../errors.ts'
-import { words } from '../remote/shell.ts'
+import { AS_USER, SHELL_OF_8 } from '../remote/as-user.ts'
+import { heredoc, words } from '../remote/shell.ts'
+import { OTHERS, WHY } from './path-users.ts'
 
-export const WHY = 'root writes only where nobody else can put a link'
-
-/**
- * Root writes only to paths where no other user can insert a link: a user who can change a directory controls the paths
- * below it. Every apply fragment can use these shell functions.
- *
- * `others DIRECTORY…` prints one line per directory: `-`, or the first path component that another user can change, and
- * that user. It checks every component, also through links. A sticky directory such as /tmp is safe above a root-owned
- * one.
- * `only_root DIRECTORY…` fails with that line. Source: namei(1), path_resolution(7), inode(7)
- */
-export const ROOT_ALONE = `
-others() {
-  LC_ALL=C namei -l -- "$@" | awk -v me="$(id -un)" '
-    # such as staff, to which Debian gave /usr/local
-    function is_empty(group,   ask, line, field, gid, found) {
-      ask = "getent group " group
-      if (group !~ /^[A-Za-z0-9_.-]+$/ || (ask | getline line) < 1) return 0
-      split(line, field, ":")
-      gid = field[3]
-      found = field[4] != ""
-      while (("getent passwd" | getline line) > 0) {
-        split(line, field, ":")
-        if (field[4] == gid && field[3] != 0) found = 1
-      }
-      close("getent passwd")
-      close(ask)
-      return !found
-    }
-    function answer() { if (asked++) print how ? how : open ? open : "-" }
-    /^f: / { answer(); how = open = at = ""; next }
-    how || !/^[dl][-rwxsStT]+ / { next }
-    {
-      name = $0
-      sub(/^[^ ]+ +[^ ]+ +[^ ]+ +/, "", name)
-      if (/^d/) at = name == "/" ? "" : at "/" name
-      else sub(/ -> .*/, "", name)
-      place = /^l/ ? at "/" name : at ? at : "/"
-      if ($2 != "root" && $2 != me) how = place " belongs to " $2
-      else if (/^l/) how = open
-      else {
-        open = /^d.......w/ ? "everybody" : /^d....w/ && !is_empty($3) ? "the group " $3 : ""
-        if (open) open = place " can be changed by " open
-        if (!/^d........[tT]/) how = open
-      }
-    }
-    END { answer() }'
-}
-only_root() (
-  for directory do
-    how=$(others "$directory") || :
-    [ "$how" = - ] || { printf '%s: ${WHY}\\n' "\${how:-namei does not answer}" >&2; exit 1; }
-  done
-)`
-
-/** The directories in which root writes to apply this resource. */
-const directoriesOf = (resource: Resource): readonly string[] =>
-  writtenBy(resource).map(({ path }) => parentOf(path) || '/')
+/** The directory in which a path is written. */
+const directoryOf = ({ path }: Written): string => parentOf(path) || '/'
 
 /** Has no trailing `/`, so the parent of `/etc` is ''. */
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))
 
-/** Conflicts for paths that root would write below a directory that the same run opens to other users. */
+const upwards = (path: string): readonly string[] => (path === '' ? [] : [path, ...upwards(parentOf(path))])
+
+/** Only its owner can read it, so the user of its directory could not observe it. */
+const isHiddenFrom = (user: string, { becomes, ownership: { owner = user, mode = '' } = {} }: Written): boolean =>
+  becomes === 'a file' && owner !== user && !/^[1-9]\d*$/.test(owner) && /[0-3]{2}$/.test(mode)
+
+const needsRoot = (written: Written): boolean =>
+  written.user === undefined ||
+  written.user === 'root' ||
+  (written.ownership?.owner === 'root' && isHiddenFrom('', written))
+
+/** Conflicts for paths that only root can write, below a directory that the same run opens to other users. */
 export const misplaced = (
   host: string,
   entries: readonly Readonly<{ resource: Resource }>[],
@@ -73,44 +30,113 @@ export const misplaced = (
     entries.map(({ resource }) => [resource.type.paths?.opens?.(resource.id, resource.want), resource]),
   )
   return entries.flatMap(({ resource }) => {
-    const above = directoriesOf(resource).flatMap(upwards)
+    const above = writtenBy(resource).filter(needsRoot).map(directoryOf).flatMap(upwards)
     const opener = above.map((directory) => opened.get(directory)).find((found) => found !== undefined)
     if (opener === undefined) return []
     const message = `${describe(resource)} (${resource.at}) is below what ${describe(opener)} (${opener.at}) gives to another user: ${WHY}`
-    return new ConflictError(message, { host, resource: describe(resource), hint: HINT })
+    return new ConflictError(message, { host, resource: describe(resource), hint: hintFor(resource) })
   })
 }
 
-const HINT = "let root own the directory, and give a group read access: group: 'app', mode: '0750'"
+export const hintFor = (resource: Resource): string =>
+  writtenBy(resource).some(({ user }) => user === undefined)
+    ? 'put it into a directory that only root can change'
+    : 'put it into a directory of a single user, and make that user its owner'
 
-const upwards = (path: string): readonly string[] => (path === '' ? [] : [path, ...upwards(parentOf(path))])
-
-const allOf = (resources: readonly Resource[]): readonly string[] => [...new Set(resources.flatMap(directoriesOf))]
-
-/** The check at the start of a resource's fragment. */
+/** The check at the start of a fragment. A type that can write in a user's directory checks for itself. */
 export const onlyRoot = (resource: Resource): string => {
-  const directories = directoriesOf(resource)
+  const directories = writtenBy(resource).flatMap((one) => (one.user === undefined ? [directoryOf(one)] : []))
   return directories.length === 0 ? '' : `only_root ${words(directories)}\n`
 }
 
-/** A read-only fragment that checks the directories of all these resources in one process. */
-export const probeDirectories = (resources: readonly Resource[]): string => {
-  const all = allOf(resources)
-  return all.length === 0 ? ':' : `${ROOT_ALONE}\nothers ${words(all)}`
+const allOf = (resources: readonly Resource[]): readonly string[] => [
+  ...new Set(resources.flatMap(writtenBy).map(directoryOf)),
+]
+
+type Group = Readonly<{ directory: string; all: readonly Resource[] }>
+
+/** The resources that their directory's user would observe, by type and directory. */
+const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
+  const able = resources.flatMap((resource) => {
+    const [written, ...more] = writtenBy(resource)
+    return written?.user === ANY_USER && more.length === 0 ? [{ resource, directory: directoryOf(written) }] : []
+  })
+  return [...Map.groupBy(able, ({ resource, directory }) => `${resource.type.name} ${directory}`).values()].map(
+    (group) => ({ directory: group[0]?.directory ?? '', all: group.map(({ resource }) => resource) }),
+  )
 }
 
-/** Returns a lookup of why a resource's path is untrusted (undefined if it is trusted). @throws ProbeError */
+// The user may change what its shell prints, so that output is limited and encoded.
+const AS_THEM = `${AS_USER}
+as_them() {
+  how=$(printf '%s\\n' "$answers" | sed -n "$2p")
+  case $how in user:*) how=\${how%% *} ;; *) return ;; esac
+  printf '=%s ' "$1"
+  { as_user "\${how#user:}" timeout -k 1 60 ${SHELL_OF_8} 2>/dev/null; printf '%3d' $?; } | head -c 12000000 | base64 -w 0
+  echo
+}`
+
+const NOT_WRITABLE = 73
+
+/** A read-only fragment that finds who can change these resources' directories, and observes them as that user. */
+export const probeDirectories = (resources: readonly Resource[]): string => {
+  const all = allOf(resources)
+  if (all.length === 0) return ':'
+  const lines = new Map(all.map((directory, index) => [directory, index + 1]))
+  const again = groupsOf(resources).map(({ directory, all: own }, index) => {
+    const isWritable = `d=${words([directory])}; [ ! -e "$d" ] || { [ -w "$d" ] && [ -x "$d" ]; } || exit ${NOT_WRITABLE}`
+    return `as_them ${index} ${lines.get(directory)} 8${heredoc(`${isWritable}\n${own[0]?.type.probe(own)}`)}`
+  })
+  return `${OTHERS}
+answers=$(others ${words(all)})
+printf '%s\\n' "$answers"
+case $answers in *user:*) ${AS_THEM}\n${again.join('')};; esac`
+}
+
+/**
+ * Returns a lookup of what replaces root's observation of a resource: that of the directory's user, or why the path is
+ * untrusted. Undefined: root's observation counts. @throws ProbeError
+ */
 export const parseDirectories = (output: string, resources: readonly Resource[]) => {
   const all = allOf(resources)
   const lines = output.split('\n').filter((line) => line !== '')
-  if (lines.length !== all.length)
-    throw new ProbeError(`the probe of directories was not understood: ${lines.length} answers about ${all.length}`)
-  const found = new Map(all.map((directory, index) => [directory, lines[index] as string]))
-  return (resource: Resource): Unknown | undefined => {
-    const line = directoriesOf(resource)
-      .map((directory) => found.get(directory))
-      .find((answer) => answer !== '-')
-    if (line === undefined) return undefined
-    return new Unknown(line, line.replace(/ (belongs to|can be changed by) [^/]*$/, ''))
+  const answers = lines.filter((line) => !line.startsWith('='))
+  if (answers.length !== all.length)
+    throw new ProbeError(`the probe of directories was not understood: ${answers.length} answers about ${all.length}`)
+  const found = new Map(all.map((directory, index) => [directory, answers[index] as string]))
+  const groups = answers.length === lines.length ? [] : groupsOf(resources)
+  const theirs = new Map(
+    lines.flatMap((line) => {
+      const [, index, base64 = ''] = /^=(\d+) (\S*)$/.exec(line) ?? []
+      const group = groups[Number(index)]
+      return group === undefined ? [] : havesOf(group, found.get(group.directory) ?? '', base64)
+    }),
+  )
+  return (resource: Resource): unknown => {
+    const refusals = writtenBy(resource).map((written) => refusalOf(written, found.get(directoryOf(written)) ?? ''))
+    return refusals.find((one) => one !== undefined) ?? theirs.get(resource)
   }
+}
+
+const havesOf = ({ directory, all }: Group, answer: string, base64: string) => {
+  const text = Buffer.from(base64, 'base64').toString()
+  const user = answer.slice('user:'.length, answer.indexOf(' '))
+  const each = (haves: readonly unknown[]) => all.map((resource, index) => [resource, haves[index]] as const)
+  const unknown = (why: string) => each(all.map(() => new Unknown(why)))
+  const status = Number(text.slice(-3))
+  if (status === NOT_WRITABLE)
+    return unknown(`${user} works in ${directory} in place of root, and needs to be its owner`)
+  if (status !== 0) return unknown(`${user} reads it in place of root, and is not allowed to`)
+  return each(all[0]?.type.parse(text.slice(0, -3), all) ?? [])
+}
+
+const refusalOf = (written: Written, answer: string): Unknown | undefined => {
+  if (answer === '-') return undefined
+  const [kind = '', why] = [answer.split(' ', 1)[0], answer.slice(answer.indexOf(' ') + 1)]
+  const user = kind.startsWith('user:') ? kind.slice('user:'.length) : undefined
+  const isAllowed =
+    user === undefined
+      ? kind !== 'many' && written.user !== undefined
+      : written.user === user || (written.user === ANY_USER && !isHiddenFrom(user, written))
+  return isAllowed ? undefined : new Unknown(why, why.replace(/ (belongs to|can be changed by) [^/]*$/, ''))
 }

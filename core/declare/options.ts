@@ -6,11 +6,13 @@ import { didYouMean } from '../text/nearest.ts'
 const KINDS = {
   text: ['text', (value) => typeof value === 'string'],
   content: ['text or a secret', (value) => typeof value === 'string' || isSecret(value) || value instanceof Uint8Array],
+  secret: ['a secret, such as secrets.value(…)', isSecret],
   mode: ["text, such as '0644'", (value) => typeof value === 'string'],
   number: ['a number', (value) => typeof value === 'number'],
   flag: ['true or false', (value) => typeof value === 'boolean'],
   list: ['a list', Array.isArray],
   function: ['a function', (value) => typeof value === 'function'],
+  pattern: ['a regular expression, such as /^Port /', (value) => value instanceof RegExp],
   any: ['anything', () => true],
 } as const satisfies Record<string, readonly [words: string, test: (value: unknown) => boolean]>
 

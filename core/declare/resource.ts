@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { DeclarationError } from '../errors.ts'
 import { callSiteLater } from '../text/call-site.ts'
 import { amended } from './amended.ts'
@@ -62,7 +63,7 @@ export type PlanSoFar = Readonly<{
   nothingBefore?: boolean
 }>
 
-/** A path that `apply` writes as root, and its resulting kind. */
+/** A path that `apply` writes, and its resulting kind. */
 export type Written = Readonly<{
   /** A trailing `/` means that files are written into this directory. */
   path: string
@@ -70,7 +71,20 @@ export type Written = Readonly<{
   becomes: 'a file' | 'a directory' | 'a mount' | 'nothing' | 'as it is'
   /** True: missing parent directories are created. */
   parents?: boolean
+  /** The user who may control its directory, because the type then works as that user. Default: only root may. */
+  user?: string
+  /** What is declared of its owner, group and mode. */
+  ownership?: Readonly<{ owner?: string; group?: string; mode?: string }>
 }>
+
+/** For `Written.user`: any single user. The probe then runs once more, as that user. */
+export const ANY_USER = '*'
+
+/** The file that a run rewrites before each change of a resource whose `restarts.inputs` is `stamped`. */
+export const stampOf = (id: string): string => `/var/lib/caravan/changed/${hash('sha256', id).slice(0, 32)}`
+
+/** `restarts.inputs` of a type that has no file with its state. */
+export const stamped = (id: string): readonly string[] => [stampOf(id)]
 
 /** The input for an apply fragment. */
 export type ApplyInput<Want, Have> = Readonly<{
@@ -81,6 +95,13 @@ export type ApplyInput<Want, Have> = Readonly<{
   changes: readonly Change[]
   /** Uploads content that is too large for a script, before the script runs. Returns its path on the host. */
   upload: (content: Uint8Array) => Promise<string>
+}>
+
+/** A host's planned changes before a resource. `others` are those that cannot be staged. */
+export type Earlier = Readonly<{
+  staged: string
+  all: readonly Resource[]
+  others: readonly Readonly<{ resource: Resource; kind: string; changes: readonly Change[] }>[]
 }>
 
 /** A GET request to an API on the host. `config` has the lines of curl's configuration that authenticate it. */
@@ -166,6 +187,11 @@ type Guards<Want, Have> = Readonly<{
    * validation.
    */
   judge?: (input: Omit<ApplyInput<Want, Have>, 'upload'>) => string | undefined
+  /**
+   * Like `judge`, for a change that depends on those before it. `earlier.staged` is a script that shows their files in
+   * /etc to this fragment alone. `thorough`: nothing will be applied, so a slow check is worth its time.
+   */
+  rehearse?: (input: Omit<ApplyInput<Want, Have>, 'upload'>, earlier: Earlier, thorough: boolean) => string | undefined
   /** A read-only fragment that fails if the resource changed after the probe. Default: `apply` may overwrite it. */
   stillIs?: (id: string, have: Have) => string
 }>

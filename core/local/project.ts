@@ -25,3 +25,6 @@ const projectAbove = (directory: string): string | undefined => {
 
 /** The user's project: its inventory, secrets, records, roles and templates. */
 export const projectRoot = projectOf(process.argv.slice(1), process.cwd())
+
+/** A file that a role names. A relative path starts in the working directory, or else in the project. */
+export const sourcePath = (path: string): string => (existsSync(path) ? resolve(path) : resolve(projectRoot, path))

@@ -10,6 +10,8 @@ export type Program = Readonly<{
   cwd?: string | undefined
   /** True: an abort also kills the child processes. */
   killGroup?: true | undefined
+  /** Follows the last input, in place of closing stdin. */
+  more?: Readable | undefined
 }>
 
 /** A missing program is `unstartable` with the reason `ENOENT`. */
@@ -34,7 +36,7 @@ export type Start = (program: Program, watcher: Watcher) => Child
 const STDERR_GRACE = 200
 
 /** Starts a program without a controlling terminal, so that it cannot prompt and does not receive Ctrl-C. */
-export const startChild: Start = ({ command, args, env, cwd, killGroup }, watcher) => {
+export const startChild: Start = ({ command, args, env, cwd, killGroup, more }, watcher) => {
   const child = spawn(command, args, { env, cwd, detached: true, stdio: 'pipe' })
   // The other side may end before it has read everything: its exit status reports that.
   child.stdin.on('error', () => undefined)
@@ -47,7 +49,11 @@ export const startChild: Start = ({ command, args, env, cwd, killGroup }, watche
   })
   return {
     write: (input) => child.stdin.write(input),
-    end: (input) => child.stdin.end(input),
+    end: (input) => {
+      if (more === undefined) return void child.stdin.end(input)
+      child.stdin.write(input)
+      more.pipe(child.stdin)
+    },
     close: () => {
       for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy()
       if (!isOver) kill(child, killGroup === true)

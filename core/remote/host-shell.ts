@@ -1,32 +1,43 @@
-import type { ProcessOutput } from 'zx'
+import type { Readable } from 'node:stream'
+import type { ProcessOutput, ProcessPromise } from 'zx/core'
 import type { Host } from '../declare/host.ts'
 import { checkOptions } from '../declare/options.ts'
 import { CaravanError, DeclarationError, UsageError } from '../errors.ts'
-import { callSite, placeIn } from '../text/call-site.ts'
+import { isSecret, revealed, type Secret, secretsIn } from '../secrets/secret.ts'
+import { callSite } from '../text/call-site.ts'
+import { SURROUNDINGS, type Surroundings, surrounded } from './as-user.ts'
+import { hostProcess } from './host-process.ts'
 import type { Limit } from './limiter.ts'
 import { quote } from './shell.ts'
-import type { RunOptions, ScriptResult, Transport } from './transport.ts'
+import { AS_SHOWN } from './thrown.ts'
+import type { Transport } from './transport.ts'
 
-export type HostShellOptions = Readonly<{
-  /** True: the command changes nothing, so it also runs under `--check`. Default false. */
-  readOnly?: boolean
-  /** True: an exit status other than 0 is not an error. Default false. */
-  nothrow?: boolean
-  /** Timeout in seconds. Default 120. */
-  timeout?: number
-}>
+export type HostShellOptions = Surroundings &
+  Readonly<{
+    /** True: the command changes nothing, so it also runs under `--check`. Default false. */
+    readOnly?: boolean
+    /** True: an exit status other than 0 is not an error. Default false. */
+    nothrow?: boolean
+    /** Timeout in seconds. Default: none. */
+    timeout?: number
+    /** The command's stdin. Default: what is piped to it, or nothing. */
+    input?: string | Buffer | Readable | ProcessOutput | ProcessPromise | Secret
+    /** False: prints the command's stderr, as zx does. Default true. */
+    quiet?: boolean
+    signal?: AbortSignal
+  }>
 
 type Word = string | number | bigint | boolean | ProcessOutput
 type Value = Word | readonly Word[]
-type Tag<Result> = (pieces: TemplateStringsArray, ...values: (Value | PromiseLike<Value>)[]) => Result
+type Tag = (pieces: TemplateStringsArray, ...values: (Value | PromiseLike<Value>)[]) => ProcessPromise
 
 /**
  * zx's `$` on a host: `` await host.$`systemctl is-active ${unit}` ``. The command runs as root in `sh`. Each value is
- * quoted as one word, and an array as several. Another command's output is also a valid value. As in zx, it resolves or
- * rejects with a `ProcessOutput`.
+ * quoted as one word, and an array as several. Another command's output is also a valid value. As in zx, it can be
+ * piped and iterated, and resolves or rejects with a `ProcessOutput`.
  * Options come first: `` host.$({ readOnly: true })`uptime` ``.
  */
-export type HostShell = Tag<Promise<ProcessOutput>> & ((options: HostShellOptions) => Tag<Promise<ProcessOutput>>)
+export type HostShell = Tag & ((options: HostShellOptions) => Tag)
 
 /** The `$` of one host; `limit` queues calls. @throws UsageError under `--check` unless read-only; ConnectError */
 export const hostShell = (
@@ -34,43 +45,44 @@ export const hostShell = (
   transport: Transport,
   { check, limit }: { check: boolean; limit: Limit },
 ): HostShell => {
-  const start = async (
-    options: HostShellOptions,
-    pieces: TemplateStringsArray,
-    values: readonly unknown[],
-    at: string,
-  ) => {
-    const command = commandOf(pieces, await Promise.all(values), { host: host.name, at })
-    if (check && options.readOnly !== true)
-      throw new UsageError(`--check changes nothing, and this command may: ${command}`, {
-        host: host.name,
-        at,
-        hint: 'mark it if it only reads: host.$({ readOnly: true })`…`',
-      })
-    const run: RunOptions = options.timeout === undefined ? {} : { timeout: options.timeout }
-    return limit(async () => {
-      const began = Date.now()
-      const output = await outputOf(await transport.run(command, run), command, began)
-      if (output.exitCode === 0 || options.nothrow) return output
-      throw Object.defineProperty(output, AS_SHOWN, { value: failed(output, command, { host: host.name, at }) })
+  const start = (given: HostShellOptions, pieces: TemplateStringsArray, values: readonly unknown[], at: string) => {
+    const { readOnly, timeout = Number.POSITIVE_INFINITY, user, cwd, env, input, ...options } = given
+    const place = { host: host.name, at }
+    let command = ''
+    const script = Promise.all(values).then((all) => {
+      command = commandOf(pieces, all, place)
+      if (check && readOnly !== true)
+        throw new UsageError(`--check changes nothing, and this command may: ${command}`, {
+          ...place,
+          hint: 'mark it if it only reads: host.$({ readOnly: true })`…`',
+        })
+      return revealed(surrounded('host.$', command, { user, cwd, env })) as string
+    })
+    return hostProcess(pieces.join('…'), {
+      ...{ transport, limit, script, timeout },
+      options: {
+        ...options,
+        ...(input !== undefined && { input: isSecret(input) ? Buffer.from(input.revealBytes()) : input }),
+      },
+      failed: (output) =>
+        Object.defineProperty(output, AS_SHOWN, {
+          value: shown(output, command, place, secretsIn([env, isSecret(input) && input])),
+        }),
     })
   }
   return ((first: TemplateStringsArray | HostShellOptions, ...values: unknown[]) => {
     if (isTemplate(first)) return start({}, first, values, callSite())
-    checkOptions('host.$', first, { readOnly: 'flag', nothrow: 'flag', timeout: 'number' })
+    checkOptions('host.$', first, {
+      ...SURROUNDINGS,
+      readOnly: 'flag',
+      nothrow: 'flag',
+      quiet: 'flag',
+      timeout: 'number',
+      input: 'any',
+      signal: 'any',
+    })
     return (pieces: TemplateStringsArray, ...inner: unknown[]) => start(first, pieces, inner, callSite())
   }) as HostShell
-}
-
-// zx's own error lacks the host and the source line.
-const AS_SHOWN: unique symbol = Symbol('as it is shown')
-
-/** Prepares a playbook's error for display: adds the host to a failed command, or the source line to other errors. */
-export const thrownByPlaybook = (thrown: unknown): unknown => {
-  if (thrown instanceof AggregateError) return new AggregateError(thrown.errors.map(thrownByPlaybook))
-  if (!(thrown instanceof Error) || thrown instanceof CaravanError) return thrown
-  if (AS_SHOWN in thrown) return thrown[AS_SHOWN]
-  return new CaravanError(`${thrown.name}: ${thrown.message}`, { at: placeIn(thrown.stack ?? '') })
 }
 
 type Origin = Readonly<{ host: string; at: string }>
@@ -92,6 +104,11 @@ const words = (value: unknown, place: Origin): string =>
     .join(' ')
 
 const textOf = (value: unknown, place: Origin): string => {
+  if (isSecret(value))
+    throw new DeclarationError(`the secret ${value.name} would be in the host's process list`, {
+      ...place,
+      hint: 'pass it in env or as input',
+    })
   const text = isOutput(value) ? value.stdout.trimEnd() : value
   if (!['string', 'number', 'bigint', 'boolean'].includes(typeof text))
     throw new DeclarationError(
@@ -107,21 +124,18 @@ const textOf = (value: unknown, place: Origin): string => {
 const isOutput = (value: unknown): value is ProcessOutput =>
   typeof value === 'object' && value !== null && 'stdout' in value && typeof value.stdout === 'string'
 
-// Loads zx on demand.
-const outputOf = async (
-  { stdout, stderr, code }: ScriptResult,
+const shown = (
+  { exitCode, stderr, stdout }: ProcessOutput,
   command: string,
-  began: number,
-): Promise<ProcessOutput> => {
-  const { ProcessOutput } = await import('zx')
-  const text = stdout.toString()
-  const message = code === 0 ? '' : ProcessOutput.getExitMessage(code, null, stderr, `\n    in: ${command}`, stderr)
-  const output = new ProcessOutput(code, null, text, stderr, text + stderr, message, Date.now() - began)
-  // zx's own encodes the text again, which corrupts binary data
-  return Object.defineProperty(output, 'buffer', { value: () => Buffer.concat([stdout, Buffer.from(stderr)]) })
-}
-
-const failed = ({ exitCode, stderr, stdout }: ProcessOutput, command: string, place: Origin): CaravanError => {
-  const said = (stderr.trim() || stdout.trim()).slice(-4000)
-  return new CaravanError(`exit ${exitCode}: ${command}`, { ...place, detail: said || undefined })
+  place: Origin,
+  secrets: readonly Secret[],
+) => {
+  const said = secrets.reduce(
+    (text, one) => text.replaceAll(Buffer.from(one.revealBytes()).toString(), one.toJSON()),
+    stderr.trim() || stdout.trim(),
+  )
+  return new CaravanError(`${exitCode === null ? 'stopped' : `exit ${exitCode}`}: ${command}`, {
+    ...place,
+    detail: said.slice(-4000) || undefined,
+  })
 }

@@ -41,6 +41,7 @@ export const sshArguments = (
 /** Runs one command as root, without prompts. @throws ConnectError; UnfinishedError if it may have run */
 export const overSsh = async (route: Route, request: Request, options: RunOptions = {}): Promise<ScriptResult> => {
   const talk = session(request)
+  const complaints = withoutMarks(talk.clean, options.stream?.stderr)
   const ended = await runProcess(
     {
       command: 'ssh',
@@ -49,11 +50,27 @@ export const overSsh = async (route: Route, request: Request, options: RunOption
       start: request.input.length > LARGE ? undefined : route.start,
       converse: talk.converse,
     },
-    options,
+    options.stream ? { ...options, stream: { ...options.stream, stderr: complaints.write } } : options,
   )
+  complaints.end()
   const stderr = talk.clean(ended.stderr)
   const code = exitStatus(route.host, { ...ended, stderr }, talk.outcome(), talk.status(ended.stderr), options)
   return { stdout: ended.stdout, stderr, code }
+}
+
+/** Holds back the end of stderr for as long as it may be the beginning of the session's last mark. */
+const withoutMarks = (clean: (text: string) => string, to: (piece: string) => void = () => {}) => {
+  let held = ''
+  const pass = (end: number): void => {
+    const text = clean(held.slice(0, end))
+    held = held.slice(end)
+    if (text !== '') to(text)
+  }
+  const write = (piece: string): void => {
+    held += piece
+    pass(/\n(c[\w-]{0,40}( \d*\n?)?)?$/.exec(held)?.index ?? held.length)
+  }
+  return { write, end: () => pass(held.length) }
 }
 
 /** The command's exit status. ssh exits with 255 for a lost connection, but a command may do so too. */

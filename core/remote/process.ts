@@ -31,11 +31,15 @@ export const runProcess = async (
   if (options.signal?.aborted) return { ending: { kind: 'aborted' }, stdout: Buffer.alloc(0), stderr: '' }
   const given = Promise.withResolvers<Ending>()
   const giveUp = (kind: 'timeout' | 'overflow' | 'aborted' | 'stopped') => () => given.resolve({ kind })
-  const child = start(program, {
-    stdout: (piece) => output.takeStdout(piece),
-    stderr: (piece) => output.takeStderr(piece),
-    ended: given.resolve,
-  })
+  const { stream } = options
+  const child = (stream ? startChild : start)(
+    { ...program, ...(stream && { more: stream.input }) },
+    {
+      stdout: (piece) => (stream ? stream.stdout(listener.stdout(piece)) : output.takeStdout(piece)),
+      stderr: (piece) => output.takeStderr(piece),
+      ended: given.resolve,
+    },
+  )
   const listener = converse({ write: child.write, end: child.end, stop: giveUp('stopped') })
   const output = collect(listener, options, { overflow: giveUp('overflow'), failed: given.reject })
   const timer = setTimeout(giveUp('timeout'), milliseconds(options.timeout))
@@ -55,7 +59,7 @@ const milliseconds = (seconds = DEFAULT_TIMEOUT): number => Math.min(seconds * 1
 
 const collect = (
   listener: Listener,
-  { maxOutput = DEFAULT_MAX_OUTPUT, onOutput }: RunOptions,
+  { maxOutput = DEFAULT_MAX_OUTPUT, onOutput, stream }: RunOptions,
   report: Readonly<{ overflow: () => void; failed: (error: unknown) => void }>,
 ) => {
   const stdout = byteStore()
@@ -80,7 +84,8 @@ const collect = (
   const takeStderr = (piece: string): void => {
     stderr = (stderr + piece).slice(-STDERR_KEPT)
     listener.stderr(piece)
-    leftOfStderr -= piece.length
+    if (stream === undefined) leftOfStderr -= piece.length
+    else stream.stderr(piece)
     if (leftOfStderr < 0) report.overflow()
   }
   return { takeStdout, takeStderr, stdout: stdout.bytes, stderr: () => stderr }

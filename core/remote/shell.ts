@@ -18,6 +18,12 @@ export const printBytes = (content: Uint8Array): string => {
   return `base64 -d <<'CARAVAN_BASE64'\n${lines}CARAVAN_BASE64\n`
 }
 
+/** A redirection of this text, with a delimiter that the text does not hold. */
+export const heredoc = (text: string): string => {
+  let end = 'CARAVAN_SCRIPT'
+  while (text.includes(end)) end += '_'
+  return `<<'${end}'\n${text}\n${end}\n`
+}
+
 /** Runs a script in its own shell from a heredoc, because every user on the host can read process arguments. */
-export const unseenShell = (script: string): string =>
-  `sh -s <<'CARAVAN_SCRIPT'\n{ (\n${script}\n) </dev/null; exit; }\nCARAVAN_SCRIPT\n`
+export const unseenShell = (script: string): string => `sh -s ${heredoc(`{ (\n${script}\n) </dev/null; exit; }`)}`

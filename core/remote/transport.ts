@@ -1,3 +1,5 @@
+import type { Readable } from 'node:stream'
+
 export type ScriptResult = Readonly<{
   /** At most `maxOutput` bytes. */
   stdout: Buffer
@@ -16,6 +18,8 @@ export type RunOptions = Readonly<{
   /** True: uses a new connection, which proves that the host still accepts logins. Default: the open connection. */
   fresh?: boolean
   signal?: AbortSignal
+  /** Streams instead, without limits. `input` follows the bytes that are sent, and the result has no stdout. */
+  stream?: Readonly<{ input: Readable; stdout: (piece: Buffer) => Promise<void>; stderr: (piece: string) => void }>
 }>
 
 /** Runs scripts as root on one host. Each call is one round trip. @throws ConnectError */

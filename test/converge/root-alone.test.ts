@@ -1,11 +1,11 @@
 import { chmodSync, existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { ROOT_ALONE } from '../../core/converge/root-alone.ts'
+import { PATH_USERS } from '../../core/converge/path-users.ts'
 import { user } from '../../core/resources/accounts/user.ts'
 import { directory } from '../../core/resources/files/directory.ts'
 import { file } from '../../core/resources/files/file.ts'
-import { me, sandbox } from '../resources/law.ts'
+import { me, myName, sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
 import { note, planned, toyHost, toyRun } from './toy.ts'
 
@@ -35,19 +35,19 @@ test('finds who can change a path, through every parent directory and link', asy
     'own/missing/too': '-',
     link: '-',
     'link/a b': '-',
-    open: `${at}/open can be changed by everybody`,
-    'open/own': `${at}/open can be changed by everybody`,
-    'own/out': `${at}/open can be changed by everybody`,
-    group: isRoot ? '-' : `${at}/group can be changed by the group ${group}`,
-    ...(isRoot && { shared: `${at}/shared can be changed by the group nogroup` }),
-    sticky: `${at}/sticky can be changed by everybody`,
-    'sticky/missing': `${at}/sticky can be changed by everybody`,
+    open: `many ${at}/open can be changed by everybody`,
+    'open/own': `many ${at}/open can be changed by everybody`,
+    'own/out': `many ${at}/open can be changed by everybody`,
+    group: isRoot ? '-' : `user:${myName} ${at}/group can be changed by the group ${group}`,
+    ...(isRoot && { shared: `many ${at}/shared can be changed by the group nogroup` }),
+    sticky: `sticky ${at}/sticky can be changed by everybody`,
+    'sticky/missing': `missing ${at}/sticky can be changed by everybody`,
     'sticky/own': '-',
     // somebody could have put it there
-    'sticky/link': `${at}/sticky can be changed by everybody`,
+    'sticky/link': `many ${at}/sticky can be changed by everybody`,
   }
   const { stdout } = await sh(
-    `${ROOT_ALONE}\nothers ${Object.keys(expected)
+    `${PATH_USERS}\nothers ${Object.keys(expected)
       .map((path) => `'${join(at, path)}'`)
       .join(' ')}`,
   )
@@ -72,10 +72,10 @@ test('fails the plan for a path that other users can redirect, whatever else cha
   t.deepEqual([second.exit, existsSync(`${open}/x`)], [0, true])
 })
 
-test('rejects a root-owned path in a directory that the same run gives to a user', async (t) => {
+test('rejects a file that only root can read in a directory that the same run gives to a user', async (t) => {
   const host = toyHost(t)
   const home = join(host.dir, 'home')
-  const below = file(`${home}/.ssh/authorized_keys`, { content: 'x' })
+  const below = file(`${home}/.ssh/authorized_keys`, { content: 'x', mode: '0600' })
   for (const [given, opener] of [
     [directory(home, { owner: 'nobody' }), `directory ${home}`],
     [directory(home, { mode: '0775' }), `directory ${home}`],
@@ -83,12 +83,9 @@ test('rejects a root-owned path in a directory that the same run gives to a user
   ] as const) {
     const run = await toyRun([host], { first: () => [given], second: () => [directory(`${home}/.ssh`), below] })
     t.is(run.exit, 1)
-    t.regex(run.errors.join(), /^2 conflicts$/)
-    const [event] = run.events.filter((one) => one.event === 'error')
-    const [first] = event?.error.detail?.split('\n') ?? []
     t.is(
-      first?.replaceAll(/test\/[^)]+:\d+/g, 'line'),
-      `directory ${home}/.ssh (line) is below what ${opener} (line) gives to another user: ` +
+      run.errors[0]?.replaceAll(/test\/[^)]+:\d+/g, 'line'),
+      `file ${home}/.ssh/authorized_keys (line) is below what ${opener} (line) gives to another user: ` +
         'root writes only where nobody else can put a link',
     )
     t.false(existsSync(home))

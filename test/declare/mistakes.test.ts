@@ -38,8 +38,8 @@ for (const [message, mistake] of mistakes)
   })
 
 const FACTORIES =
-  `absent aptRepository artifact block certificate command directory file group http json leftovers mount
-netplan nftTable noOthersIn nomadJob precondition ready service user`.split(/\s/)
+  `absent aptRepository archive artifact block certificate command directory file git group http json leftovers line mount
+netplan nftTable noOthersIn nomadJob permissions precondition ready service swap timer tree user`.split(/\s/)
 
 test('every factory rejects an unknown option', (t) => {
   const calls = [

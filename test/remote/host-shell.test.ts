@@ -1,10 +1,17 @@
+import { randomBytes } from 'node:crypto'
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'ava'
 import { $, ProcessOutput } from 'zx'
 import { type CaravanError, DeclarationError, UnfinishedError, UsageError } from '../../core/errors.ts'
-import { hostShell, thrownByPlaybook } from '../../core/remote/host-shell.ts'
+import { hostShell } from '../../core/remote/host-shell.ts'
 import { limiter } from '../../core/remote/limiter.ts'
 import { localTransport } from '../../core/remote/local.ts'
+import { thrownByPlaybook } from '../../core/remote/thrown.ts'
+import { transferOf } from '../../core/remote/transfer.ts'
+import { Secret } from '../../core/secrets/secret.ts'
 import fc from '../property.ts'
+import { myName, sandbox } from '../resources/law.ts'
 import { hostile } from '../templates/hostile.ts'
 import { host } from './hosts.ts'
 
@@ -42,7 +49,7 @@ test('keeps binary output whole', async (t) => {
 })
 
 test('rejects an option that it would ignore', (t) => {
-  t.throws(() => on({ user: 'app' } as never), { message: /^unknown option "user"/ })
+  t.throws(() => on({ usr: 'app' } as never), { message: /^unknown option "usr"/ })
 })
 
 test('passes a value: an empty array adds no argument', async (t) => {
@@ -139,9 +146,9 @@ test('limits concurrent commands across all hosts, and queues the rest', async (
   const local = localTransport()
   const counted = {
     ...local,
-    run: async (script: string) => {
+    send: async (...all: Parameters<typeof local.send>) => {
       most = Math.max(most, ++now)
-      return local.run(script).finally(() => now--)
+      return local.send(...all).finally(() => now--)
     },
   }
   const limit = limiter(3)
@@ -149,4 +156,68 @@ test('limits concurrent commands across all hosts, and queues the rest', async (
   const began = await Promise.allSettled(hosts.flatMap((one) => [one`sleep 0.05; echo a`, one`exit 1`, one`echo b`]))
   t.is(most, 3)
   t.is(began.filter(({ status }) => status === 'fulfilled').length, 8)
+})
+
+test('takes the methods and the input of zx', async (t) => {
+  t.is((await on`exit 3`.nothrow()).exitCode, 3)
+  t.is(await on`exit 4`.exitCode, 4)
+  t.is((await on({ input: 'a\nb\n' })`wc -l`).stdout, '2\n')
+  t.is((await on`cat`).stdout, '', 'without input, stdin ends')
+  t.like(await on`sleep 10`.timeout('50ms').nothrow(), { exitCode: null, signal: 'SIGTERM' })
+})
+
+test('yields lines while the command runs', async (t) => {
+  const go = join(sandbox(t), 'go')
+  const lines: string[] = []
+  for await (const line of on`echo a; until [ -e ${go} ]; do sleep 0.02; done; echo b`) {
+    lines.push(line)
+    writeFileSync(go, '')
+  }
+  t.deepEqual(lines, ['a', 'b'])
+})
+
+test('pipes to and from local commands and other hosts, also with one fork', async (t) => {
+  const one = shellOf({ forks: 1 })
+  t.is((await $`echo a`.pipe(one`tr a b`).pipe(one`tr b c`).pipe($`tr c d`)).stdout, 'd\n')
+  t.is((await one`head -c 30000000 /dev/zero`.pipe`wc -c`).stdout, '30000000\n')
+})
+
+test('pipes more than 16 MiB to a file, keeps little of it, and rejects if the command fails', async (t) => {
+  const [from = '', to = ''] = ['from', 'to'].map((name) => join(sandbox(t), name))
+  writeFileSync(from, randomBytes(20_000_000))
+  const output = await on`cat ${from}`.pipe(to)
+  t.true(readFileSync(to).equals(readFileSync(from)))
+  t.true(output.buffer().length < 2_000_000)
+  await t.throwsAsync(Promise.resolve(on`echo half; exit 1`.pipe(to)), { instanceOf: ProcessOutput })
+})
+
+test('keeps a character whole that two pieces share', async (t) => {
+  t.is((await on`printf '\\303'; sleep 0.05; printf '\\274'`).stdout, 'ü')
+})
+
+test('runs with a directory, variables and a user, and shows no secret', async (t) => {
+  const token = Secret.of('token', "it's $secret")
+  const options = { cwd: '/tmp', env: { TOKEN: token, N: 1 }, user: process.getuid?.() === 0 ? 'nobody' : myName }
+  t.is(
+    (await on({ ...options, input: token })`echo "$(id -un) $PWD $N $TOKEN $(cat)"`).stdout,
+    `${options.user} /tmp 1 it's $secret it's $secret\n`,
+  )
+  const error = thrownByPlaybook(await on(options)`echo "$TOKEN" >&2; exit 1`.catch((thrown) => thrown)) as CaravanError
+  t.is(error.details.detail, '[secret token]')
+  await t.throwsAsync(words(token), { message: /process list/ })
+})
+
+test('uploads and downloads files whole, and leaves nothing after a failure', async (t) => {
+  const at = sandbox(t)
+  const { upload, download } = transferOf(on)
+  writeFileSync(`${at}/a`, randomBytes(300_000), { mode: 0o750 })
+  await upload(`${at}/a`, `${at}/it's b`)
+  await download(`${at}/it's b`, `${at}/c`)
+  t.true(readFileSync(`${at}/c`).equals(readFileSync(`${at}/a`)))
+  t.deepEqual(
+    [`${at}/it's b`, `${at}/c`].map((path) => statSync(path).mode & 0o777),
+    [0o750, 0o600],
+  )
+  await t.throwsAsync(download(`${at}/none`, `${at}/d`))
+  t.deepEqual(readdirSync(at), ['a', 'c', "it's b"])
 })

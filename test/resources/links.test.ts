@@ -23,7 +23,7 @@ import { projectRoot } from '../../core/local/project.ts'
 import { absent } from '../../core/resources/files/absent.ts'
 import { serve } from '../artifacts/server.ts'
 import { applyOnce, sandbox, snapshot } from './law.ts'
-import { ATTACKER, CHOSEN, DOWNLOAD, FIXED, NOWHERE } from './writers.ts'
+import { ATTACKER, CHOSEN, DOWNLOAD, ELSEWHERE, FIXED, NOWHERE } from './writers.ts'
 
 process.env.XDG_CACHE_HOME = mkdtempSync(join(tmpdir(), 'caravan-links-'))
 test.after.always(() => rmSync(process.env.XDG_CACHE_HOME ?? '', { recursive: true }))
@@ -82,7 +82,11 @@ for (const [name, make] of Object.entries(CHOSEN))
     const apply = (to: string) => applyOnce(make(path(to), url), { env, uploads: path('uploads') })
     const before = snapshot(path('victim'))
     const refused = `${path('home')} belongs to ${ATTACKER}: root writes only where nobody else can put a link\n`
-    t.like(await apply('home/link/x'), { code: 1, stderr: refused })
+    // the others work as that user
+    const isRoots = onlyRoot(make('/x/x', url)) !== ''
+    const first = await apply('home/link/x')
+    if (isRoots) t.like(first, { code: 1, stderr: refused })
+    else t.not(first.code, 0)
     t.deepEqual(snapshot(path('victim')), before)
 
     await attack(t, path, 10)
@@ -95,8 +99,8 @@ for (const [name, make] of Object.entries(CHOSEN))
       if (['dir/x', 'dir.aside/x'].some((file) => leaked(path(`home/${file}`))))
         return t.fail(`a file of root's was given away after ${tries} tries`)
       // where a link is gone before it was read, nothing is known of the way, and that is refused too
-      if (ran !== undefined) t.is(ran.code, 1)
-      if (ran !== undefined) t.regex(ran.stderr, /: root writes only where nobody else can put a link\n$/)
+      if (ran !== undefined && isRoots) t.is(ran.code, 1)
+      if (ran !== undefined && isRoots) t.regex(ran.stderr, /: root writes only where nobody else can put a link\n$/)
     }
   })
 
@@ -127,5 +131,8 @@ test('every type that writes at a path is in the list of writers', async (t) => 
     ...Object.values(CHOSEN).map((make) => make('/x/x', 'http://x')),
     ...FIXED.map(([resource]) => resource),
   ]
-  t.deepEqual([...new Set(names)].sort(), [...new Set([...here.map(({ type }) => type.name), ...NOWHERE])].sort())
+  t.deepEqual(
+    [...new Set(names)].sort(),
+    [...new Set([...here.map(({ type }) => type.name), ...NOWHERE, ...ELSEWHERE])].sort(),
+  )
 })

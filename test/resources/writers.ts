@@ -1,4 +1,5 @@
 import type { Resource } from '../../core/declare/resource.ts'
+import { line, swap } from '../../core/index.ts'
 import { aptRepository } from '../../core/resources/apt/apt-repository.ts'
 import { artifact } from '../../core/resources/artifact/artifact.ts'
 import { certificate } from '../../core/resources/certificate/certificate.ts'
@@ -39,6 +40,7 @@ export const CHOSEN: Readonly<Record<string, Writer>> = {
   'absent, recursive': (path) => absent(path.replace(/x$/, 'tree'), { recursive: true }),
   block: (path) => block(path, { name: 'x', content: 'new' }),
   json: (path) => json(path, { merge: { new: true } }),
+  line: (path) => line(path, { line: 'new', create: true }),
   haproxyConfig: (path) => haproxyConfig(path, { content: 'global\n', state: path.replace(/x$/, 'tree') }),
   certificate: (path) => certificate(path, { subject: 'x', names: ['x'], ca }),
   artifact: (path, url) => artifact('x', { url: `${url}/x`, sha256: sha256(DOWNLOAD), to: path, by: 'controller' }),
@@ -61,13 +63,17 @@ export const FIXED: readonly (readonly [resource: Resource, directories: string]
   ],
   [mount('/mnt/x', { source: 'tmpfs', fsType: 'tmpfs', options: [] }), '/etc /mnt'],
   [mount('/mnt/x', { source: '/srv/a/b', fsType: 'none', options: ['bind'] }), '/etc /mnt /srv/a'],
+  [swap('/srv/swap', { size: '1M' })[0] as Resource, '/srv'],
   [artifact('x', { url: 'https://example.com/x.zip', sha256: sha256(DOWNLOAD), to: '/opt/x/bin/' }), '/opt/x/bin'],
 ]
+
+/** Types with tests of their own about links, in files/theirs.test.ts and trees/. */
+export const ELSEWHERE = ['archive', 'git', 'permissions', 'tree']
 
 /** Types that run programs which know where they write, and are given no path. */
 export const NOWHERE = [
   'name of agent',
-  ...'agent command crateUser group http nftTable nomadDeployment nomadJob package precondition ready service user'.split(
+  ...'agent authorizedKey command crateUser group http nftTable nomadDeployment nomadJob package precondition ready service user'.split(
     ' ',
   ),
 ]

@@ -6,7 +6,7 @@ import { unexpectedOutput } from '../common/observe.ts'
 export type Entry = readonly string[]
 
 /** Prints the entries that exist. `also` is extra unquoted shell text. Without a key, getent would print all. */
-export const getent = (database: 'passwd' | 'group', names: readonly string[], also = ''): string =>
+export const getent = (database: 'passwd' | 'group' | 'shadow', names: readonly string[], also = ''): string =>
   `set -- ${words(names)} ${also}; [ $# -eq 0 ] || timeout 10 getent ${database} "$@" || [ $? -eq 2 ]`
 
 /** @throws ProbeError for a line with the wrong number of fields. */

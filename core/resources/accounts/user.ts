@@ -1,6 +1,9 @@
+import { randomBytes } from 'node:crypto'
 import { checkOptions } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { words } from '../../remote/shell.ts'
+import { passwordHash } from '../../secrets/password-hash.ts'
+import { Secret } from '../../secrets/secret.ts'
 import { need } from '../common/need.ts'
 import {
   checkName,
@@ -28,6 +31,8 @@ export type UserOptions = Readonly<{
   group?: string
   /** Names of existing supplementary groups. Memberships are only added, so those from other sources stay. */
   groups?: readonly string[]
+  /** The password in plain text. Only its hash reaches the host. */
+  password?: Secret
 }>
 
 export type UserWant = UserOptions & Readonly<{ system: boolean; groups: readonly string[] }>
@@ -39,6 +44,8 @@ export type UserHave = (
   Readonly<{
     /** The other user that has the wanted uid. */
     owner?: string
+    /** Its hash in /etc/shadow, if a password is declared. */
+    hash?: string
     /** Wanted groups that do not exist. */
     noGroups?: readonly string[]
   }>
@@ -50,21 +57,29 @@ export const userType: ResourceType<UserWant, UserHave> = {
   probe: (all) => {
     const groups = all.flatMap(({ want }) => groupsOf(want))
     const uids = all.flatMap(({ want: { uid } }) => (uid === undefined ? [] : [`${uid}`]))
+    const secret = ids(all.filter(({ want }) => want.password !== undefined))
     return `
 set -e
 users=$(${getent('passwd', [...ids(all), ...uids])})
 printf '%s\\n--\\n' "$users"
-${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4)')}`
+${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4)')}${secret.length === 0 ? '' : `\necho ==\n${getent('shadow', secret)}`}`
   },
   parse: (output, all) => {
-    const [users = '', groups = '?', ...more] = output.split(/^--\n/m)
+    const [accounts = '', shadow = ''] = output.split(/^==\n/m)
+    const hashes = new Map(shadow.split('\n').map((line) => line.split(':', 2) as [string, string]))
+    const [users = '', groups = '?', ...more] = accounts.split(/^--\n/m)
     const passwd = parseGetent('user', users, 7)
     const group = parseGetent('user', more.length === 0 ? groups : '?', 4)
     const exists = (name: string) => group.some(([other]) => other === name)
     return all.map(({ id, want }) => {
       const noGroups = groupsOf(want).filter((name) => !exists(name))
       const lacks = noGroups.length === 0 ? {} : { noGroups }
-      return { ...haveOf(id, passwd, group), ...ownerOf(passwd, id, want.uid), ...lacks }
+      return {
+        ...haveOf(id, passwd, group),
+        ...ownerOf(passwd, id, want.uid),
+        ...lacks,
+        ...(hashes.has(id) && { hash: hashes.get(id) ?? '' }),
+      }
     })
   },
   diff: (want, have, plan) => {
@@ -76,15 +91,20 @@ ${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4
     return [
       ...changed.map((property) => ({ property, from: String(have[property]), to: String(want[property]) })),
       ...missing.map((group) => ({ property: 'groups', from: `not in ${group}`, to: `in ${group}` })),
+      ...(want.password === undefined || isHashOf(want.password, have.hash)
+        ? []
+        : [{ property: 'password', from: 'another', to: 'as declared' }]),
     ]
   },
-  apply: ({ id, want }) => applyUser(id, want),
+  apply: ({ id, want }) => applyUser(id, want) + setPassword(id, want),
+  sensitive: ({ password }) => password !== undefined,
   owners: {
     merge: (one, other) => {
       const contradicts = PROPERTIES.some(
         (property) => one[property] !== undefined && other[property] !== undefined && one[property] !== other[property],
       )
-      if (contradicts || one.system !== other.system) return undefined
+      const passwords = new Set([one, other].flatMap(({ password }) => password?.mark ?? []))
+      if (contradicts || passwords.size > 1 || one.system !== other.system) return undefined
       return { ...one, ...other, groups: [...new Set([...one.groups, ...other.groups])] }
     },
   },
@@ -94,7 +114,7 @@ ${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4
   },
 }
 
-/** A user on the host. It is never removed, and gets no password. @throws DeclarationError */
+/** A user on the host. It is never removed. @throws DeclarationError */
 export const user = (name: string, options: UserOptions = {}): Resource<UserWant> => {
   const resource = `user ${name}`
   checkOptions(resource, options, {
@@ -104,6 +124,7 @@ export const user = (name: string, options: UserOptions = {}): Resource<UserWant
     shell: 'text',
     group: 'text',
     groups: 'list',
+    password: 'secret',
   })
   for (const one of [name, options.group ?? [], options.groups ?? []].flat()) checkName(resource, one)
   checkNumber(resource, 'uid', options.uid)
@@ -122,6 +143,18 @@ const haveOf = (id: string, passwd: readonly Entry[], groups: readonly Entry[]):
   const group = groups.find(([, , number]) => number === gid)?.[0] ?? gid
   const memberOf = groups.filter(([, , , members = '']) => members.split(',').includes(id)).map(([name = '']) => name)
   return { state: 'present', uid: Number(uid), group, home, shell, groups: memberOf }
+}
+
+// printf is built into the shell, so no process list shows the hash. Source: chpasswd(8), crypt(5)
+const setPassword = (name: string, { password }: UserWant): string => {
+  if (password === undefined) return ''
+  const hash = passwordHash(password, Secret.of('salt', randomBytes(8).toString('hex')))
+  return `\nprintf '%s\\n' ${words([`${name}:${hash.reveal()}`])} | chpasswd -e`
+}
+
+const isHashOf = (password: Secret, hash = ''): boolean => {
+  const [, salt] = /^\$6\$([\w./]{1,16})\$/.exec(hash) ?? []
+  return salt !== undefined && !salt.includes('_') && passwordHash(password, Secret.of('salt', salt)).reveal() === hash
 }
 
 // usermod skips unchanged values.

@@ -63,9 +63,10 @@ if [ -n "$missing" ] && command -v apt-get >/dev/null; then
       }'
   else
     unknown=$(printf '%s\\n' "$said" | sed -n 's/^E: Unable to locate package //p' | paste -sd ' ')
+    lists=$(find /var/lib/apt/lists -maxdepth 1 -name '*_Packages*' -printf listed -quit 2>/dev/null) || :
     for one in $missing; do
       name=\${one%%=*}
-      case " $unknown " in *" $name "*) continue ;; esac
+      case " $unknown " in *" $name "*) echo "unknown|$name|$lists"; continue ;; esac
       if try install "$one"; then continue; fi
       case $said in *'Unable to locate package'*) continue ;; esac
       if try $no_pins install "$one"; then
@@ -101,7 +102,7 @@ if grep -qsE '^Package:' /etc/apt/preferences /etc/apt/preferences.d/* || grep -
   df -k --output=avail /var/cache /usr | awk 'NR > 1 && $1 < ${PLENTY} { low = 1 } END { exit !low }'; then
   blocked=$(set +e; found=${findBlocked(installs)}
   ) || :
-  printf '%s\\n' "$blocked" | {
+  printf '%s\\n' "$blocked" | sed '/^unknown|/d' | {
     IFS='|' read -r _ name by detail
     case $by in
 ${Object.entries(REASONS)
@@ -110,3 +111,21 @@ ${Object.entries(REASONS)
     esac
   }
 fi`
+
+/**
+ * Fails if new package lists lack the package too. They are fetched as nobody, into the judge's own directory.
+ * A repository that does not answer gives no verdict.
+ */
+export const failIfUnknown = (name: string): string => `
+room=$CARAVAN_RUN_DIRECTORY/apt
+apt() {
+  LC_ALL=C TMPDIR=$room timeout 50 setpriv --reuid 65534 --regid 65534 --clear-groups apt-get -o Dir::State::Lists="$room" \\
+    -o Dir::Cache="$room" -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=1 -o APT::Cmd::Pattern-Only=true "$@" 2>&1
+}
+if mkdir "$room" 2>/dev/null; then
+  chown 65534 "$room"
+  ! apt -o APT::Update::Error-Mode=any -o Acquire::Languages=none update >/dev/null || : >"$room.fetched"
+fi
+[ -e "$room.fetched" ] && apt -s install ${name} | grep -q '^E: Unable to locate package' || exit 0
+echo 'no repository of the host has this package'
+exit 1`

@@ -6,11 +6,12 @@ import {
   type Resource,
   type ResourceType,
   Unknown,
+  writtenBy,
 } from '../../declare/resource.ts'
 import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { aptFragment } from './apt.ts'
-import { type Blocked, findBlocked, parseBlocked, refuseBlocked } from './blocked.ts'
+import { type Blocked, failIfUnknown, findBlocked, parseBlocked, refuseBlocked } from './blocked.ts'
 
 /** A package and its options. */
 export type PackageOptions = Readonly<{
@@ -37,7 +38,11 @@ export type PackageWant =
 
 /** `broken`: dpkg was interrupted or failed. `apt-get install` fixes that. */
 export type PackageHave =
-  | Readonly<{ state: 'absent'; blocked?: Blocked }>
+  | Readonly<{
+      state: 'absent'
+      blocked?: Blocked /** apt's lists lack it, or the host has no lists. */
+      unknown?: 'in lists' | 'no lists'
+    }>
   | Readonly<{
       state: 'installed' | 'broken'
       version: string
@@ -63,10 +68,13 @@ printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state =
     if (output.trim() === 'unknown') return all.map(() => new Unknown('the host has no dpkg'))
     const lines = output.split('\n')
     const blocked = new Map(lines.map(parseBlocked).filter((one) => one !== undefined))
-    const installed = parsePackages(lines.filter((line) => !line.startsWith('blocked|')).join('\n'))
+    const installed = parsePackages(lines.filter((line) => !/^(blocked|unknown)\|/.test(line)).join('\n'))
     return all.map(({ id }) => {
       const have = installed.get(id) ?? { state: 'absent' }
       const why = blocked.get(id)
+      const unknown = lines.find((line) => line.startsWith(`unknown|${id}|`))
+      if (have.state === 'absent' && unknown)
+        return { ...have, unknown: unknown.endsWith('|') ? 'no lists' : 'in lists' }
       return have.state === 'absent' && why !== undefined ? { ...have, blocked: why } : have
     })
   },
@@ -84,6 +92,15 @@ printf '%s\\n' "$found"${findBlocked(all.flatMap(({ id, want }) => (want.state =
       if (contradicts('version') || contradicts('hold')) return undefined
       const { minimal, ...both } = { ...one, ...other }
       return one.minimal && other.minimal ? { ...both, minimal: true } : both
+    },
+  },
+  guards: {
+    rehearse: ({ id, have }, { all, others }, thorough) => {
+      const unknown = Unknown.is(have) || have.state !== 'absent' ? undefined : have.unknown
+      const mayAddSource =
+        all.some((one) => writtenBy(one).some(({ path }) => path.startsWith('/etc/apt/'))) ||
+        others.some(({ kind, resource }) => kind === 'provisional' || resource.type.order?.asksProgram)
+      return mayAddSource || !(unknown === 'in lists' || (unknown && thorough)) ? undefined : failIfUnknown(id)
     },
   },
   restarts: {

@@ -38,7 +38,7 @@ export const checkArtifact = (
     throw declarationError(resource, `${JSON.stringify(member)} is not the name of a file in an archive`)
 }
 
-const checkUrl = (resource: string, url: string): void => {
+export const checkUrl = (resource: string, url: string): void => {
   const parts = URL.canParse(url) ? new URL(url) : undefined
   if (parts === undefined || !/^https?:$/.test(parts.protocol) || !/^[\x21-\x7e]+$/.test(url))
     throw declarationError(resource, `${JSON.stringify(url)} is not an http or https URL`)

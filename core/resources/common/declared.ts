@@ -1,4 +1,5 @@
 import { ACCOUNT_NAME } from '../../declare/account.ts'
+import { describe, type Resource } from '../../declare/resource.ts'
 import { DeclarationError } from '../../errors.ts'
 import { callSite } from '../../text/call-site.ts'
 
@@ -57,3 +58,17 @@ export const nameOf = (path: string): string => path.slice(path.lastIndexOf('/')
 
 /** The temporary path for new content. It is fixed, so the next run overwrites an interrupted run's leftovers. */
 export const temporaryOf = (path: string): string => `${path.slice(0, path.lastIndexOf('/'))}/.${nameOf(path)}.caravan`
+
+/** Requires resources whose changes a service or command can follow. @throws DeclarationError */
+export const checkInputs = (resource: string, inputs: readonly Resource[]): void => {
+  for (const input of inputs) {
+    if (input?.type === undefined)
+      throw declarationError(
+        resource,
+        'restartOn, reloadOn and on take resources',
+        'spread a list, as in ...packages([…])',
+      )
+    if (input.type.restarts?.inputs === undefined)
+      throw declarationError(resource, `${describe(input)} has no content that a service could restart on`)
+  }
+}

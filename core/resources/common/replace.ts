@@ -1,4 +1,5 @@
 import { printBytes, quote, words } from '../../remote/shell.ts'
+import { asActor, give } from './actor.ts'
 import { nameOf, parentOf, temporaryOf } from './declared.ts'
 import { sha256Of } from './observe.ts'
 import { type Ownership, setOwnership } from './ownership.ts'
@@ -21,14 +22,26 @@ const UPLOAD_ABOVE = 1024 * 1024
 export const failWith = (message: string): string => `{ printf '%s\\n' ${quote(message)} >&2; exit 1; }`
 
 /** Writes a temporary file, validates it, then renames it into place. A failure leaves nothing behind. */
-export const replaceFile = async (want: Replacement, upload: Upload): Promise<string> =>
-  [
+export const replaceFile = async (
+  want: Replacement,
+  upload: Upload,
+  run = (script: string) => script,
+): Promise<string> => {
+  const isLarge = want.content.length > UPLOAD_ABOVE
+  const script = [
     beginReplace(want.path),
-    want.content.length > UPLOAD_ABOVE ? fromUpload(want.content, await upload(want.content)) : inScript(want.content),
+    // noclobber: an existing link is an error and is not followed
+    `set -C\n{\n${isLarge ? 'cat <&7\n' : printBytes(want.content)}} >"$tmp"\nset +C`,
     setOwnership(want, '"$tmp"'),
-    want.validate === undefined ? '' : validateCandidate(want.path, want.validate, want.siblings ?? []),
+    validating(want.path, want),
     endReplace,
   ].join('\n')
+  return `${isLarge ? openUpload(want.content, await upload(want.content)) : ''}\n${run(script)}`
+}
+
+/** Like `replaceFile`, also in a user's directory. */
+export const replaceAsActor = (want: Replacement, upload: Upload): Promise<string> =>
+  replaceFile(want, upload, (script) => `${asActor(want.path, script)}\n[ -z "$actor" ] || ${give(want.path, want)}`)
 
 /** Validates new content like `replaceFile`, but installs nothing. Undefined: no validator, or too large. */
 export const judgeContent = ({
@@ -46,31 +59,45 @@ ${validateCandidate(path, validate, siblings)}`
 
 /** Checks that a file can be written there, and sets `path` and `tmp`. `tmp` is always removed on exit. */
 export const beginReplace = (path: string): string => `
-path=${quote(path)} tmp=${quote(temporaryOf(path))} check=
+path=${quote(path)} tmp=${quote(temporaryOf(path))} check= room=
 [ -d ${quote(parentOf(path))} ] || ${failWith(`the directory ${parentOf(path)} does not exist`)}
 if [ -L "$path" ] || [ -p "$path" ] || [ -f "$path" ] || [ ! -e "$path" ]; then :
 else ${failWith('the existing path is not a file, and is not replaced: move it away by hand')}
 fi
 rm -rf -- "$tmp"
-trap 'rm -f -- "$tmp"; [ -z "$check" ] || rm -rf -- "$check"' EXIT
-umask 077`
+trap 'rm -rf -- "\${room:-$tmp}" \${check:+"$check"}' EXIT
+umask 077
+# everybody can put a link beside it, but not into a directory of ours
+[ ! -k ${quote(parentOf(path))} ] || { mkdir -- "$tmp"; room=$tmp tmp=$tmp/new; }`
 
 /** Renames `tmp` to `path`. A symbolic link is replaced, not followed. */
 export const endReplace = 'mv -f -T -- "$tmp" "$path"'
 
-// noclobber: an existing link is an error and is not followed
-const inScript = (content: Uint8Array): string => `set -C\n{\n${printBytes(content)}} >"$tmp"\nset +C`
+/** Like `beginReplace`, for a file of which only a part is ours. `there` is not empty if it exists. */
+export const beginEdit = (path: string): string => `${beginReplace(path)}
+there=$(LC_ALL=C stat -c '%u %F' -- "$path" 2>/dev/null) || :
+case $there in '' | *' regular '*) ;; *) ${failWith('it is not a regular file any more: run again')} ;; esac
+[ -z "$there" ] || [ "\${how-}" = - ] || [ "\${there%% *}" = "$(id -u)" ] ||
+  ${failWith('its owner is not the user who can change its directory, so it is not edited')}`
 
-const fromUpload = (content: Uint8Array, source: string): string => `
+/** Gives `tmp` the file's owner and mode, validates it and renames it. */
+export const endEdit = (path: string, validation: Validation = {}): string => `
+[ -z "$there" ] || cp --attributes-only --preserve=mode,ownership -- "$path" "$tmp"
+${validating(path, validation)}
+${endReplace}`
+
+const openUpload = (content: Uint8Array, source: string): string => `
 sum=$(sha256sum <${quote(source)})
 [ "\${sum%% *}" = ${sha256Of(content)} ] || ${failWith('the upload is incomplete: run again')}
-cp -- ${quote(source)} "$tmp"`
+exec 7<${quote(source)}`
+
+const validating = (path: string, { validate, siblings = [] }: Validation): string =>
+  validate === undefined ? '' : validateCandidate(path, validate, siblings)
 
 // CARAVAN_RUN_DIRECTORY is for tests that do not run as root
 const validateCandidate = (path: string, validate: string, siblings: readonly string[]): string => `
 check=\${CARAVAN_RUN_DIRECTORY:-/run/caravan}/validate
-rm -rf -- "$check"
-mkdir -p -- "$check"
+if [ "\${how-}" = theirs ]; then check=$(mktemp -d); else rm -rf -- "$check"; mkdir -p -- "$check"; fi
 cp -p -- "$tmp" "$check"/${quote(nameOf(path))}
 ${siblings.length === 0 ? '' : `for sibling in ${words(siblings)}; do [ ! -f "$sibling" ] || cp -p -- "$sibling" "$check"; done`}
 status=0

@@ -1,7 +1,8 @@
 import { checkOptions } from '../../declare/options.ts'
-import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { escapeField, words } from '../../remote/shell.ts'
+import { escapeField, quote, words } from '../../remote/shell.ts'
+import { asActor } from '../common/actor.ts'
 import { cutLast } from '../common/answers.ts'
 import { checkPath, declarationError } from '../common/declared.ts'
 import { lookAt, NO_CONTENT, type PathState, parseLook, stillIs } from '../common/observe.ts'
@@ -47,13 +48,8 @@ ${all.map(({ id, want }) => `${keep(id, want)}\necho "\${kept:--}"`).join('\n')}
       },
     ]
   },
-  apply: ({ id, want }) => `
-${KEPT}
-${keep(id, want)}${want.unlessFull ? `\n[ "$kept" != '${FULL}' ] || exit 0` : ''}
-[ -z "$kept" ] || { printf '%s\\n' "$kept" >&2; exit 1; }
-if [ -L "$path" ] || [ ! -d "$path" ]; then rm -f -- "$path"
-else ${want.recursive ? 'rm -rf --one-file-system --preserve-root=all' : 'rmdir'} -- "$path"
-fi`,
+  apply: ({ id, want }) => `[ -e ${quote(id)} ] || [ -L ${quote(id)} ] || exit 0
+${asActor(id, remove(id, want))}`,
   owners: {
     identity: pathIdentity,
     merge: (one, other) => ({
@@ -61,7 +57,10 @@ fi`,
       ...(one.unlessFull && other.unlessFull && { unlessFull: true }),
     }),
   },
-  paths: { writes: (id) => [{ path: id, becomes: 'nothing' }], loses: (id, { recursive }) => (recursive ? [id] : []) },
+  paths: {
+    writes: (id) => [{ path: id, becomes: 'nothing', user: ANY_USER }],
+    loses: (id, { recursive }) => (recursive ? [id] : []),
+  },
   guards: { stillIs },
   restarts: { inputs: (id) => [id] },
   order: { ifInstalled: () => [{ property: 'state', from: '(a package may bring it)', to: 'absent' }] },
@@ -72,7 +71,7 @@ export const absent = (path: string, options: AbsentOptions = {}): Resource<Abse
   checkOptions(`absent ${path}`, options, { recursive: 'flag', unlessFull: 'flag' })
   const { recursive = false, unlessFull = false } = options
   checkPath('absent', path)
-  if (isShared(path)) throw declarationError(`absent ${path}`, 'this is a part of the system and is never removed')
+  if (isSystemPath(path)) throw declarationError(`absent ${path}`, 'this is a part of the system and is never removed')
   return declare(absentType, path, { recursive, ...(unlessFull && { unlessFull }) })
 }
 
@@ -97,10 +96,18 @@ const SHARED: ReadonlySet<string> = new Set([
   ...Object.entries(BELOW).flatMap(([parent, names]) => names.split(' ').map((name) => `${parent}/${name}`)),
 ])
 
-const isShared = (path: string): boolean => SHARED.has(path) || /^\/(dev|proc|sys)\//.test(path)
+export const isSystemPath = (path: string): boolean => SHARED.has(path) || /^\/(dev|proc|sys)\//.test(path)
 
 const MOUNTED = 'something is mounted on it or in it: unmount that first'
 const FULL = 'the directory is not empty, and only an empty one is removed without recursive'
+
+const remove = (id: string, want: AbsentWant): string => `
+${KEPT}
+${keep(id, want)}${want.unlessFull ? `\n[ "$kept" != '${FULL}' ] || exit 0` : ''}
+[ -z "$kept" ] || { printf '%s\\n' "$kept" >&2; exit 1; }
+if [ -L "$path" ] || [ ! -d "$path" ]; then rm -f -- "$path"
+else ${want.recursive ? 'rm -rf --one-file-system --preserve-root=all' : 'rmdir'} -- "$path"
+fi`
 
 // Sets `kept`. A bind mount has its source's device number, so --one-file-system alone would empty it.
 const KEPT = `

@@ -1,12 +1,13 @@
 import { checkOptions } from '../../declare/options.ts'
-import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
+import { asActor } from '../common/actor.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { ANY, type PathState } from '../common/observe.ts'
 import { pathProbe } from '../common/path-probe.ts'
-import { beginReplace, endReplace, failWith } from '../common/replace.ts'
+import { beginEdit, endEdit, failWith } from '../common/replace.ts'
 
 /** Options of `block`. */
 export type BlockOptions = Readonly<{
@@ -53,9 +54,10 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
     const change = { property: 'block', from: from === undefined ? 'absent' : show(before), to: show(to) }
     return [isSecret(want.content) ? change : { ...change, diff: { from: before, to } }]
   },
-  apply: ({ id, want }) => applyBlock(id, want),
+  apply: ({ id, want }) => asActor(pathOf(id), applyBlock(id, want)),
   sensitive: ({ content }) => isSecret(content),
   owners: { partOf: (id) => pathIdentity(pathOf(id)) },
+  paths: { writes: (id) => [{ path: pathOf(id), becomes: 'a file', user: ANY_USER }] },
   restarts: { nonDisruptive: () => true, inputs: (id) => [pathOf(id)] },
 }
 
@@ -112,12 +114,11 @@ const lines = (text: string): string => {
 const applyBlock = (id: string, want: BlockWant): string => {
   const { begin, end } = markers(id)
   return `
-${beginReplace(pathOf(id))}
-if [ -L "$path" ] || [ -p "$path" ]; then ${failWith('it is not a regular file any more: run again')}; fi
+${beginEdit(pathOf(id))}
 block() {
 ${printBytes(Buffer.from(`${begin}\n${textOf(want)}${end}\n`))}}
 number() { LC_ALL=C grep -anxF -e "$1" -- "$path" | cut -d: -f1; }
-if [ ! -e "$path" ]; then
+if [ -z "$there" ]; then
   block >"$tmp"
   chmod ${isSecret(want.content) ? '0600' : '0644'} -- "$tmp"
 else
@@ -130,7 +131,6 @@ else
       { head -n $((first - 1)) -- "$path"; block; tail -n +$((last + 1)) -- "$path"; } >"$tmp"
       ;;
   esac
-  cp --attributes-only --preserve=mode,ownership -- "$path" "$tmp"
 fi
-${endReplace}`
+${endEdit(pathOf(id))}`
 }

@@ -1,16 +1,10 @@
 import { checkOptions } from '../../declare/options.ts'
-import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
+import { asActor, give } from '../common/actor.ts'
 import { checkPath, parentOf } from '../common/declared.ts'
 import { NO_CONTENT, type PathState } from '../common/observe.ts'
-import {
-  OWNERSHIP,
-  type Ownership,
-  type OwnershipOptions,
-  ownershipChanges,
-  ownershipOf,
-  setOwnership,
-} from '../common/ownership.ts'
+import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
 import { failWith } from '../common/replace.ts'
 
@@ -29,6 +23,15 @@ export type DirectoryOptions = OwnershipOptions &
 
 export type DirectoryWant = Ownership & Readonly<{ parents: boolean; purge?: true; secret?: true }>
 
+const create = (id: string, want: DirectoryWant): string => `
+path=${quote(id)}
+if [ -L "$path" ] || { [ -e "$path" ] && [ ! -d "$path" ]; }; then
+  ${failWith('the existing path is not a directory, and is not replaced: move it away by hand')}
+fi
+${want.parents ? `(umask 022; mkdir -p -- ${quote(parentOf(id))})` : ''}
+[ -d ${quote(parentOf(id))} ] || ${failWith(`the directory ${parentOf(id)} does not exist`)}
+[ -d "$path" ] || (umask 077; mkdir -- "$path")`
+
 export const directoryType: ResourceType<DirectoryWant, PathState> = {
   name: 'directory',
   ...pathProbe(
@@ -42,15 +45,7 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
     if (have.kind !== 'directory') return [{ property: 'kind', from: have.kind, to: 'directory' }]
     return ownershipChanges(want, have)
   },
-  apply: ({ id, want }) => `
-path=${quote(id)}
-if [ -L "$path" ] || { [ -e "$path" ] && [ ! -d "$path" ]; }; then
-  ${failWith('the existing path is not a directory, and is not replaced: move it away by hand')}
-fi
-${want.parents ? `(umask 022; mkdir -p -- ${quote(parentOf(id))})` : ''}
-[ -d ${quote(parentOf(id))} ] || ${failWith(`the directory ${parentOf(id)} does not exist`)}
-[ -d "$path" ] || (umask 077; mkdir -- "$path")
-${setOwnership(want, '"$path"')}`,
+  apply: ({ id, want }) => `${asActor(id, create(id, want))}\n${give(id, want)}`,
   owners: {
     identity: pathIdentity,
     merge: (one, other) => {
@@ -62,7 +57,7 @@ ${setOwnership(want, '"$path"')}`,
   },
   paths: {
     opens: (id, { owner, mode }) => (/^(root|0+)$/.test(owner) && /[0145][0145]$/.test(mode) ? undefined : id),
-    writes: (id, { parents }) => [{ path: id, becomes: 'a directory', parents }],
+    writes: (path, { parents, ...ownership }) => [{ path, becomes: 'a directory', parents, user: ANY_USER, ownership }],
   },
   restarts: { nonDisruptive: () => true },
 }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { checkOptions } from '../../declare/options.ts'
 import {
+  ANY_USER,
   type Change,
   declare,
   pathIdentity,
@@ -9,7 +10,9 @@ import {
   type ResourceType,
   Unknown,
 } from '../../declare/resource.ts'
+import { sourcePath } from '../../local/project.ts'
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
+import { onlyGive } from '../common/actor.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { type Absent, type PathState, type Present, sha256Of, stillIs } from '../common/observe.ts'
 import {
@@ -20,7 +23,7 @@ import {
   ownershipOfFile,
 } from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
-import { fixOwnership, judgeContent, replaceFile, type Validation } from '../common/replace.ts'
+import { judgeContent, replaceAsActor, type Validation } from '../common/replace.ts'
 import { checkValidation, VALIDATION } from '../common/validation.ts'
 
 /** Options of `file`. Set exactly one of `content` and `source`. Default mode: `'0644'`, or `'0600'` for a secret. */
@@ -29,7 +32,7 @@ export type FileOptions = OwnershipOptions &
   Readonly<{
     /** Bytes, or text that is written as UTF-8. A secret is never shown. */
     content?: string | Uint8Array | Secret
-    /** A file on the controller, relative to the working directory. It is read when the resource is declared. */
+    /** A file on the controller, relative to the working directory or the project. It is read when the resource is declared. */
     source?: string
     /** True: treats the content as a secret, whatever its source. Default false. */
     sensitive?: boolean
@@ -58,10 +61,11 @@ export const fileType: ResourceType<FileWant, PathState> = {
   },
   apply: ({ id, want, have, upload }) =>
     !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
-      ? fixOwnership(want, id)
-      : replaceFile({ ...want, content: bytesOf(want), path: id }, upload),
+      ? onlyGive(id, want, '-f')
+      : replaceAsActor({ ...want, content: bytesOf(want), path: id }, upload),
   sensitive: ({ content }) => isSecret(content),
   owners: { identity: pathIdentity, merge: (one, other) => (isDeepStrictEqual(one, other) ? one : undefined) },
+  paths: { writes: (path, ownership) => [{ path, becomes: 'a file', user: ANY_USER, ownership }] },
   guards: {
     stillIs,
     judge: ({ id, want, have }) =>
@@ -109,7 +113,7 @@ const plainContentOf = (resource: string, { content, source }: FileOptions): Uin
 
 const readSource = (resource: string, source: string): Uint8Array => {
   try {
-    return readFileSync(source)
+    return readFileSync(sourcePath(source))
   } catch (error) {
     throw declarationError(resource, `its source cannot be read: ${error instanceof Error ? error.message : error}`)
   }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { checkOptions } from '../../declare/options.ts'
 import {
+  ANY_USER,
   type Change,
   declare,
   pathIdentity,
@@ -11,6 +12,7 @@ import {
 import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, Secret, secretsIn } from '../../secrets/secret.ts'
+import { onlyGive } from '../common/actor.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { ANY, lookAt, type PathState, type Present, parseLook, sha256Of, stillIs } from '../common/observe.ts'
 import {
@@ -20,7 +22,7 @@ import {
   ownershipChanges,
   ownershipOfFile,
 } from '../common/ownership.ts'
-import { failWith, fixOwnership, judgeContent, replaceFile, type Validation } from '../common/replace.ts'
+import { failWith, judgeContent, replaceAsActor, type Validation } from '../common/replace.ts'
 import { checkValidation, VALIDATION } from '../common/validation.ts'
 import {
   isObject,
@@ -79,9 +81,9 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
   apply: async ({ id, want, have, upload }) => {
     if (Unknown.is(have) || have.kind === 'unfit') return failWith('it was not observed: run again')
     if (isNeedless(want, have)) return ':'
-    if (have.kind === 'file' && leavesOf(want, have).length === 0) return fixOwnership(want, id)
+    if (have.kind === 'file' && leavesOf(want, have).length === 0) return onlyGive(id, want, '-f')
     const content = nextOf(want, have)
-    const replace = await replaceFile({ ...want, path: id, content }, upload)
+    const replace = await replaceAsActor({ ...want, path: id, content }, upload)
     const guard = unlessChanged(id, have.kind === 'file' ? have.state.sha256 : 'absent', sha256Of(content))
     const { stamp: path, merge } = want
     const stamp = path === undefined || isSecret(merge) ? '' : await keepStamp(path, merge, want, upload)
@@ -99,8 +101,8 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     },
   },
   paths: {
-    writes: (id, { stamp }) => [
-      { path: id, becomes: 'a file' },
+    writes: (id, { stamp, ...ownership }) => [
+      { path: id, becomes: 'a file', ownership, ...(stamp === undefined && { user: ANY_USER }) },
       ...(stamp === undefined ? [] : [{ path: stamp, becomes: 'a file', parents: true } as const]),
     ],
   },

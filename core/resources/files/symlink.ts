@@ -1,6 +1,7 @@
 import { checkOptions } from '../../declare/options.ts'
-import { declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
+import { asActor, give } from '../common/actor.ts'
 import { checkAccount, checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { lookAt, NO_CONTENT, type PathState, parseLook, stillIs, unexpectedOutput } from '../common/observe.ts'
 import { type OwnershipOptions, ownershipChanges } from '../common/ownership.ts'
@@ -43,11 +44,12 @@ echo`,
     const other = target === want.target ? [] : [{ property: 'target', from: target ?? '', to: want.target }]
     return [...other, ...ownershipChanges({ ...want, mode: state.mode }, state)]
   },
-  apply: ({ id, want }) => `
-${beginReplace(id)}
-ln -s -- ${quote(want.target)} "$tmp"
-chown -h ${quote(`${want.owner}:${want.group}`)} -- "$tmp"
-${endReplace}`,
+  apply: ({ id, want }) => {
+    const chown = `chown -h ${quote(`${want.owner}:${want.group}`)} -- "$tmp"`
+    const link = `${beginReplace(id)}\nln -s -- ${quote(want.target)} "$tmp"\n${chown}\n${endReplace}`
+    return `${asActor(id, link)}\n[ -z "$actor" ] || ${give(id, want)}`
+  },
+  paths: { writes: (path, ownership) => [{ path, becomes: 'a file', user: ANY_USER, ownership }] },
   owners: { identity: pathIdentity },
   guards: {
     stillIs: (id, { state, target }) =>

@@ -1,26 +1,40 @@
 import { checkOptions } from '../../declare/options.ts'
-import { declare, NOT_NEEDED, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
+import {
+  declare,
+  NOT_NEEDED,
+  type Resource,
+  type ResourceType,
+  stamped,
+  stampOf,
+  Unknown,
+} from '../../declare/resource.ts'
+import { NO_USER, SURROUNDINGS, type Surroundings, surrounded } from '../../remote/as-user.ts'
 import { requestsOf } from '../../remote/requests.ts'
-import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
+import { words } from '../../remote/shell.ts'
+import { isSecret, revealed, Secret } from '../../secrets/secret.ts'
 import { answersOf } from '../common/answers.ts'
-import { checkText, declarationError } from '../common/declared.ts'
+import { checkInputs, checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { limited, RUN, together } from '../common/together.ts'
+import { pathsOf } from '../systemd/observe.ts'
 
 /** A command and its guard. */
-export type CommandOptions = Readonly<{
-  /** A shell command, run as root. A string is visible in the process list. Use `withApi` if it holds a secret. */
-  run: string | Secret
-  /** A read-only command that succeeds within 10 s when `run` is not needed. Exit status 127: unknown. */
-  unless: string | Secret
-  /** The timeout of `run`, in whole seconds. Default `'600s'`. */
-  within?: `${number}s`
-  /** Directories that `run` deletes with their content. They are reported before confirmation. Default: none. */
-  loses?: readonly string[]
-  /** The resources that the guard reads. It is checked again after one changes. Default: all before it in its role. */
-  after?: readonly Resource[]
-}>
+export type CommandOptions = Surroundings &
+  Readonly<{
+    /** A shell command. A string is visible in the process list. Pass a secret in `env`. */
+    run: string | Secret
+    /** A read-only command that succeeds within 10 s when `run` is not needed. Exit status 127: unknown. */
+    unless?: string | Secret
+    /** Runs it when one of these has changed since it last succeeded. With `unless`, either of them is a reason. */
+    on?: readonly Resource[]
+    /** The timeout of `run`, in whole seconds. Default `'600s'`. */
+    within?: `${number}s`
+    /** Directories that `run` deletes with their content. They are reported before confirmation. Default: none. */
+    loses?: readonly string[]
+    /** The resources that the guard reads. It is checked again after one changes. Default: all before it in its role. */
+    after?: readonly Resource[]
+  }>
 
 export type CommandWant = Readonly<{
   run: string | Secret
@@ -28,6 +42,7 @@ export type CommandWant = Readonly<{
   within: number
   loses?: readonly string[]
   after?: readonly Resource[]
+  on?: readonly Resource[]
 }>
 
 export const commandType: ResourceType<CommandWant, boolean> = {
@@ -42,10 +57,14 @@ export const commandType: ResourceType<CommandWant, boolean> = {
     const statuses = new Map(answersOf('command', output, all).map((line) => parseStatus(line)))
     return all.map((_, index) => holds(statuses.get(index) ?? unexpectedOutput('command', `no ${index}`)))
   },
-  diff: ({ after = [] }, holds, plan) =>
-    holds && !after.some((one) => plan.triggersRestart(one))
-      ? []
-      : [{ property: 'guard', from: 'does not hold', to: 'holds, once it was run' }],
+  diff: ({ after = [], on }, holds, plan) => {
+    if (holds && ![...after, ...(on ?? [])].some((one) => plan.triggersRestart(one))) return []
+    return [
+      on === undefined
+        ? { property: 'guard', from: 'does not hold', to: 'holds, once it was run' }
+        : { property: 'state', from: 'not run since its inputs changed', to: 'run' },
+    ]
+  },
   apply: ({ want: { run, unless, within } }) => `
 guard() { ${limited('-k 1 10', unless)}
 }
@@ -58,32 +77,52 @@ run || status=$?
 exit $status`,
   sensitive: ({ run, unless }) => isSecret(run) || isSecret(unless),
   paths: { loses: (_, { loses = [] }) => loses },
+  restarts: { inputs: stamped },
   order: { asksProgram: true, rechecks: ({ after }) => after === undefined },
   batches: { requests: (_, { unless }) => requestsOf(unless) },
 }
 
-/** Runs a command when its guard fails. Afterwards the guard must succeed. @throws DeclarationError */
+/** Runs a command when its guard fails or its inputs changed. Afterwards the guard must succeed. @throws DeclarationError */
 export const command = (name: string, options: CommandOptions): Resource<CommandWant> => {
-  checkOptions(`command ${name}`, options, {
-    run: 'content!',
-    unless: 'content!',
-    within: 'text',
-    loses: 'list',
-    after: 'list',
-  })
-  const { run, unless, within = '600s', loses, after } = options
   const resource = `command ${name}`
+  const lists = { on: 'list', loses: 'list', after: 'list' } as const
+  checkOptions(resource, options, { ...SURROUNDINGS, ...lists, run: 'content!', unless: 'content', within: 'text' })
+  const { within = '600s', loses, on, after = options.unless === undefined ? [] : undefined } = options
   checkText(resource, 'its name', name)
-  if (checkText(resource, 'run', revealed(run) as string).trim() === '')
+  if (checkText(resource, 'run', revealed(options.run) as string).trim() === '')
     throw declarationError(resource, 'there is nothing to run')
-  const guard = checkText(resource, 'unless', revealed(unless) as string).trim()
+  if (options.unless === undefined && !on?.length)
+    throw declarationError(
+      resource,
+      'the option "unless" is missing',
+      'say when it is not needed, or list "on" what it runs',
+    )
+  const guard = checkText(resource, 'unless', (revealed(options.unless) as string | undefined) ?? 'none').trim()
   if (/^(|true|:|false|exit( \d+)?)$/.test(guard))
     throw declarationError(resource, 'its guard always has the same result', 'check for the effect of the command')
+  checkInputs(resource, on ?? [])
+  const run = surrounded(resource, options.run, options)
+  const unless = options.unless === undefined ? ':' : surrounded(resource, options.unless, options)
   return declare(commandType, name, {
-    ...{ run, unless, within: checkSeconds(resource, 'within', within) },
+    ...(on === undefined ? { run, unless } : { ...following(name, on, run, unless), on }),
+    within: checkSeconds(resource, 'within', within),
     ...(loses !== undefined && { loses }),
     ...(after !== undefined && { after }),
   })
+}
+
+/** A record on the host holds the state of the inputs at the last success, so a run that is cut off loses nothing. */
+const following = (name: string, on: readonly Resource[], run: string | Secret, unless: string | Secret) => {
+  const record = `${stampOf(name)}.ran`
+  const now = `now=$(stat -c '%N %a %u %g %s %.9Y' -- ${words(pathsOf(on))} 2>/dev/null | sha256sum)`
+  const around = (before: string, script: string | Secret, rest = '') => {
+    const text = `${now}\n${before}\n(\n${revealed(script)}\n)${rest}`
+    return isSecret(script) ? Secret.of(script.name, text, [script]) : text
+  }
+  return {
+    unless: around(`[ "$now" = "$(cat ${record} 2>/dev/null)" ] || exit 1`, unless),
+    run: around('', run, `\nstatus=$?; [ $status != 0 ] || echo "$now" >${record} || exit; exit $status`),
+  }
 }
 
 const parseStatus = (line: string): readonly [number, number] => {
@@ -93,6 +132,7 @@ const parseStatus = (line: string): readonly [number, number] => {
 
 // Source: timeout(1): 124 it timed out, 125 timeout itself failed, 137 it had to be killed; sh(1): 127 not found
 const holds = (status: number): boolean | Unknown => {
+  if (status === NO_USER) return new Unknown('its user does not exist')
   if (status === 127) return new Unknown('its guard needs a program that is not installed')
   return [124, 125, 137].includes(status) ? new Unknown('its guard did not end in time') : status === 0
 }

@@ -57,7 +57,9 @@ done
 printf '=inputs\\n'
 index=0
 for path in ${words(allPaths(all))}; do
-  if [ -f "$path" ]; then set -- "$@" "$path"; echo "$index"; fi
+  if [ -f "$path" ]; then set -- "$@" "$path"; echo "$index"
+  elif [ -L "$path" ] && [ -d "$path" ]; then echo "$index $(stat -c %.9Z -- "$path") $(readlink -- "$path" | sha256sum)"
+  fi
   index=$((index + 1))
 done
 printf '=files\\n'
@@ -75,7 +77,7 @@ export const parseServices = (output: string, all: readonly Started[]): readonly
   const units = shown.trim().split('\n\n').map(parseProperties)
   const lines = markers.split('\n')
   const paths = allPaths(all)
-  const inputs = parseInputs(paths, linesOf(present).map(Number), linesOf(files))
+  const inputs = parseInputs(paths, linesOf(present), linesOf(files))
   if (units.length !== all.length)
     throw new ProbeError(`systemd answered about ${units.length} units, not ${all.length}`)
   const overrides = parseOverrides(over)
@@ -142,16 +144,20 @@ const parseMarker = (line: string): Marker | undefined => {
 
 type Files = ReadonlyMap<string, Readonly<{ ctime: number; hash: string }>>
 
-const parseInputs = (paths: readonly string[], present: readonly number[], lines: readonly string[]): Files => {
+const parseInputs = (paths: readonly string[], found: readonly string[], lines: readonly string[]): Files => {
+  // a link to a directory has its time and the sum of its target on its own line
+  const links = found.flatMap((line) => (line.includes(' ') ? [line.split(' ')] : []))
+  const present = found.filter((line) => !line.includes(' ')).map(Number)
   if (lines.length !== present.length * 2)
     throw new ProbeError('a file that a service depends on vanished while it was read')
-  return new Map(
-    present.map((index, position) => {
+  return new Map([
+    ...links.map(([index, ctime, hash = '']) => [paths[Number(index)] ?? '', { ctime: Number(ctime), hash }] as const),
+    ...present.map((index, position) => {
       // sha256sum puts a backslash before the checksum if it escapes the name
       const hash = (lines[present.length + position] ?? '').replace(/^\\/, '').slice(0, 64)
-      return [paths[index] ?? '', { ctime: Number(lines[position]), hash }]
+      return [paths[index] ?? '', { ctime: Number(lines[position]), hash }] as const
     }),
-  )
+  ])
 }
 
 // Must match the shell function `digest` in script.ts.

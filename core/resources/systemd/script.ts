@@ -67,14 +67,11 @@ if systemctl show -p Id,FragmentPath,DropInPaths -- "$unit" | with_missing_links
 
 const starting = ({ changes, noBlock, reloadFirst, validate, observedRestart }: ServiceWork): readonly string[] => {
   const options = noBlock ? '--no-block ' : ''
+  const proof = validate === undefined ? [] : [proving(validate)]
   // always restart: a package may have started the unit since the probe, with files that have changed since
   if (changes.has('restart') || changes.has('running'))
-    return [
-      ...(validate === undefined ? [] : [proving(validate)]),
-      ...(reloadFirst === undefined ? [] : [reloading(reloadFirst)]),
-      `begin restart ${options}`,
-    ]
-  return ['begin reload ', ...(observedRestart === undefined ? [] : [`restart=${observedRestart}`])]
+    return [...proof, ...(reloadFirst === undefined ? [] : [reloading(reloadFirst)]), `begin restart ${options}`]
+  return [...proof, 'begin reload ', ...(observedRestart === undefined ? [] : [`restart=${observedRestart}`])]
 }
 
 // A unit without its own timeout, such as a Type=oneshot unit, may hang in a job for ever.
@@ -83,7 +80,9 @@ unit=${quote(unit)}
 show() { systemctl show -p "$1" --value -- "$unit"; }
 # there may be none to switch off: its package did not come, or has none
 missing() { case $(show LoadState):$(show ActiveState) in not-found:inactive | not-found:failed) ;; *) return 1 ;; esac; }
-digest() { for path; do if [ -f "$path" ]; then sha256sum <"$path" | cut -c1-64; else echo absent; fi; done | sha256sum | cut -c1-64; }
+digest() { for path; do if [ -f "$path" ]; then sha256sum <"$path" | cut -c1-64
+  elif [ -L "$path" ] && [ -d "$path" ]; then readlink -- "$path" | sha256sum | cut -c1-64
+  else echo absent; fi; done | sha256sum | cut -c1-64; }
 mark() (
   umask 077
   marker="/run/caravan/$unit" new="/run/caravan/.$unit.new"
@@ -138,3 +137,13 @@ if [ "$(show ActiveState)" = active ] && ! ( set +e; ${needless} ) >/dev/null 2>
     left=$((left - 1)); sleep 1
   done
 fi`
+
+/** Validates the planned files. The last line ends as the engine's judges expect. */
+export const rehearsal = (staged: string, validate: string): string => `${staged}
+said=$(timeout 60 sh -c ${quote(validate)} 2>&1) || {
+  status=$?
+  printf '%s\\n' "$said"
+  why=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -iE 'emerg|alert|error|fatal|fail|invalid|unknown|unable|cannot') || why=
+  printf 'its validator rejects the planned files%s (exit %s)\\n' "\${why:+: $why}" $status
+  exit 1
+}`

@@ -3,18 +3,19 @@ import {
   type Change,
   declare,
   describe,
+  identityOf,
   type PlanSoFar,
   type Resource,
   type ResourceType,
   Unknown,
 } from '../../declare/resource.ts'
 import { DeclarationError, ProbeError } from '../../errors.ts'
-import { declarationError, nameOf } from '../common/declared.ts'
+import { checkInputs, nameOf } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeServices } from './observe.ts'
 import { MASKS } from './overrides.ts'
-import { type ReloadFirst, serviceScript } from './script.ts'
+import { type ReloadFirst, rehearsal, serviceScript } from './script.ts'
 
 /** Options of `service`. An omitted property is not checked. */
 export type ServiceOptions = {
@@ -36,7 +37,8 @@ export type ServiceOptions = {
   /** Before a restart, reloads and waits for a check. If the check never passes, fails without restarting. */
   reloadBeforeRestart?: ReloadFirst
   /**
-   * A command that fails if the configuration would keep the unit from starting. It is then not started or restarted.
+   * A command that fails if the configuration would keep the unit from starting. It is then not started, restarted or
+   * reloaded. The plan runs it too, with the planned files of /etc.
    */
   validate?: string
   /** Accepted foreign drop-ins, such as `override.conf`. Any other that changes how the unit runs is rejected. */
@@ -78,6 +80,21 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
   owners: {
     foreign: (_, { overrides }) => overrides.map(({ path, does }) => ({ property: path, from: '(absent)', to: does })),
   },
+  guards: {
+    rehearse: ({ want: { validate, restartOn = [], reloadOn = [] }, changes }, { staged, others }) => {
+      const inputs = [...restartOn, ...reloadOn].map(identityOf)
+      // the validator may need what another change makes
+      const isBlind = others.some(
+        ({ resource, kind, changes: theirs }) =>
+          kind === 'provisional' ||
+          inputs.includes(identityOf(resource)) ||
+          theirs.some(({ from }) => from === 'absent') ||
+          !(resource.type === serviceType || resource.type.restarts?.nonDisruptive?.(theirs)),
+      )
+      const starts = changes.some(({ property, to }) => ['restart', 'reload'].includes(property) || to === 'active')
+      return validate === undefined || isBlind || !starts ? undefined : rehearsal(staged, validate)
+    },
+  },
   restarts: {
     reasons: ['definition', 'running', 'restart', 'reload'],
     // a unit that did not exist cannot have been running
@@ -103,16 +120,7 @@ export const service = (name: string, options: ServiceOptions): Resource<Service
   })
   if (!/^[A-Za-z0-9:_.\\@-]{1,200}$/.test(name))
     throw new DeclarationError(`service ${JSON.stringify(name)}: not a unit name`)
-  for (const input of [...(options.restartOn ?? []), ...(options.reloadOn ?? [])]) {
-    if (input?.type === undefined)
-      throw declarationError(
-        `service ${name}`,
-        'restartOn and reloadOn take resources',
-        'spread a list, as in ...packages([…])',
-      )
-    if (input.type.restarts?.inputs !== undefined) continue
-    throw new DeclarationError(`service ${name}: ${describe(input)} has no content that a service could restart on`)
-  }
+  checkInputs(`service ${name}`, [...(options.restartOn ?? []), ...(options.reloadOn ?? [])])
   withinOf(name, options)
   if (options.reloadBeforeRestart !== undefined) withinOf(name, options.reloadBeforeRestart)
   const unit = /\.(service|socket|timer|path|mount|target)$/.test(name) ? name : `${name}.service`

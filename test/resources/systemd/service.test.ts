@@ -210,7 +210,7 @@ test('service: rejects invalid names, and inputs without content', (t) => {
   for (const name of ['', 'a b', 'a;b', '$(x)', 'a/b', 'a\nb'])
     t.throws(() => service(name, {}), { instanceOf: DeclarationError })
   t.throws(() => service('toy', { restartOn: [ready('it answers', { check: 'true', within: '1s' })] }), {
-    message: 'service toy: ready it answers has no content that a service could restart on',
+    message: 'ready it answers has no content that a service could restart on',
   })
 })
 

@@ -1,0 +1,75 @@
+import { checkOptions } from '../../declare/options.ts'
+import { declare, pathIdentity, type Resource, type ResourceType, stamped } from '../../declare/resource.ts'
+import { ForeignError } from '../../errors.ts'
+import { quote } from '../../remote/shell.ts'
+import { checkFilePath, declarationError, temporaryOf } from '../common/declared.ts'
+import { eachProbe } from '../common/each.ts'
+import { failWith } from '../common/replace.ts'
+import { line } from '../files/line.ts'
+import { literally } from '../files/line-script.ts'
+
+type Want = Readonly<{ mib: number }>
+/** `kind`: `absent`, `swap`, or `other`. */
+type Have = Readonly<{ kind: string; bytes: number; mode: string; isOn: boolean }>
+
+const FUNCTIONS = `
+is_swap() { [ -f "$path" ] && [ ! -L "$path" ] && [ "$(blkid -p -o value -s TYPE -- "$path")" = swap ]; }
+is_on() { swapon --show=NAME --noheadings --raw | grep -qxF -- "$(realpath -- "$path")"; }`
+
+export const swapType: ResourceType<Want, Have> = {
+  name: 'swap',
+  ...eachProbe<Want, Have>(
+    'swap',
+    (id) => `path=${quote(id)}${FUNCTIONS}
+if is_swap; then echo swap "$(stat -c '%s 0%a' -- "$path")" "$(is_on && echo on)"
+elif [ -e "$path" ] || [ -L "$path" ]; then echo other
+else echo absent
+fi`,
+    (output) => {
+      const [kind = '', bytes, mode = '', on] = output.trim().split(' ')
+      return { kind, bytes: Number(bytes), mode, isOn: on === 'on' }
+    },
+  ),
+  diff: ({ mib }, { kind, bytes, mode, isOn }) => {
+    if (kind === 'absent') return [{ property: 'state', from: 'absent', to: `${mib} MiB, in use` }]
+    if (kind !== 'swap')
+      throw new ForeignError('something else than swap space is there', { hint: 'move it away by hand' })
+    return [
+      ...(bytes === mib * 1024 ** 2 ? [] : [{ property: 'size', from: `${bytes / 1024 ** 2} MiB`, to: `${mib} MiB` }]),
+      ...(mode === '0600' ? [] : [{ property: 'mode', from: mode, to: '0600' }]),
+      ...(isOn ? [] : [{ property: 'in use', from: 'no', to: 'yes' }]),
+    ]
+  },
+  // Btrfs needs the file without copy-on-write. Source: swapon(8), "Files with holes"
+  apply: ({ id, want: { mib } }) => `
+path=${quote(id)} tmp=${quote(temporaryOf(id))}${FUNCTIONS}
+[ ! -e "$path" ] && [ ! -L "$path" ] || is_swap || ${failWith('something else than swap space is there')}
+if ! is_swap || [ "$(stat -c %s -- "$path")" != ${mib * 1024 ** 2} ]; then
+  trap 'rm -f -- "$tmp"' EXIT
+  rm -f -- "$tmp"
+  (umask 077; : >"$tmp")
+  chattr +C -- "$tmp" 2>/dev/null || :
+  dd if=/dev/zero of="$tmp" bs=1M count=${mib} conv=notrunc status=none
+  mkswap -- "$tmp"
+  ! is_on || swapoff -- "$path"
+  mv -f -T -- "$tmp" "$path"
+fi
+chmod 0600 -- "$path"
+is_on || swapon -- "$path"`,
+  owners: { identity: pathIdentity },
+  restarts: { nonDisruptive: (changes) => changes.every(({ property }) => property !== 'size'), inputs: stamped },
+}
+
+/** A swap file that is in use now and after each boot. `size` is such as `'512M'` or `'2G'`. @throws DeclarationError */
+export const swap = (path: string, options: Readonly<{ size: `${number}${'M' | 'G'}` }>): readonly Resource[] => {
+  const resource = `swap ${path}`
+  checkOptions(resource, options, { size: 'text!' })
+  if (!/^[\w/.-]+$/.test(checkFilePath('swap', path)))
+    throw declarationError(resource, 'its path must be letters, digits, "/", ".", "_" and "-"')
+  const [, number, unit] = /^([1-9]\d{0,5})([MG])$/.exec(options.size) ?? []
+  if (unit === undefined) throw declarationError(resource, `${JSON.stringify(options.size)} is not a size such as '2G'`)
+  return [
+    declare(swapType, path, { mib: Number(number) * (unit === 'G' ? 1024 : 1) }),
+    line('/etc/fstab', { match: new RegExp(`^${literally(path)}\\s`), line: `${path} none swap sw 0 0`, create: true }),
+  ]
+}

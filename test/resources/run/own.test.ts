@@ -1,0 +1,90 @@
+// What a user's role brings: commands in their surroundings, and types of its own.
+import test from 'ava'
+import { command, defineResource, file, type OwnType, quote, Secret, symlink, timer } from '../../../core/index.ts'
+import { breachesOf, textOf } from '../../../testing/index.ts'
+import { me, myName, sandbox } from '../law.ts'
+import { sh } from '../sh.ts'
+import { wrongTable } from '../tables.ts'
+import { changesIn, wholeRuns } from '../whole-run.ts'
+
+const user = process.getuid?.() === 0 ? 'daemon' : myName
+
+test('runs a command as its user, in its directory, with a secret that no argument holds', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell(`mkdir own; chown ${user} own`)
+  const value = `it's\nCARAVAN_SCRIPT\n$(in-${process.pid})`
+  const run = `printf '%s|' "$(id -un)" "$PWD" "$TOKEN" >seen; cat /proc/[0-9]*/cmdline >arguments 2>/dev/null || :`
+  await converge(
+    command('see', { run, unless: 'test -s seen', user, cwd: `${at}/own`, env: { TOKEN: Secret.of('t', value) } }),
+  )
+  t.is(await shell('cat own/seen'), `${user}|${at}/own|${value}|`)
+  t.false((await shell('cat own/arguments')).includes(`in-${process.pid}`))
+})
+
+test('runs a command after each change of its inputs, also when that run failed', async (t) => {
+  const { at, shell, run, converge } = wholeRuns(t)
+  const all = (content: string, target = 'a') => {
+    const on = [file(`${at}/conf`, { content, ...me }), symlink(`${at}/link`, target, me)]
+    return [...on, command('load', { run: '[ ! -e broken ] && cat conf >>loaded', cwd: at, on })]
+  }
+  await converge(...all('1'))
+  await shell('touch broken')
+  t.is((await run(all('2'))).exit, 1)
+  await shell('rm broken')
+  t.deepEqual(await converge(...all('2')), ['command: not run since its inputs changed → run'])
+  await converge(...all('2', 'b'))
+  await shell('echo drift >conf')
+  await converge(...all('2', 'b'))
+  t.is(await shell('cat loaded'), '1222')
+})
+
+const NOTE: OwnType<{ text: string }, string> = {
+  name: 'note',
+  probe: (path) => `[ ! -e ${quote(path)} ] || cat ${quote(path)}`,
+  parse: (output) => output,
+  diff: ({ text }, have) => (have === text ? [] : [{ property: 'text', from: have, to: text }]),
+  apply: (path, { text }) => `printf %s ${quote(text)} >${quote(path)}`,
+}
+
+test('plans and applies a type of your own, and reports why its probe fails', async (t) => {
+  const { at, converge, run } = wholeRuns(t)
+  const note = defineResource(NOTE)
+  t.deepEqual(await converge(note(`${at}/a b`, { text: 'ü\n' }), note(`${at}/c`, { text: 'c' })), [
+    'note:  → ü\n',
+    'note:  → c',
+  ])
+  const broken = defineResource({ ...NOTE, probe: () => 'echo the server is down >&2; false; echo a' })('x', {
+    text: 'a',
+  })
+  t.regex((await run([broken])).errors.join(), /cannot be observed: the server is down/)
+  t.regex(changesIn(await run([note(`${at}/d`, { text: 'd' }), broken], true)).join(), /cannot be observed yet/)
+})
+
+test('the law finds a probe that writes, an apply that does not converge, and one that cannot be repeated', async (t) => {
+  const breaches = async (more: Partial<typeof NOTE>) =>
+    (await breachesOf(defineResource({ ...NOTE, ...more })(`${sandbox(t)}/x`, { text: 'a' }))).join()
+  t.is(await breaches({}), '')
+  t.regex(await breaches({ probe: (path) => `echo >>${path}; cat ${path}` }), /the probe changes/)
+  t.regex(await breaches({ apply: (path) => `echo a >${path}` }), /after the first apply it still differs/)
+  t.regex(await breaches({ apply: (path) => `set -C; printf a >${path}` }), /the second apply fails/)
+})
+
+test("a timer's script runs its command in its surroundings", async (t) => {
+  const resources = timer('tidy', {
+    at: '03:00',
+    run: 'echo "$(id -un) $PWD $A 100%"',
+    user,
+    cwd: '/tmp',
+    env: { A: Secret.of('a', 'b c') },
+  })
+  t.is((await sh(textOf(resources, '/etc/systemd/system/tidy.sh'))).stdout, `${user} /tmp b c 100%\n`)
+  t.is(resources[0]?.want.mode, '0600')
+})
+
+wrongTable([
+  [() => command('a', { run: 'x', on: [] }), /"unless" is missing/],
+  [() => command('a', { run: 'x', unless: 'y', env: { 'A B': '' } }), /not the name of a variable/],
+  [() => command('a', { run: 'x', unless: 'y', env: { A: undefined as never } }), /must be text/],
+  [() => defineResource({ ...NOTE, parse: undefined as never }), /"parse" is missing/],
+  [() => timer('a', { run: 'x', at: '0 3 * * *' }), /not a calendar event/],
+])
