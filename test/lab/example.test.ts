@@ -1,46 +1,134 @@
-import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { execFile, execFileSync } from 'node:child_process'
+import { readFileSync, rmSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import test from 'ava'
-import { labUp } from '../../lab/index.ts'
-import { inventoryText, NODES } from './machines.ts'
+import test, { type ExecutionContext } from 'ava'
+import { Secret } from '../../core/index.ts'
+import { postgresDatabase, postgresUser } from '../../examples/web-and-database/types/postgres.ts'
+import { labReset, nodeNamed } from '../../lab/index.ts'
+import { breachesOf } from '../../testing/index.ts'
+import { appliedIn, type Ran } from '../../testing/lab.ts'
+import { DB, exampleRun, INVENTORY, prepareExample, room, WEB } from './example.ts'
+import { saySkipped, slow } from './full.ts'
+import { changedNothing, NODES, on, plannedIn } from './machines.ts'
 
-const execute = promisify(execFile)
-const project = join(import.meta.dirname, '../..')
+saySkipped('old releases of the example')
 
-/** Runs the example of docs/playbooks.md as a person would. */
-const uptime = (...args: readonly string[]): Promise<{ code: number; stdout: string; stderr: string }> =>
-  execute('node_modules/.bin/node', ['node_modules/.bin/zx', 'test/examples/uptime.mjs', ...args], {
-    cwd: project,
-  }).then(
-    ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),
-    ({ code, stdout, stderr }) => ({ code, stdout, stderr }),
+test.before('empty machines', async (t) => {
+  await labReset({ nodes: NODES.length, log: t.log })
+  await prepareExample()
+})
+test.after.always(() => rmSync(room, { recursive: true }))
+
+const succeeds = (t: ExecutionContext, ran: Ran): Ran => {
+  t.is(ran.exit, 0, [ran.stderr, ...ran.errors].join('\n'))
+  return ran
+}
+const release = (number: number) => exampleRun(['--yes', '--vars', `app.ref=v${number}`])
+
+/** The application's version and the schema's, or the HTTP status. */
+const visit = async (name: string): Promise<string> => {
+  const response = await fetch(`http://${nodeNamed(name).address}/`)
+  const text = await response.text()
+  return response.ok ? text : `${response.status}`
+}
+
+/** Asks both servers every 50 ms while the work runs. Returns each pair of answers that differs from the one before. */
+const under = async <T>(work: Promise<T>): Promise<readonly [T, readonly string[][]]> => {
+  const seen: string[][] = []
+  for (let isOver = false; !isOver; ) {
+    isOver = await Promise.race([work.then(() => true), setTimeout(50, false)])
+    const answers = await Promise.all(WEB.map(visit))
+    if (answers.join() !== seen.at(-1)?.join()) seen.push(answers)
+  }
+  return [await work, seen]
+}
+
+test('makes the changes of its plan on empty machines, and none in a second run', async (t) => {
+  const key = readFileSync(
+    execFileSync('sh', ['-c', `ssh-keygen -q -t ed25519 -N '' -f ${room}/key; printf ${room}/key.pub`]),
+    'utf8',
   )
-
-test('a custom playbook prints its findings for each host, also under --check', async (t) => {
-  await labUp({ nodes: NODES.length, log: t.log })
-  const { code, stdout, stderr } = await uptime('--lab', '--check')
-  t.is(code, 0, stderr)
-  const lines = stdout.trimEnd().split('\n').sort()
-  t.is(lines.length, NODES.length)
-  for (const [index, name] of NODES.entries())
-    t.regex(lines[index] ?? '', new RegExp(`^${name} {2}\\d+\\.\\d\\d \\d+\\.\\d\\d \\d+\\.\\d\\d {2}\\S`))
-  t.is((await uptime('--lab', '--limit', 'node-2')).stdout.trimEnd().split('\n').length, 1)
+  const words = ['--yes', '--vars', `common.keys=[${JSON.stringify(key.trim())}]`]
+  const first = succeeds(t, await exampleRun(words))
+  t.deepEqual([...appliedIn(first)].sort(), [...plannedIn(first, 'firm', 'provisional')].sort())
+  t.log(`${appliedIn(first).size} changes`)
+  changedNothing(t, await exampleRun(words))
+  t.deepEqual(await Promise.all(WEB.map(visit)), ['1 1', '1 1'])
+  const login = [
+    '-i',
+    `${room}/key`,
+    '-F',
+    'none',
+    '-o',
+    'StrictHostKeyChecking=no',
+    '-o',
+    'UserKnownHostsFile=/dev/null',
+    '-q',
+  ]
+  t.is(`${execFileSync('ssh', [...login, `deploy@${nodeNamed('node-1').address}`, 'id -un'])}`, 'deploy\n')
+  const tidy = 'touch -d -9days /home/deploy/a.tmp; systemctl start shop-tidy; ls /home/deploy'
+  t.is(await on('node-1', tidy), 'current\nreleases')
 })
 
-test('names each failed host after the output of the other hosts', async (t) => {
-  await labUp({ nodes: NODES.length, log: t.log })
-  const room = mkdtempSync(join(tmpdir(), 'caravan-example-'))
-  t.teardown(() => rmSync(room, { recursive: true }))
-  const inventory = join(room, 'inventory.yaml')
-  // nothing listens on port 1
-  writeFileSync(inventory, inventoryText().replaceAll(/( {2}node-[13]:\n)/g, '$1    port: 1\n'))
-  const { code, stdout, stderr } = await uptime('--inventory', inventory)
-  t.is(code, 1)
-  t.regex(stdout, /^node-2 {2}[^\n]+\n$/)
-  for (const name of ['node-1', 'node-3'])
-    t.regex(stderr, new RegExp(`^${name}: .* refuses connections on port 1$`, 'm'))
-  t.notRegex(stderr, /node_modules|defect/)
+test('migrates once and then rolls a release, one host at a time', async (t) => {
+  const [ran, seen] = await under(release(2))
+  succeeds(t, ran)
+  t.log(seen.join(' | '))
+  t.false(seen.flat().includes('2 1'), 'no new code on the old schema')
+  t.true(seen.every((answers) => answers.some((one) => one !== '502')))
+  t.deepEqual(seen.at(-1), ['2 2', '2 2'])
+  t.is(await on(DB, "sudo -iu postgres psql -At shop -c 'TABLE migrations'"), '1\n2')
+})
+
+test('activates nothing when the migration fails, and goes back to an earlier release', async (t) => {
+  const [ran, seen] = await under(release(13))
+  t.regex(ran.errors.join(), /division by zero/)
+  t.deepEqual(seen, [['2 2', '2 2']])
+  succeeds(t, await release(1))
+  t.deepEqual(await Promise.all(WEB.map(visit)), ['1 2', '1 2'])
+})
+
+test("rotates the database's password", async (t) => {
+  const password = () => on('node-2', 'cat /home/deploy/.env')
+  const before = await password()
+  const words = [
+    'examples/web-and-database/playbooks/secrets.mjs',
+    'rotate',
+    'db-password',
+    '--yes',
+    '--inventory',
+    INVENTORY,
+  ]
+  const [, seen] = await under(promisify(execFile)(process.execPath, words))
+  t.log(seen.join(' | '))
+  t.not(await password(), before)
+  t.deepEqual(new Set(seen.flat().filter((one) => one !== '502')), new Set(['1 2']))
+  t.deepEqual(seen.at(-1), ['1 2', '1 2'])
+})
+
+test('fails the plan for a site that nginx rejects, and writes nothing', async (t) => {
+  const ran = await exampleRun([
+    '--yes',
+    '--roles',
+    'nginx',
+    '--vars',
+    `nginx.domains=[${'a'.repeat(60)}.example.com, b.example.com]`,
+  ])
+  t.regex(ran.errors.join(), /its validator rejects the planned files: .*server_names_hash/)
+  t.is(await on('node-1', 'ls /etc/nginx/sites-available'), 'default\nshop.example.com')
+})
+
+test("PostgreSQL's types keep the law", async (t) => {
+  const name = `it's "a" $name`
+  for (const resource of [
+    postgresUser(name, { password: Secret.of('p', "a'b\\c") }),
+    postgresDatabase(name, { owner: name }),
+  ])
+    t.deepEqual(await breachesOf(resource, (script) => on(DB, script)), [])
+})
+
+slow('keeps five releases', async (t) => {
+  for (const number of [3, 4, 5, 6]) succeeds(t, await release(number))
+  t.is(await on('node-1', 'ls /home/deploy/releases | xargs'), 'v13 v3 v4 v5 v6')
 })
