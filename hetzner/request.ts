@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { reasonOf } from '../core/local/fetched.ts'
 import type { Secret } from '../core/secrets/secret.ts'
+import { parseJson } from '../core/text/read.ts'
 import { errorOf, HetznerError } from './errors.ts'
 
 export type Connection = Readonly<{
@@ -59,14 +60,6 @@ const attempt = async (to: Connection, method: Method, path: string, body?: obje
     const reason = isLate ? `no answer within ${SECONDS} s` : reasonOf(thrown)
     const hint = `does this computer reach ${to.endpoint}? HTTPS_PROXY names a proxy`
     return { error: new HetznerError(`Hetzner's API was not reached: ${reason}`, { hint }), passes: isLate, pause: 0 }
-  }
-}
-
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
   }
 }
 

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { parse } from 'smol-toml'
@@ -6,6 +5,7 @@ import { z } from 'zod'
 import { CaravanError } from '../core/errors.ts'
 import { Secret } from '../core/secrets/secret.ts'
 import { didYouMean } from '../core/text/nearest.ts'
+import { readText } from '../core/text/read.ts'
 
 // Source: hetznercloud/cli, internal/state/config/config.go and context.go
 const configSchema = z.object({
@@ -38,12 +38,7 @@ export const requireToken = (env: NodeJS.ProcessEnv = process.env): Secret => {
 }
 
 const readConfig = (file: string): z.infer<typeof configSchema> => {
-  let text: string
-  try {
-    text = readFileSync(file, 'utf8')
-  } catch {
-    return { active_context: '', contexts: [] }
-  }
+  const text = readText(file) ?? ''
   try {
     return configSchema.parse(parse(text))
   } catch {

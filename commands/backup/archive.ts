@@ -3,6 +3,7 @@ import { CaravanError, UsageError } from '../../core/errors.ts'
 import { age } from '../../core/secrets/encryption.ts'
 import { readIdentities } from '../../core/secrets/identity.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
+import { parseJson } from '../../core/text/read.ts'
 import { backupIdentities } from '../shared/backup-key.ts'
 import { secretsPlace } from '../shared/opening-secrets.ts'
 import { openFile } from '../shared/secrets-file.ts'
@@ -81,14 +82,8 @@ export const openArchive = async (
       },
     )
   })
-  return { about: firstLine(name, content), content }
-}
-
-const firstLine = (name: string, content: Uint8Array): z.infer<typeof about> => {
-  const end = content.indexOf(0x0a)
-  try {
-    return about.parse(JSON.parse(Buffer.from(content.subarray(0, Math.max(end, 0))).toString()))
-  } catch {
-    throw new CaravanError(`${name} is not a backup that Caravan has written`)
-  }
+  const firstLine = Buffer.from(content.subarray(0, Math.max(content.indexOf(0x0a), 0))).toString()
+  const { data } = about.safeParse(parseJson(firstLine))
+  if (data === undefined) throw new CaravanError(`${name} is not a backup that Caravan has written`)
+  return { about: data, content }
 }

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { CaravanError } from '../../core/errors.ts'
 import { withHome } from '../../core/local/directories.ts'
 import { Secret } from '../../core/secrets/secret.ts'
+import { readText } from '../../core/text/read.ts'
 import type { HostKeyPair } from './user-data.ts'
 
 const execute = promisify(execFile)
@@ -26,7 +27,7 @@ export const makeHostKey = async (name: string): Promise<HostKeyPair> => {
 /** Public keys for new machines: from `identityFile`, otherwise the user's SSH keys. @throws CaravanError */
 export const adminKeys = async (identityFile: string | undefined): Promise<readonly string[]> => {
   const files = identityFile === undefined ? await usualFiles() : [identityFile]
-  const found = files.flatMap((file) => textOf(`${file}.pub`))
+  const found = files.flatMap((file) => readText(`${file}.pub`)?.trim() ?? [])
   const keys = found.length > 0 || identityFile !== undefined ? found : await agentKeys()
   if (keys.length > 0) return keys
   throw new CaravanError(
@@ -35,23 +36,15 @@ export const adminKeys = async (identityFile: string | undefined): Promise<reado
   )
 }
 
-const textOf = (file: string): readonly string[] => {
-  try {
-    return [readFileSync(file, 'utf8').trim()]
-  } catch {
-    return []
-  }
-}
+/** Empty if the program fails. */
+const outputOf = async (program: string, words: readonly string[]): Promise<string> =>
+  (await execute(program, words, { timeout: 10_000 }).catch(() => ({ stdout: '' }))).stdout
 
 /** The identity files from the user's ssh configuration. */
 const usualFiles = async (): Promise<readonly string[]> => {
-  const { stdout } = await execute('ssh', ['-G', 'caravan-new-machine'], { timeout: 10_000 }).catch(() => ({
-    stdout: '',
-  }))
+  const stdout = await outputOf('ssh', ['-G', 'caravan-new-machine'])
   return [...stdout.matchAll(/^identityfile (.+)$/gm)].map(([, file = '']) => withHome(file))
 }
 
-const agentKeys = async (): Promise<readonly string[]> => {
-  const { stdout } = await execute('ssh-add', ['-L'], { timeout: 10_000 }).catch(() => ({ stdout: '' }))
-  return stdout.split('\n').filter((line) => /^(ssh|ecdsa|sk)-\S+ \S+/.test(line))
-}
+const agentKeys = async (): Promise<readonly string[]> =>
+  (await outputOf('ssh-add', ['-L'])).split('\n').filter((line) => /^(ssh|ecdsa|sk)-\S+ \S+/.test(line))

@@ -7,6 +7,7 @@ import type { FoundHost, FoundHosts } from '../../core/inventory/found.ts'
 import { clusterSchema, hetznerSchema } from '../../core/inventory/schema.ts'
 import { writeWholeSync } from '../../core/local/write-whole.ts'
 import { duration } from '../../core/text/layout.ts'
+import { parseJson, readText } from '../../core/text/read.ts'
 import { parseYaml } from '../../core/text/yaml.ts'
 import { publicAddressOf } from '../../hetzner/addresses.ts'
 import { type Hetzner, openHetzner } from '../../hetzner/client.ts'
@@ -71,12 +72,8 @@ const cacheSchema = z.object({
 type Cache = z.infer<typeof cacheSchema>
 
 const readCache = (path: string, groups: Groups): Cache | undefined => {
-  try {
-    const cache = cacheSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
-    return JSON.stringify(cache.groups) === JSON.stringify(groups) ? cache : undefined
-  } catch {
-    return undefined
-  }
+  const cache = cacheSchema.safeParse(parseJson(readText(path))).data
+  return JSON.stringify(cache?.groups) === JSON.stringify(groups) ? cache : undefined
 }
 
 const old = (why: string, { at }: Cache): string =>

@@ -4,6 +4,7 @@ import { wayTo } from '../declare/upgrades.ts'
 import { compareVersions, seriesOf, VERSION } from '../declare/version.ts'
 import { CaravanError } from '../errors.ts'
 import type { Inventory } from '../inventory/read.ts'
+import { parseJson } from '../text/read.ts'
 import { type Catalogue, licenceOf, programIn, proofOf } from './catalogue.ts'
 import { askRegistry } from './image-digest.ts'
 import { mirrored } from './offer.ts'
@@ -37,14 +38,6 @@ export const publishedVersions = async (
   const found = indexSchema.safeParse(parseJson(text))
   if (found.success) return found.data.filter((version) => VERSION.test(version)).sort(compareVersions)
   throw new CaravanError(`${url} should be ${what}, but is not`, { hint: `open ${url}` })
-}
-
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 /** Lines about newer releases, the upgrade path and vulnerabilities. @param published undefined: unknown */

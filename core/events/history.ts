@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { type PlannedEvent, type RunEvent, type RunLine, runLine } from './schema.ts'
+import { parseJson, readText } from '../text/read.ts'
+import { type PlannedEvent, type RunLine, runLine } from './schema.ts'
 
 /** One recorded run. A killed run has no `exit`. */
 export type RecordedRun = Readonly<{
@@ -29,22 +30,16 @@ export const readRuns = (directory: string, most = Number.POSITIVE_INFINITY): re
   }
   // a run's name begins with its time
   const newest = names.toSorted().reverse().slice(0, most)
-  const runs = newest.map((name) => parseRun(name.replace(/\.ndjson$/, ''), readText(join(directory, name))))
+  const runs = newest.map((name) => parseRun(name.replace(/\.ndjson$/, ''), recordAt(join(directory, name))))
   return runs.sort((a, b) => (a.time < b.time ? 1 : a.time > b.time ? -1 : 0))
 }
 
 // An unreadable file, or a directory, counts as a record with one invalid line.
-const readText = (path: string): string => {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return 'unreadable'
-  }
-}
+const recordAt = (path: string): string => readText(path) ?? 'unreadable'
 
 /** The events of one run. Empty if its record is unreadable. */
 export const readEvents = (directory: string, run: string): readonly RunLine[] =>
-  linesOf(readText(join(directory, `${run}.ndjson`))).flatMap(parseLine)
+  linesOf(recordAt(join(directory, `${run}.ndjson`))).flatMap(parseLine)
 
 const linesOf = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '')
 
@@ -52,11 +47,9 @@ const linesOf = (text: string): readonly string[] => text.split('\n').filter((li
 export const parseRun = (run: string, text: string): RecordedRun => {
   const lines = linesOf(text)
   const events = lines.flatMap(parseLine)
-  const one = <Name extends RunEvent['event']>(name: Name) =>
-    events.find((event): event is Extract<RunLine, { event: Name }> => event.event === name)
-  const start = one('start')
-  const plan = one('plan')
-  const summary = one('summary')
+  const start = events.find((event) => event.event === 'start')
+  const plan = events.find((event) => event.event === 'plan')
+  const summary = events.find((event) => event.event === 'summary')
   return {
     run,
     time: start?.time ?? '',
@@ -71,13 +64,7 @@ export const parseRun = (run: string, text: string): RecordedRun => {
   }
 }
 
-const parseLine = (line: string): readonly RunLine[] => {
-  try {
-    return [runLine.parse(JSON.parse(line))]
-  } catch {
-    return []
-  }
-}
+const parseLine = (line: string): RunLine | readonly [] => runLine.safeParse(parseJson(line)).data ?? []
 
 const appliedBy = (event: RunLine, plan: Readonly<Record<string, readonly PlannedEvent[]>>): RecordedRun['applied'] => {
   if (event.event !== 'applied' || event.kind !== 'change') return []

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseJson, readText } from '../text/read.ts'
 
 /** The number of warnings to remember. */
 const MOST = 200
@@ -26,12 +27,8 @@ export const rememberWarnings = (directory: string): ((warning: string) => boole
 }
 
 const seenIn = (path: string): readonly string[] => {
-  try {
-    const seen: unknown = JSON.parse(readFileSync(path, 'utf8'))
-    return Array.isArray(seen) ? seen.filter((one) => typeof one === 'string') : []
-  } catch {
-    return []
-  }
+  const seen = parseJson(readText(path))
+  return Array.isArray(seen) ? seen.filter((one) => typeof one === 'string') : []
 }
 
 const write = (directory: string, path: string, hashes: readonly string[]): void => {
