@@ -1,13 +1,18 @@
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
+import { promisify } from 'node:util'
 import { CaravanError } from '../../core/errors.ts'
 import type { Options } from '../../core/terminal/cli.ts'
 import { unknownCommand } from '../../core/terminal/unknown-command.ts'
 import { aligned, count, duration } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
+import { secretsPlace } from '../shared/opening-secrets.ts'
+import { lockFile } from '../shared/releases.ts'
 import { type BootLab, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
 import { backupsAt, fetchArchive } from './archive.ts'
 import type { Table } from './catalog.ts'
 import { catalogOf } from './database.ts'
-import { keepFiles } from './files.ts'
 import { common, findKeeper, type Keeper, partialIn, UnsupportedVerb } from './program.ts'
 
 const usage = {
@@ -51,19 +56,21 @@ const now = async (input: Input, keeper: Keeper): Promise<void> => {
   })
   ui.print(`${name.toString().trim()} is written and verified, in ${duration((performance.now() - began) / 1000)}`)
   await keepBeside(input, keeper)
-  for (const what of await unsaved(keeper)) ui.emit({ event: 'warning', message: `not saved: ${what}` })
+  const unsaved = (await call('unsaved').catch(ignoreUnsupported))?.toString() ?? ''
+  for (const what of unsaved.split('\n').filter(Boolean)) ui.emit({ event: 'warning', message: `not saved: ${what}` })
 }
 
-const keepBeside = async (input: Input, keeper: Keeper): Promise<void> => {
-  const files = await keepFiles(input, keeper)
-  if (files.length > 0) input.ui.print(`${files.join(', ')} are kept beside it`)
+/** Saves the inventory, `secrets.age` and `versions.lock` beside the backups, because a restore needs them first. */
+const keepBeside = async (input: Input, { call }: Keeper): Promise<void> => {
+  const { inventory, ui } = input
+  const paths = [inventory.file, secretsPlace(input).file, lockFile(inventory)].filter((path) => existsSync(path))
+  const members = paths.flatMap((path) => ['-C', dirname(path), basename(path)])
+  const { stdout } = await promisify(execFile)('tar', ['-c', ...members], { encoding: 'buffer', maxBuffer: 2 ** 26 })
+  const answer = await call('files', stdout).catch(ignoreUnsupported)
+  if (answer !== undefined) ui.print(`${paths.map((path) => basename(path)).join(', ')} are kept beside it`)
 }
 
-const unsaved = ({ call }: Keeper): Promise<readonly string[]> =>
-  call('unsaved').then(
-    (output) => output.toString().split('\n').filter(Boolean),
-    (error) => (error instanceof UnsupportedVerb ? [] : Promise.reject(error)),
-  )
+const ignoreUnsupported = (error: unknown) => (error instanceof UnsupportedVerb ? undefined : Promise.reject(error))
 
 const list = async ({ ui, inventory }: Input, keeper: Keeper): Promise<void> => {
   const all = await backupsAt(keeper)
@@ -84,11 +91,8 @@ const rowsOf = ({ parts }: Table): string => {
 }
 
 const verify = async (input: Input, keeper: Keeper, wanted?: string): Promise<void> => {
-  const {
-    name,
-    about: { missing },
-    content,
-  } = await fetchArchive(input, keeper, wanted)
+  const { name, about, content } = await fetchArchive(input, keeper, wanted)
+  const { missing } = about
   // only a whole backup counts as a passed drill
   const reported = (await keeper.call(`verify tables${missing ? '' : ` ${name}`}`, content)).toString().trim()
   input.ui.print(

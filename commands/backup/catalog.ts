@@ -73,6 +73,7 @@ export const catalog = z.object({
 
 export type Catalog = z.infer<typeof catalog>
 export type Table = z.infer<typeof table>
+export type SqlFunction = Catalog['functions'][number]
 export type Privilege = z.infer<typeof privilege>
 
 /** The tables of users, without the copies of a restore. */

@@ -13,17 +13,19 @@ export const consent = async (
 ): Promise<void> => {
   if (notes.length > 0) input.ui.printWrapped(...notes.map(safeLine))
   if (losses.length === 0) return
-  const agreed = () => agree(losses, input).then(() => true)
-  await beforeLoss({ losses: losses.map((what) => ({ what })), agree: agreed, safety }, input.ui.emit)
+  await beforeLoss(
+    { losses: losses.map((what) => ({ what })), agree: () => agree(losses, input), safety },
+    input.ui.emit,
+  )
 }
 
 /** @throws UsageError unless the user typed the cluster name. */
-const agree = async (losses: readonly string[], { options, ui, inventory }: Input): Promise<void> => {
+const agree = async (losses: readonly string[], { options, ui, inventory }: Input): Promise<true> => {
   const { name } = inventory.cluster
   const what = `the cluster ${name} has data that would be replaced: ${losses.map((one) => one.split(': ')[0]).join(', ')}`
   const typed =
     options.over ?? (ui.canAsk ? await ui.ask(`${what}. Type its name`, { hint: `add --over ${name}` }) : '')
-  if (typed === name) return
+  if (typed === name) return true
   throw new UsageError(typed === '' ? what : `${what}, and ${typed} is not its name`, {
     hint: `add --over ${name}, if that is what you want`,
   })

@@ -35,16 +35,11 @@ export const restoreOneTable = async (
 export const moveOf = (backup: Catalog, archive: string, wanted: string, as: string | undefined): Move => {
   const name = qualified(wanted, 'doc')
   const table = tableIn(backup, name) ?? tableIn(backup, name.toLowerCase())
+  const names = backup.tables.map((one) => one.name)
   if (table === undefined)
-    throw new UsageError(
-      `${archive} has no table ${safeLine(name)}${didYouMean(
-        name,
-        backup.tables.map((one) => one.name),
-      )}`,
-      {
-        hint: `backup.mjs tables ${archive} lists its tables`,
-      },
-    )
+    throw new UsageError(`${archive} has no table ${safeLine(name)}${didYouMean(name, names)}`, {
+      hint: `backup.mjs tables ${archive} lists its tables`,
+    })
   if (table.isSubscribed)
     throw new CaravanError(`${table.name} belongs to a subscription, so CrateDB cannot put a copy in its place`, {
       hint: 'create the subscription again, which fetches the table from its publisher',

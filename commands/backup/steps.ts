@@ -4,7 +4,7 @@
  * Tables are restored as copies into schemas that every user is denied. Each copy gets its privileges, and then takes
  * the place of its table in one step. CrateDB swaps the privileges with the tables, so no user ever gains or loses one.
  */
-import { type Catalog, granteesOf, type Privilege, schemaOf, type Table, tableIn } from './catalog.ts'
+import { type Catalog, granteesOf, type Privilege, type SqlFunction, schemaOf, type Table, tableIn } from './catalog.ts'
 import type { Batch, Step } from './database.ts'
 
 /** A table of the backup, and the name that it gets. */
@@ -16,16 +16,10 @@ export const COPIES = 'caravan_restore_'
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 const sqlOf = (name: string): string => name.split('.').map(quoted).join('.')
 
-const setBlocks = (name: string, { blocks }: Table, to: boolean): readonly Step[] =>
-  blocks.length === 0
-    ? []
-    : [
-        {
-          statement: 'setBlocks',
-          table: sqlOf(name),
-          blocks: blocks.map((one) => `"blocks.${one}" = ${to}`).join(', '),
-        },
-      ]
+const setBlocks = (name: string, state: Table, to: boolean): readonly Step[] => {
+  const blocks = state.blocks.map((one) => `"blocks.${one}" = ${to}`).join(', ')
+  return blocks === '' ? [] : [{ statement: 'setBlocks', table: sqlOf(name), blocks }]
+}
 
 /** Lifts a table's own blocks and opens it, because CrateDB rejects most statements otherwise. */
 export const release = (name: string, state: Table): readonly Step[] => [
@@ -86,14 +80,11 @@ const onSchemas = (statement: string, schemas: readonly string[], users: readonl
 /** Starts to restore the copies. CrateDB requires that their originals are released for this statement. */
 export const startCopies = (moves: readonly Move[], prefix: string, backup: Catalog, live: Catalog): Batch => {
   const names = moves.map(({ table }) => table.name)
+  const schemas = names.map((name) => `${prefix}${schemaOf(name)}`)
   const held = names.flatMap((name) => tableIn(live, name) ?? []).filter(isHeld)
   return {
     steps: [
-      ...onSchemas(
-        'deny',
-        names.map((name) => `${prefix}${schemaOf(name)}`),
-        live.users,
-      ),
+      ...onSchemas('deny', schemas, live.users),
       ...held.flatMap((one) => release(one.name, one)),
       { statement: 'restoreTables', tables: names.map(sqlOf).join(', '), args: [prefix, false] },
     ],
@@ -141,7 +132,7 @@ export const closeAgain = (backup: Catalog): readonly Step[] =>
     .flatMap((table) => [...release(table.name, table), ...settle(table.name, table)])
 
 /** The functions that the generated columns of these tables call, and that the database lacks. */
-export const missingFunctions = (moves: readonly Move[], backup: Catalog, live: Catalog): Catalog['functions'] => {
+export const missingFunctions = (moves: readonly Move[], backup: Catalog, live: Catalog): SqlFunction[] => {
   const calls = moves.flatMap(({ table }) => table.expressions).map((one) => one.replaceAll('"', ''))
   return backup.functions.filter(
     ({ schema, name, signature }) =>
@@ -150,14 +141,7 @@ export const missingFunctions = (moves: readonly Move[], backup: Catalog, live: 
   )
 }
 
-export const createFunction = ({
-  schema,
-  name,
-  signature,
-  returns,
-  language,
-  body,
-}: Catalog['functions'][number]): Step => ({
+export const createFunction = ({ schema, name, signature, returns, language, body }: SqlFunction): Step => ({
   statement: 'createFunction',
   signature: `${quoted(schema)}.${quoted(name)}${signature.slice(name.length)}`,
   returns,

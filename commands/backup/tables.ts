@@ -36,15 +36,10 @@ export const replaceTables = async (
   const dropCopies = async () => database.run({ steps: steps.dropCopies(await database.catalog()) })
   await database.run({ steps: steps.dropCopies(before) })
   if (moves.length === 0) return void (await replacing())
+  const tables = moves.map(({ table }) => table)
   const live = await database
     .run(steps.startCopies(moves, prefix, backup, before))
-    .then(() =>
-      restored(
-        database,
-        moves.map(({ table }) => table),
-        prefix,
-      ),
-    )
+    .then(() => restored(database, tables, prefix))
     .catch(async (thrown) => {
       // the next restore drops them if this fails too
       await dropCopies().catch(() => undefined)
@@ -65,12 +60,8 @@ export const replaceTables = async (
 export const replaceMetadata = async ({ database, backup }: Restoring, before: Catalog): Promise<void> => {
   const now = await database.catalog()
   // an interrupted attempt may have removed the privileges of newer tables
-  await database.run(
-    restoreMetadata(backup, {
-      ...now,
-      privileges: [...before.privileges, ...now.privileges],
-    }),
-  )
+  const privileges = [...before.privileges, ...now.privileges]
+  await database.run(restoreMetadata(backup, { ...now, privileges }))
   const live = await database.catalog()
   await database.run({ steps: [...keepSettings(before, live), ...createSchemas(backup, live)] })
 }

@@ -26,16 +26,13 @@ export const planDatabase = async (keeper: Keeper, archive: Archive): Promise<Da
   const { losses, notes } = hasMetadata
     ? effectsOfAll(backup, found, admin)
     : { ...effectsOfTables(moves, backup, found), losses: [] }
-  const subscribed = isEmpty(found) ? [] : backup.tables.filter(({ isSubscribed }) => isSubscribed)
+  const subscribed = backup.tables.filter(({ isSubscribed }) => isSubscribed)
+  const staying = [
+    ...subscribed.map(({ name }) => `${name} is left to its subscription`),
+    "CrateDB's cluster settings stay as they are",
+  ]
   return {
-    effects: {
-      losses,
-      notes: [
-        ...notes,
-        ...subscribed.map(({ name }) => `${name} is left to its subscription`),
-        ...(isEmpty(found) ? [] : ["CrateDB's cluster settings stay as they are"]),
-      ],
-    },
+    effects: { losses, notes: isEmpty(found) ? notes : [...notes, ...staying] },
     run: async (earlier, replacing) => {
       const live = await database.catalog()
       if (hasMetadata && isEmpty(live)) {
