@@ -92,10 +92,9 @@ export const overviewOf = (all: Seen): Overview => {
   ]
   const cells: Record<string, Record<string, Cell>> = Object.fromEntries(hosts.map((host) => [host, {}]))
   const followers = new Map<Found, Set<string>>()
-  const below = dependencies(roles)
   // evaluate dependencies first, regardless of play order
-  for (const role of roles.toSorted((one, other) => needsOf(below, one).size - needsOf(below, other).size)) {
-    const judged = hosts.map((host) => ({ host, ...judge(seen, causes, host, role, below) }))
+  for (const role of roles.toSorted((one, other) => needsOf(seen, one.name).size - needsOf(seen, other.name).size)) {
+    const judged = hosts.map((host) => ({ host, ...judge(seen, causes, host, role) }))
     for (const { host, cell, because } of judged) {
       Object.assign(cells[host] ?? {}, { [role.name]: cell })
       if (because !== undefined && because.role !== role.name)
@@ -118,13 +117,8 @@ export const overviewOf = (all: Seen): Overview => {
 /** `because`: the known cause of a failure; `own`: a new one. */
 type Judged = Readonly<{ cell: Cell; because?: Found; own?: Found }>
 
-const judge = (
-  seen: Seen,
-  causes: readonly Found[],
-  host: string,
-  { name: role, hosts }: Seen['roles'][number],
-  below: Below,
-): Judged => {
+const judge = (seen: Seen, causes: readonly Found[], host: string, declared: Seen['roles'][number]): Judged => {
+  const { name: role, hosts } = declared
   if (!hosts.includes(host)) return { cell: 'none' }
   if (seen.silent.includes(host)) return { cell: 'silent' }
   if (causes.some((one) => one.host === host && one.role === role)) return { cell: 'broken' }
@@ -132,7 +126,7 @@ const judge = (
   if (bad.length === 0) return { cell: driftOf(seen, host, role).length === 0 ? 'well' : 'differs' }
   const isOfOthers = bad.every(({ check }) => check.ofOthers === true)
   if (isOfOthers && causes.some((one) => one.host !== host && one.reach !== 'none')) return { cell: 'follows' }
-  const because = explaining(causes, host, role, below)
+  const because = explaining(causes, host, needsOf(seen, role))
   return because === undefined ? { cell: 'broken', own: complaint(seen, bad) } : { cell: 'follows', because }
 }
 
@@ -148,8 +142,10 @@ const drifted = (seen: Seen): readonly Found[] =>
     seen.roles.flatMap(({ name: role }) => {
       const drift = driftOf(seen, host, role)
       const isStopped = drift.some((one) => whyStopped(one) !== undefined)
-      if (drift.length === 0 || isStopped || failedChecks(seen, host, role).length === 0) return []
-      return [differing(seen, host, drift)]
+      const [first, ...more] = drift
+      if (first === undefined || isStopped || failedChecks(seen, host, role).length === 0) return []
+      const problem = `${inWords(first)}${more.length === 0 ? '' : `, and ${more.length} more`}`
+      return [{ host, role, problem, reach: 'role', command: seen.commands.site }]
     }),
   )
 
@@ -199,36 +195,20 @@ const stopped = ({ hosts, roles, planned, silent, commands }: Seen): readonly Fo
     )
   })
 
-type Below = ReadonlyMap<string, ReadonlySet<string>>
-
-/** Maps each role to itself and its transitive dependencies. */
-const dependencies = (roles: Seen['roles']): Below => {
-  const direct = new Map(roles.map(({ name, builtOn }) => [name, builtOn]))
-  const walk = (name: string, known: Set<string>): Set<string> => {
-    if (known.has(name)) return known
-    known.add(name)
-    for (const next of direct.get(name) ?? []) walk(next, known)
-    return known
-  }
-  return new Map(roles.map(({ name }) => [name, walk(name, new Set())]))
+/** A role and its transitive dependencies. */
+const needsOf = ({ roles }: Seen, role: string): ReadonlySet<string> => {
+  const needs = new Set([role])
+  // a loop over a set also visits the members that it adds
+  for (const known of needs)
+    for (const next of roles.findLast(({ name }) => name === known)?.builtOn ?? []) needs.add(next)
+  return needs
 }
 
-const needsOf = (below: Below, { name }: Readonly<{ name: string }>): ReadonlySet<string> =>
-  below.get(name) ?? new Set()
-
 /** Finds the cause of a role's failure on a host. Prefers a cause on the same host. */
-const explaining = (causes: readonly Found[], host: string, role: string, below: Below): Found | undefined => {
-  const needs = needsOf(below, { name: role })
+const explaining = (causes: readonly Found[], host: string, needs: ReadonlySet<string>): Found | undefined => {
   const explains = ({ reach, host: where, role: what = '' }: Found): boolean =>
     reach === 'all' || (reach === 'host' && where === host) || (reach === 'role' && needs.has(what))
   return causes.find((one) => one.host === host && explains(one)) ?? causes.find(explains)
-}
-
-/** Reports drift as the cause of failed checks. */
-const differing = ({ commands }: Seen, host: string, drift: readonly PlannedEvent[]): Found => {
-  const [first, ...more] = drift
-  const problem = `${first === undefined ? '' : inWords(first)}${more.length === 0 ? '' : `, and ${more.length} more`}`
-  return { host, role: first?.role, problem, reach: 'role', command: commands.site }
 }
 
 /** `certificate /etc/x.pem has expired`, `file /etc/hosts is missing`, `sysctl vm.max_map_count is not as declared` */

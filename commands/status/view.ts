@@ -1,5 +1,4 @@
 import { type Health, timeoutOf } from '../../core/converge/health.ts'
-import type { HealthCheck } from '../../core/declare/health.ts'
 import { isSecret } from '../../core/secrets/secret.ts'
 import { hostNames } from '../../core/terminal/host-names.ts'
 import type { Style } from '../../core/terminal/style.ts'
@@ -111,12 +110,10 @@ const causeLines = (causes: readonly Cause[], sign: string, { columns, style }: 
 }
 
 // commands are never wrapped, so that they can be copied
-const remedyLines = ({ command, hint }: Cause, columns: number, style: Style): readonly string[] =>
-  command === undefined
-    ? hint === undefined
-      ? []
-      : hanging('  ', `try: ${safeLine(hint)}`, columns)
-    : [`  ${style.bold(safeLine(command))}`]
+const remedyLines = ({ command, hint }: Cause, columns: number, style: Style): readonly string[] => {
+  if (command !== undefined) return [`  ${style.bold(safeLine(command))}`]
+  return hint === undefined ? [] : hanging('  ', `try: ${safeLine(hint)}`, columns)
+}
 
 const sentence = ({ hosts, problem, followers }: Cause): string => {
   const names = hostNames(hosts)
@@ -176,14 +173,10 @@ export const checkLines = (found: readonly Health[], { columns, style }: Pick<St
       const { role, check, well, answer } = one
       const what = pad(`${role}  ${check.name}`, wide)
       const first = safeLine(answer.split('\n')[0] ?? '')
-      if (well)
-        return [
-          `  ${style.green('✔')} ${what}  ${truncate(first, Math.min(ANSWER, Math.max(10, columns - wide - 6)))}`.trimEnd(),
-        ]
-      return [
-        `  ${isWarning(one) ? style.yellow('⚠') : style.red('✖')} ${what}`.trimEnd(),
-        ...answerLines(one, columns),
-      ]
+      const room = Math.min(ANSWER, Math.max(10, columns - wide - 6))
+      if (well) return [`  ${style.green('✔')} ${what}  ${truncate(first, room)}`.trimEnd()]
+      const sign = isWarning(one) ? style.yellow('⚠') : style.red('✖')
+      return [`  ${sign} ${what}`.trimEnd(), ...answerLines(one, columns)]
     }),
   ])
 }
@@ -198,8 +191,6 @@ const answerLines = ({ check, answer, status }: Health, columns: number): readon
   ]
 }
 
-const asked = ({ ask }: HealthCheck): string => (isSecret(ask) ? `[${ask.name}]` : ask)
-
 /** One JSON object per line: the checks, the causes, then the warnings. */
 export const statusEvents = (
   found: readonly Health[],
@@ -207,19 +198,9 @@ export const statusEvents = (
   warnings: readonly Cause[] = [],
 ): string =>
   [
-    ...found.map(({ host, role, check, answer, status, well }) => {
-      const { name, expect } = check
-      return {
-        event: 'health',
-        host,
-        role,
-        check: name,
-        well,
-        asked: asked(check),
-        came: answer,
-        status,
-        expected: expect,
-      }
+    ...found.map(({ host, role, check: { name, ask, expect }, answer, status, well }) => {
+      const asked = isSecret(ask) ? `[${ask.name}]` : ask
+      return { event: 'health', host, role, check: name, well, asked, came: answer, status, expected: expect }
     }),
     ...causes.map((cause) => ({ event: 'cause', ...cause })),
     ...warnings.map(({ problem, command }) => ({ event: 'warning', message: problem, hint: command })),

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import type { Ui } from '../../core/terminal/ui.ts'
 
@@ -7,12 +8,7 @@ const PAUSE = 5
 /** Refreshes the screen until Ctrl-C. Without cursor control, it prints the whole screen whenever it changes. */
 export const watch = async (look: () => Promise<readonly string[]>, ui: Pick<Ui, 'canMove' | 'print' | 'style'>) => {
   const ended = new AbortController()
-  const stopped = new Promise<undefined>((resolve) => {
-    process.once('SIGINT', () => {
-      ended.abort()
-      resolve(undefined)
-    })
-  })
+  const stopped = once(process, 'SIGINT').then(() => void ended.abort())
   let before = ''
   if (ui.canMove) draw([ui.style.dim('The first checks are under way.')])
   while (!ended.signal.aborted) {

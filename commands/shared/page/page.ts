@@ -8,7 +8,7 @@ import { closingLines } from '../../../core/terminal/summary-view.ts'
 import { count } from '../../../core/text/layout.ts'
 import { html, Markup } from './html.ts'
 import { outcomesOf, spansOf, type TimedEvent } from './run-model.ts'
-import { failure, gridOfRun, machines, matrix, planned, section, timeline, warnings } from './sections.ts'
+import { failure, machines, planned, runMatrix, section, timeline, warnings } from './sections.ts'
 import { STYLE } from './style.ts'
 
 export type Heading = Readonly<{
@@ -39,6 +39,8 @@ export const page = ({ what, headline, more, at }: Heading, ...content: readonly
 </html>
 `.text
 
+const PLAIN = { verbose: false, style: createStyle(false) }
+
 /** Renders a run's plan and results, with the terminal's wording plus diagrams. */
 export const pageOfRun = (playbook: string, events: readonly TimedEvent[], at: number): string => {
   const progress = newProgress()
@@ -48,15 +50,16 @@ export const pageOfRun = (playbook: string, events: readonly TimedEvent[], at: n
   const outcomes = outcomesOf(events)
   const rolesOf = (host: string) => Object.keys(outcomes[host] ?? {})
   const roles = [...new Set(start?.roles)].filter((role) => hosts.some((host) => rolesOf(host).includes(role)))
-  const style = createStyle(false)
-  const closing = closingLines(progress, { columns: 1000, verbose: false, style }).join(' ').trim()
+  const closing = closingLines(progress, { ...PLAIN, columns: 1000 })
+    .join(' ')
+    .trim()
   const warned = events.filter((event) => event.event === 'warning')
   const spans = spansOf(events)
   return page(
     { what: playbook, headline: headlineOf(progress), more: closing, at },
     progress.errors.length === 0 ? undefined : section('What failed', ...progress.errors.map(failure)),
     machinesSection(events, hosts, roles, rolesOf),
-    roles.length === 0 ? undefined : section('Hosts and roles', matrix(gridOfRun({ hosts, roles }, outcomes))),
+    roles.length === 0 ? undefined : section('Hosts and roles', runMatrix(hosts, roles, outcomes)),
     planSection(events, failedHosts(progress)),
     warned.length === 0 ? undefined : section('Warnings', ...warnings(warned)),
     spans.size === 0 ? undefined : section('Time', timeline(spans, progress.summary?.seconds ?? lengthOf(spans))),
@@ -99,15 +102,7 @@ const planSection = (events: readonly RunEvent[], leftOut: ReadonlySet<string>):
   const plan = events.findLast((event): event is PlanEvent => event.event === 'plan')
   if (plan === undefined) return undefined
   const hosts = Object.keys(plan.hosts)
-  const style = createStyle(false)
-  const { groups, legend, summary } = planParts(plan, {
-    hosts,
-    leftOut,
-    diff: true,
-    verbose: false,
-    columns: 140,
-    style,
-  })
+  const { groups, legend, summary } = planParts(plan, { ...PLAIN, hosts, leftOut, diff: true, columns: 140 })
   const lines = groups.reduce((all, { lines }) => all + lines.length, 0)
   return section(
     'Plan',

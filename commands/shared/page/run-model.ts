@@ -32,7 +32,7 @@ export const spansOf = (events: readonly TimedEvent[]): ReadonlyMap<string, read
         : { name: `${event.role} › ${event.resource}`, role: event.role, kind: event.kind, ok: event.ok }
     return [{ host, ...what, from, seconds }]
   })
-  return new Map([...Map.groupBy(spans, ({ host }) => host)])
+  return Map.groupBy(spans, ({ host }) => host)
 }
 
 /** The result of one role on one host. */
@@ -46,9 +46,9 @@ export type Outcome = Readonly<{
 }>
 
 /** Indexed by host, then role. Omits a role that is off or not on the host, unless it has work there. */
-export const outcomesOf = (
-  events: readonly TimedEvent[],
-): Readonly<Record<string, Readonly<Record<string, Outcome>>>> => {
+export type Outcomes = Readonly<Record<string, Readonly<Record<string, Outcome>>>>
+
+export const outcomesOf = (events: readonly TimedEvent[]): Outcomes => {
   const start = events.find((event) => event.event === 'start')
   const plan = events.findLast((event) => event.event === 'plan')
   const applied = events.filter((event) => event.event === 'applied').filter(({ ok }) => ok)

@@ -3,7 +3,7 @@ import { hostNames } from '../../../core/terminal/host-names.ts'
 import { duration } from '../../../core/text/layout.ts'
 import type { Cause, Cell, Overview } from '../status-model.ts'
 import { html, type Markup } from './html.ts'
-import type { Outcome, Span } from './run-model.ts'
+import type { Outcome, Outcomes, Span } from './run-model.ts'
 
 /** Lets wide content scroll on a small screen, with mouse or keyboard. */
 const wide = (name: string, content: Markup): Markup =>
@@ -37,10 +37,12 @@ const markOf = (outcome: Outcome | undefined): Mark => {
     : { sign: `${outcome.made}`, look: 'well', meaning: 'changed' }
 }
 
-type Grid = Readonly<{ hosts: readonly string[]; roles: readonly string[]; mark: (host: string, role: string) => Mark }>
-
 /** A table of hosts and roles, with a legend. */
-export const matrix = ({ hosts, roles, mark }: Grid): Markup => {
+const matrix = (
+  hosts: readonly string[],
+  roles: readonly string[],
+  mark: (host: string, role: string) => Mark,
+): Markup => {
   const rows = hosts.map(
     (host) =>
       html`<tr><th scope="row">${host}</th>${roles.map((role) => {
@@ -55,20 +57,11 @@ export const matrix = ({ hosts, roles, mark }: Grid): Markup => {
   return html`${table('Hosts and roles', head, rows)}<p class="quiet" aria-hidden="true">${meanings.join(' · ')}</p>`
 }
 
-export const gridOf = ({ hosts, roles, cells }: Overview): Grid => ({
-  hosts,
-  roles,
-  mark: (host, role) => MARKS[cells[host]?.[role] ?? 'none'],
-})
+export const statusMatrix = ({ hosts, roles, cells }: Overview): Markup =>
+  matrix(hosts, roles, (host, role) => MARKS[cells[host]?.[role] ?? 'none'])
 
-export const gridOfRun = (
-  { hosts, roles }: Pick<Grid, 'hosts' | 'roles'>,
-  outcomes: Readonly<Record<string, Readonly<Record<string, Outcome>>>>,
-): Grid => ({
-  hosts,
-  roles,
-  mark: (host, role) => (outcomes[host] === undefined ? MARKS.silent : markOf(outcomes[host][role])),
-})
+export const runMatrix = (hosts: readonly string[], roles: readonly string[], outcomes: Outcomes): Markup =>
+  matrix(hosts, roles, (host, role) => (outcomes[host] === undefined ? MARKS.silent : markOf(outcomes[host][role])))
 
 /** Renders a problem and its fix. */
 export const cause = ({ hosts, problem, followers, command, hint }: Cause): Markup =>

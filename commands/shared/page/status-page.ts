@@ -6,7 +6,7 @@ import { count } from '../../../core/text/layout.ts'
 import type { Overview } from '../status-model.ts'
 import { html, type Markup } from './html.ts'
 import { page } from './page.ts'
-import { cause, gridOf, type Machine, machines, matrix, section, table } from './sections.ts'
+import { cause, type Machine, machines, section, statusMatrix, table } from './sections.ts'
 
 export type StatusPage = Readonly<{
   overview: Overview
@@ -20,6 +20,7 @@ export type StatusPage = Readonly<{
 export const pageOfStatus = ({ overview, found, hosts, at }: StatusPage): string => {
   const { causes, warnings, drift, checks, failed } = overview
   const passed = warnings.length === 0 ? 'All is well' : `No check fails, ${count(warnings.length, 'warning')}`
+  const running = hosts.map((host) => machineOf(host, found))
   return page(
     {
       what: 'status',
@@ -32,29 +33,15 @@ export const pageOfStatus = ({ overview, found, hosts, at }: StatusPage): string
     },
     causes.length === 0 ? undefined : section('What is wrong', ...causes.map(cause)),
     warnings.length === 0 ? undefined : section('Warnings', ...warnings.map(cause)),
-    section('Hosts and roles', matrix(gridOf(overview))),
-    section(
-      'Machines',
-      machines(
-        hosts.map((host) => machineOf(host, found)),
-        overview.roles,
-      ),
-    ),
+    section('Hosts and roles', statusMatrix(overview)),
+    section('Machines', machines(running, overview.roles)),
     drift.length === 0
       ? undefined
       : section(
           'Differs from the inventory',
           html`<ul>${drift.map(({ hosts, resource }) => html`<li>${hostNames(hosts)}: <code>${resource}</code></li>`)}</ul>`,
         ),
-    section(
-      'Checks',
-      ...hosts.map(({ name }) =>
-        checksOf(
-          name,
-          found.filter(({ host }) => host === name),
-        ),
-      ),
-    ),
+    section('Checks', ...hosts.map(({ name }) => checksOf(name, found))),
   )
 }
 
@@ -64,13 +51,10 @@ const machineOf = (host: Host, found: readonly Health[]): Machine => {
   const allocations = answers('ports of allocations')
     .filter((one) => one.host === host.name)
     .flatMap(({ answer }) => answer.split('\n').flatMap((line) => line.split(' ')[0] || []))
+  const led = answers('leader').filter(({ answer }) => answer.includes(`"${host.privateIp}:`))
   return {
     name: host.name,
-    leads: [
-      ...new Set(
-        answers('leader').flatMap(({ role, answer }) => (answer.includes(`"${host.privateIp}:`) ? [role] : [])),
-      ),
-    ],
+    leads: [...new Set(led.map(({ role }) => role))],
     isServer: isServer(host),
     has: [...new Set(allocations)].map((name) => ({ name })),
   }
@@ -78,7 +62,8 @@ const machineOf = (host: Host, found: readonly Health[]): Machine => {
 
 const HEAD = html`<th scope="col">result</th><th scope="col">role</th><th scope="col">check</th><th scope="col">answer</th>`
 
-const checksOf = (host: string, found: readonly Health[]): Markup => {
+const checksOf = (host: string, all: readonly Health[]): Markup => {
+  const found = all.filter((one) => one.host === host)
   const bad = found.filter(({ well }) => !well)
   const rows = [...bad, ...found.filter(({ well }) => well)].map(
     ({ role, check, answer, well }) =>
