@@ -3,6 +3,7 @@ import { UsageError } from '../core/errors.ts'
 import { quote } from '../core/local/quote.ts'
 import { commandOf } from '../core/terminal/cli.ts'
 import { commonFlags } from '../core/terminal/flags.ts'
+import { rolesOf } from './shared/members.ts'
 import { type BootLab, runPlaybook, selectHosts } from './shared/runner.ts'
 import { runSite } from './site/index.ts'
 
@@ -14,38 +15,22 @@ const usage = {
 
 /** The playbook `role`: asks for roles and hosts in a terminal, then plans and applies like `site`. */
 export const role = ({ plays, lab }: Readonly<{ plays: readonly Play[]; lab: BootLab }>): Promise<void> =>
-  runPlaybook(
-    { ...usage, lab },
-    plays.map((play) => play.role),
-    async (input) => {
-      const { ui, inventory, options } = input
-      const site = commandOf('site', options)
-      const hint = `${site} --roles NAMES --limit NAMES`
-      if (!ui.canAsk) throw new UsageError('roles and hosts are required without a terminal', { hint })
-      const choose = (question: string, names: readonly string[]) =>
-        ui.choose(`${question} (space picks; none: all)`, [...new Set(names)], { hint })
-      const roles = await choose(
-        'Which roles?',
-        plays.map((play) => play.role.name),
-      )
-      const limit = await choose(
-        'On which hosts?',
-        inventory.hosts.map(({ name }) => name),
-      )
-      const flags = Object.entries({ roles, limit }).flatMap(([flag, names]) =>
-        names.length === 0 ? [] : [` --${flag} ${quote(names.join())}`],
-      )
-      ui.print('', `The same without questions: ${site}${flags.join('')}`, '')
-      return runSite(
-        { playbook: 'site', plays },
-        {
-          ...input,
-          hosts: selectHosts(inventory, limit),
-          options: { ...NOTHING_ELSE, ...options, roles, limit },
-        },
-      )
-    },
-  )
+  runPlaybook({ ...usage, lab }, rolesOf(plays), async (input) => {
+    const { ui, inventory, options } = input
+    const site = commandOf('site', options)
+    const hint = `${site} --roles NAMES --limit NAMES`
+    if (!ui.canAsk) throw new UsageError('roles and hosts are required without a terminal', { hint })
+    const choose = (question: string, among: readonly Readonly<{ name: string }>[]) =>
+      ui.choose(`${question} (space picks; none: all)`, [...new Set(among.map(({ name }) => name))], { hint })
+    const roles = await choose('Which roles?', rolesOf(plays))
+    const limit = await choose('On which hosts?', inventory.hosts)
+    const flags = Object.entries({ roles, limit }).flatMap(([flag, names]) =>
+      names.length === 0 ? [] : [` --${flag} ${quote(names.join())}`],
+    )
+    ui.print('', `The same without questions: ${site}${flags.join('')}`, '')
+    const chosen = { ...NOTHING_ELSE, ...options, roles, limit }
+    return runSite({ playbook: 'site', plays }, { ...input, hosts: selectHosts(inventory, limit), options: chosen })
+  })
 
 /** Defaults for the site flags that are not prompted for. */
 const NOTHING_ELSE = {

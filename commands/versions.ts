@@ -26,19 +26,12 @@ export const versions = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ play
     plays.map(({ role }) => role),
     async ({ options: { positionals, roles }, ...input }) => {
       const chosen = plays.filter(({ role }) => roles.length === 0 || roles.includes(role.name))
-      return perform(
-        positionals,
-        releasesInput(chosen, input.hosts, { inventory: await withKept(chosen, input.inventory) }),
-      )
+      const releases = releasesInput(chosen, input.hosts, { inventory: await withKept(chosen, input.inventory) })
+      if (positionals.join(' ') === 'outdated') return outdated(releases)
+      if (positionals.join(' ') === 'lock') return lock(releases)
+      throw unknownCommand(positionals, ['outdated', 'lock'], COMMANDS)
     },
   )
-
-const perform = (words: readonly string[], input: ReleasesInput): Promise<number> => {
-  const [command = ''] = words
-  if (words.length === 1 && command === 'outdated') return outdated(input)
-  if (words.length === 1 && command === 'lock') return lock(input)
-  throw unknownCommand(words, ['outdated', 'lock'], COMMANDS)
-}
 
 const print = (lines: readonly string[]): void => void process.stdout.write(lines.map((line) => `${line}\n`).join(''))
 

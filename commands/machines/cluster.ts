@@ -6,9 +6,10 @@ import { projectRoot } from '../../core/local/project.ts'
 import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
 import type { Ui } from '../../core/terminal/ui.ts'
 import type { Thing } from '../../hetzner/things.ts'
-import { clustersNow } from '../shared/members.ts'
+import { runInput } from '../reboot/index.ts'
+import { clustersNow, rolesOf } from '../shared/members.ts'
 import { inventoryPaths, type PlaybookInput, withInventory } from '../shared/runner.ts'
-import { whileOff } from './while-off.ts'
+import { turnedOff } from './while-off.ts'
 
 /** Protects the clusters when a machine is turned off or deleted. */
 export type Clusters = Readonly<{
@@ -21,12 +22,10 @@ export type Clusters = Readonly<{
 /** The clusters of `plays` in the project's playbooks/plays.mjs. */
 export const clustersOf = (options: Pick<CommonOptions, 'inventory' | 'yes'>, ui: Ui): Clusters => {
   const within = async (work: (plays: readonly Play[], input: PlaybookInput) => Promise<void>): Promise<void> => {
-    const { plays } = (await import(pathToFileURL(join(projectRoot, 'playbooks/plays.mjs')).href)) as {
-      plays: readonly Play[]
-    }
-    const roles = plays.map(({ role }) => role)
+    const file = pathToFileURL(join(projectRoot, 'playbooks/plays.mjs'))
+    const plays: readonly Play[] = (await import(file.href)).plays
     const whole = { ...SITE, ...options }
-    await withInventory(inventoryPaths(options.inventory), whole, roles, async (input) => {
+    await withInventory(inventoryPaths(options.inventory), whole, rolesOf(plays), async (input) => {
       await work(plays, { ...input, options: whole, ui })
       return 0
     })
@@ -36,7 +35,7 @@ export const clustersOf = (options: Pick<CommonOptions, 'inventory' | 'yes'>, ui
       within(async (plays, input) => {
         const host = input.inventory.hosts.find((one) => one.name === name)
         if (host === undefined) throw new CaravanError(`the inventory has no host ${name}`)
-        await whileOff(plays, host, input, work)
+        await turnedOff(await runInput(plays, [host], input), work)
       }),
     refuseVoters: (servers) =>
       within(async (plays, input) => {

@@ -52,12 +52,7 @@ const logIn = async (
   const hosts = [...byHost.keys()]
   const fleet = sshFleet(hosts, { dir, acceptNewHostKeys: false, person: ui.canAsk ? ui : undefined })
   try {
-    const opening = {
-      connect: connectPatiently(fleet.connect),
-      ask: fleet.ask,
-      forks: Math.max(1, hosts.length),
-      failed,
-    }
+    const opening = { ...fleet, connect: connectPatiently(fleet.connect), forks: Math.max(1, hosts.length), failed }
     await openHosts(hosts, opening, async (host) => {
       const found = byHost.get(host) as Found
       const key = await replaceHostKey(host, fleet.transport(host), (hostKeys) => write(found, { hostKeys }))

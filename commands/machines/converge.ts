@@ -41,15 +41,11 @@ export const convergeMachines = async (
   const deleted = wanted.servers.filter(({ name }) => wanted.remove.includes(name))
   if (deleted.length > 0 && !file.machines.every(isPending)) await clusters.refuseVoters(deleted)
   reportLosses(deleted.map(lossOf), ui.emit)
-  for (const [message, hint] of warningsOf(file, wanted, options)) ui.emit({ event: 'warning', message, hint })
+  warnOfStrays(file, wanted, options, ui)
+  const role = defineRole('machines', z.strictObject({}), () => resources)
   return run({
     ...{ id: runId(), playbook: 'machines', inventory: file.inventory, check, forks: 1, lockWait: 0 },
-    plays: [
-      play(
-        defineRole('machines', z.strictObject({}), () => resources),
-        { on: CONTROLLER },
-      ),
-    ],
+    plays: [play(role, { on: CONTROLLER })],
     selected: new Set([0]),
     hosts: [controllerHost],
     fleet: sshFleet([], { dir, acceptNewHostKeys: false }),
@@ -61,26 +57,21 @@ export const convergeMachines = async (
 }
 
 /** Problems that need a manual fix. */
-const warningsOf = (
-  file: MachinesFile,
-  wanted: Wanted,
-  options: MachinesOptions,
-): readonly (readonly [message: string, hint: string])[] => [
-  ...file.machines.flatMap(({ name, settings: { address, privateIp = '-' } }): [string, string][] => {
-    if (address === undefined) return []
-    const found = addressesAtHetzner({ name, address, privateIp }, wanted.servers)
+const warnOfStrays = (file: MachinesFile, wanted: Wanted, options: MachinesOptions, ui: Ui): void => {
+  const warn = (message: string, hint: string) => ui.emit({ event: 'warning', message, hint })
+  for (const { name, settings } of file.machines) {
+    const { address, privateIp = '-' } = settings
+    if (address === undefined) continue
+    const [own, found] = [`${address} ${privateIp}`, addressesAtHetzner({ name, address, privateIp }, wanted.servers)]
     const hint = 'correct the inventory; without its address the machine is created again, or adopted'
-    return found === `${address} ${privateIp}`
-      ? []
-      : [[`${name} has ${address} ${privateIp} in the inventory, and at Hetzner ${found}`, hint]]
-  }),
-  ...leftOver(file, wanted)
-    .filter(({ name }) => !options.delete.includes(name))
-    .map(({ name }): [string, string] => [
-      `${name} belongs to this cluster, and the inventory does not name it`,
-      `${commandOf('machines', options)} apply --delete ${name} deletes it`,
-    ]),
-]
+    if (found !== own) warn(`${name} has ${own} in the inventory, and at Hetzner ${found}`, hint)
+  }
+  for (const { name } of leftOver(file, wanted)) {
+    const hint = `${commandOf('machines', options)} apply --delete ${name} deletes it`
+    if (!options.delete.includes(name))
+      warn(`${name} belongs to this cluster, and the inventory does not name it`, hint)
+  }
+}
 
 /** Volumes are kept. */
 const lossOf = ({ name, created, server_type }: Thing<'servers'>): Loss => ({

@@ -1,5 +1,4 @@
 import { join } from 'node:path'
-import type { Exit } from '../../core/converge/run.ts'
 import { UsageError } from '../../core/errors.ts'
 import { readMachines } from '../../core/inventory/machines.ts'
 import { commandOf, type Options } from '../../core/terminal/cli.ts'
@@ -40,7 +39,9 @@ const usage = {
 /** The playbook `machines`. Its exit status has the same meaning as for `site`. */
 export const machines = (): Promise<void> =>
   runCommand(usage, async (options) => {
-    const command = commandIn(options.positionals)
+    const command = options.positionals.join(' ')
+    if (!['plan', 'apply'].includes(command))
+      throw unknownCommand(options.positionals, ['plan', 'apply'], usage.positionals)
     const paths = inventoryPaths(options.inventory)
     const file = readMachines(paths.inventory)
     if (options.resize.length > 0 && file.machines.some(isPending))
@@ -58,17 +59,7 @@ export const machines = (): Promise<void> =>
     }
   })
 
-const commandIn = (words: readonly string[]): string => {
-  const [command = ''] = words
-  if (words.length === 1 && ['plan', 'apply'].includes(command)) return command
-  throw unknownCommand(words, ['plan', 'apply'], usage.positionals)
-}
-
-const complete = async (
-  paths: InventoryPaths,
-  options: Options<typeof usage.flags, 'inventory' | 'json'>,
-  ui: Ui,
-): Promise<Exit> => {
+const complete = async (paths: InventoryPaths, options: Options<typeof usage.flags, 'inventory' | 'json'>, ui: Ui) => {
   await ui.close()
   const print = (...lines: readonly string[]) => (options.json ? undefined : ui.print(...lines))
   print('', 'logging in to new machines, which may take a minute …')

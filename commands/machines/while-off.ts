@@ -1,21 +1,10 @@
 import { takeAway } from '../../core/converge/cluster/away.ts'
 import { type HostRun, newHostRun, type RunInput } from '../../core/converge/host-run.ts'
 import { takeLeases } from '../../core/converge/leases.ts'
-import type { Host } from '../../core/declare/host.ts'
-import type { Play } from '../../core/declare/play.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
-import { prepareReboot, runInput, TIMEOUTS } from '../reboot/index.ts'
-import type { PlaybookInput } from '../shared/runner.ts'
+import { prepareReboot, TIMEOUTS } from '../reboot/index.ts'
 
-/** Keeps a host off while `work` runs. `work` must turn it on again. @throws CaravanError */
-export const whileOff = async (
-  plays: readonly Play[],
-  host: Host,
-  input: PlaybookInput,
-  work: () => Promise<void>,
-): Promise<void> => turnedOff(await runInput(plays, [host], input), work)
-
-/** Like `whileOff`, for an existing run. */
+/** Keeps the run's host off while `work` runs. `work` must turn it on again. @throws CaravanError */
 export const turnedOff = async (given: RunInput, work: () => Promise<void>, timeouts = TIMEOUTS): Promise<void> => {
   // the caller reports errors
   const run = { ...given, emit: (event: RunEvent) => (event.event === 'error' ? undefined : given.emit(event)) }

@@ -7,31 +7,36 @@ import type { Play } from '../../core/declare/play.ts'
 import { isServer } from '../../core/declare/servers.ts'
 import { CaravanError } from '../../core/errors.ts'
 import { editNames, type NamesEdit } from '../../core/inventory/edit-names.ts'
+import type { Inventory } from '../../core/inventory/read.ts'
 import { refuseToEdit } from '../../core/inventory/source.ts'
-import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
-import { type ClusterNow, clustersNow } from '../shared/members.ts'
-import { type BootLab, findInventory, type PlaybookInput, withInventory } from '../shared/runner.ts'
+import { type CommonOptions, commandOf, type Options, type Usage } from '../../core/terminal/cli.ts'
+import type { NoFlags } from '../../core/terminal/flags.ts'
+import { type ClusterNow, clustersNow, rolesOf } from '../shared/members.ts'
+import { type BootLab, findInventory, type PlaybookInput, runCommand, withInventory } from '../shared/runner.ts'
 import { runSite } from '../site/index.ts'
 
 /** Describes how a host leaves its clusters under its current name. */
 export type Leaving = Readonly<{
-  playbook: string
   plays: readonly Play[]
   lab: BootLab
   /** @throws CaravanError if the host is not in the inventory. */
-  find: (input: PlaybookInput) => Host
+  find: (words: readonly string[], inventory: Inventory) => Host
   /** Plays that stop the host's services and remove it from the other hosts' state. */
   leave: (host: Host) => readonly Play[]
   /** The change to the inventory. */
-  edit: (host: Host) => NamesEdit
+  edit: (host: Host, words: readonly string[]) => NamesEdit
 }>
 
 export const leavingFlags = ['inventory', 'check', 'diff', 'yes', 'json', 'forks', 'lockWait', 'vars', 'lab'] as const
 
 /** Makes a host leave, updates the inventory, and runs the site. A second run resumes after any interruption. */
-export const leaveAndConverge = async (
-  { playbook, plays, lab, find, leave, edit }: Leaving,
-  given: Omit<CommonOptions, 'limit' | 'roles' | 'acceptNewHostKeys'>,
+export const runLeaving = (usage: Omit<Usage, 'flags' | 'common'>, leaving: Leaving): Promise<void> =>
+  runCommand({ ...usage, common: leavingFlags, lab: leaving.lab }, (given) => converge(usage.playbook, leaving, given))
+
+const converge = async (
+  playbook: string,
+  { plays, lab, find, leave, edit }: Leaving,
+  given: Options<NoFlags, (typeof leavingFlags)[number]>,
 ): Promise<Exit> => {
   const options = { ...given, limit: [], roles: [], acceptNewHostKeys: false }
   const paths = await findInventory({ lab }, options)
@@ -40,16 +45,11 @@ export const leaveAndConverge = async (
     'write an inventory.yaml for the cluster: npx caravan setup --inventory inventory.yaml',
   )
   const within = (work: (input: PlaybookInput) => Promise<Exit>) =>
-    withInventory(
-      paths,
-      options,
-      plays.map(({ role }) => role),
-      work,
-    ) as Promise<Exit>
+    withInventory(paths, options, rolesOf(plays), work) as Promise<Exit>
   let change: NamesEdit = (text) => text
   const left = await within(async (input) => {
-    const host = find(input)
-    change = edit(host)
+    const host = find(options.positionals, input.inventory)
+    change = edit(host, options.positionals)
     // dry run, so that an invalid edit fails before the host leaves
     change(readFileSync(paths.inventory, 'utf8'))
     const clusters = await clustersNow(plays, input)

@@ -1,28 +1,20 @@
 import { withoutHost } from '../../core/inventory/edit-names.ts'
 import { hostNamed } from '../shared/members.ts'
-import { runCommand } from '../shared/runner.ts'
 import { withoutSecrets } from '../shared/without.ts'
-import { type Leaving, leaveAndConverge, leavingFlags } from './leaving.ts'
+import { type Leaving, runLeaving } from './leaving.ts'
 
 const usage = {
   playbook: 'remove',
   summary: 'Takes a host out of the cluster and out of the inventory, and updates the other hosts.',
   positionals: 'HOST',
   examples: ['node-4                      afterwards, delete the machine yourself'],
-  common: leavingFlags,
 } as const
 
 /** The playbook `remove`: the host leaves its clusters and the inventory. Then the site runs on the remaining hosts. */
 export const remove = (site: Pick<Leaving, 'plays' | 'leave' | 'lab'>): Promise<void> =>
-  runCommand({ ...usage, lab: site.lab }, (options) =>
-    leaveAndConverge(
-      {
-        ...site,
-        playbook: usage.playbook,
-        find: ({ inventory }) => hostNamed(usage.playbook, options.positionals, inventory),
-        leave: (host) => [...site.leave(host), ...withoutSecrets(site.plays, host)],
-        edit: ({ name }) => withoutHost(name),
-      },
-      options,
-    ),
-  )
+  runLeaving(usage, {
+    ...site,
+    find: (words, inventory) => hostNamed(usage.playbook, words, inventory),
+    leave: (host) => [...site.leave(host), ...withoutSecrets(site.plays, host)],
+    edit: ({ name }) => withoutHost(name),
+  })

@@ -6,30 +6,22 @@ import type { Inventory } from '../../core/inventory/read.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import { hostNamed } from '../shared/members.ts'
-import { runCommand } from '../shared/runner.ts'
-import { type Leaving, leaveAndConverge, leavingFlags } from './leaving.ts'
+import { type Leaving, runLeaving } from './leaving.ts'
 
 const usage = {
   playbook: 'rename',
   summary: 'Gives a host another name: it leaves its clusters under the old one, and joins them under the new one.',
   positionals: 'HOST NEW-NAME',
   examples: ['node-1 alpha                several hosts one after the other'],
-  common: leavingFlags,
 } as const
 
 /** The playbook `rename`, for one host at a time. */
 export const rename = (site: Pick<Leaving, 'plays' | 'leave' | 'lab'>): Promise<void> =>
-  runCommand({ ...usage, lab: site.lab }, (options) =>
-    leaveAndConverge(
-      {
-        ...site,
-        playbook: usage.playbook,
-        find: ({ inventory }) => namesIn(options.positionals, inventory).host,
-        edit: ({ name }) => renamedHost(name, options.positionals[1] ?? name),
-      },
-      options,
-    ),
-  )
+  runLeaving(usage, {
+    ...site,
+    find: (words, inventory) => namesIn(words, inventory).host,
+    edit: ({ name }, [, next = name]) => renamedHost(name, next),
+  })
 
 /** Parses the host and its new name. @throws UsageError */
 export const namesIn = (words: readonly string[], inventory: Inventory): Readonly<{ host: Host; next: string }> => {

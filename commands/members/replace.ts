@@ -4,19 +4,17 @@ import type { Play } from '../../core/declare/play.ts'
 import { isServer } from '../../core/declare/servers.ts'
 import { CaravanError } from '../../core/errors.ts'
 import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
-import { clustersNow, hostNamed } from '../shared/members.ts'
+import { clustersNow, hostNamed, rolesOf } from '../shared/members.ts'
 import { type BootLab, runPlaybook } from '../shared/runner.ts'
 import { runSite } from '../site/index.ts'
+import { leavingFlags } from './leaving.ts'
 
 const usage = {
   playbook: 'replace',
   summary: 'Replaces a lost host with an empty machine, which gets its name, vote and data.',
   positionals: 'HOST',
   examples: ['node-2                      once the new machine has its addresses'],
-  common: [
-    ...(['inventory', 'check', 'diff', 'yes', 'json', 'forks', 'lockWait', 'vars', 'lab'] as const),
-    'acceptNewHostKeys',
-  ],
+  common: [...leavingFlags, 'acceptNewHostKeys'],
 } as const
 
 export type Replacing = Readonly<{
@@ -36,27 +34,23 @@ const wayFrom = ({ name }: Host, health: ClusterHealth, options: Pick<CommonOpti
 
 /** The playbook `replace`: removes the old machine's cluster state, then runs the site. */
 export const replace = ({ plays, forget, whole, lab }: Replacing): Promise<void> =>
-  runPlaybook(
-    { ...usage, lab },
-    plays.map(({ role }) => role),
-    async (input) => {
-      const host = hostNamed(usage.playbook, input.options.positionals, input.inventory)
-      for (const { cluster, health } of await clustersNow(plays, input)) {
-        const answer = canReplace(host.name, health)
-        if (answer !== true)
-          throw new CaravanError(`${cluster.name}: ${answer}`, { hint: wayFrom(host, health, input.options) })
-      }
-      // fails with a hint if the host key has changed
-      await input.fleet.connect(host)
-      const all = { ...input, options: { ...input.options, limit: [], roles: [] } }
-      const only = forget(host)
-      // a separate run, because the next run recreates what this one removes
-      const forgotten = await runSite(
-        { playbook: usage.playbook, plays: [...plays, ...only], only },
-        { ...all, hosts: input.hosts.filter((one) => one !== host && isServer(one)) },
-      )
-      if (forgotten === 1) return 1
-      const exit = await runSite({ playbook: usage.playbook, plays: [...plays, ...whole] }, all)
-      return exit === 0 ? forgotten : exit
-    },
-  )
+  runPlaybook({ ...usage, lab }, rolesOf(plays), async (input) => {
+    const host = hostNamed(usage.playbook, input.options.positionals, input.inventory)
+    for (const { cluster, health } of await clustersNow(plays, input)) {
+      const answer = canReplace(host.name, health)
+      if (answer !== true)
+        throw new CaravanError(`${cluster.name}: ${answer}`, { hint: wayFrom(host, health, input.options) })
+    }
+    // fails with a hint if the host key has changed
+    await input.fleet.connect(host)
+    const all = { ...input, options: { ...input.options, limit: [], roles: [] } }
+    const only = forget(host)
+    // a separate run, because the next run recreates what this one removes
+    const forgotten = await runSite(
+      { playbook: usage.playbook, plays: [...plays, ...only], only },
+      { ...all, hosts: input.hosts.filter((one) => one !== host && isServer(one)) },
+    )
+    if (forgotten === 1) return 1
+    const exit = await runSite({ playbook: usage.playbook, plays: [...plays, ...whole] }, all)
+    return exit === 0 ? forgotten : exit
+  })

@@ -1,7 +1,7 @@
 import { examine, type Health, type Question } from '../../core/converge/health.ts'
 import type { HostRun, RunInput } from '../../core/converge/host-run.ts'
 import type { Leases } from '../../core/converge/leases.ts'
-import { declaredIn, hostsOfPlay, type Play } from '../../core/declare/play.ts'
+import { declaredIn, hostsOfPlay } from '../../core/declare/play.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { ownVarsOf } from '../../core/declare/role.ts'
 import { ApplyError, WaitError } from '../../core/errors.ts'
@@ -23,15 +23,15 @@ export const prepareReboot = async (
   hostRun: HostRun,
   leases: Leases,
   { off, timeouts, whileOff }: How,
-  { inventory, plays, providers = noProviders, emit }: RunInput,
+  run: RunInput,
 ): Promise<() => Promise<boolean>> => {
   const { host, transport } = hostRun
-  const scripts = (of: 'spares' | 'handsOver') => scriptsOf(of, plays, hostRun, { inventory, providers })
-  await waitUntilSpared(hostRun, scripts('spares'), timeouts.spared)
+  const { inventory, plays, providers = noProviders, emit } = run
+  await waitUntilSpared(hostRun, scriptsOf('spares', hostRun, run), timeouts.spared)
   const questions = questionsFor(plays, inventory, host, providers).filter(({ check }) => check.deep !== true)
   const before = await examine(host.name, transport, questions)
   return async () => {
-    await handOver(hostRun, scripts('handsOver'), emit)
+    await handOver(hostRun, scriptsOf('handsOver', hostRun, run), emit)
     const isBack = await leases.lapse(host, () => {
       if (whileOff !== undefined) return offAndOn(hostRun, timeouts.back, whileOff)
       return (off ? turnOff : rebootHost)(hostRun, timeouts.back)
@@ -43,12 +43,9 @@ export const prepareReboot = async (
 
 type Script = Readonly<{ role: string; script: string | Secret }>
 
-const scriptsOf = (
-  of: 'spares' | 'handsOver',
-  plays: readonly Play[],
-  { host }: HostRun,
-  { inventory, providers: { secrets, image } }: Required<Pick<RunInput, 'inventory' | 'providers'>>,
-): readonly Script[] => {
+const scriptsOf = (of: 'spares' | 'handsOver', { host }: HostRun, run: RunInput): readonly Script[] => {
+  const { plays, inventory } = run
+  const { secrets, image } = run.providers ?? noProviders
   const { hosts, cluster } = inventory
   return plays.flatMap((play) => {
     const { role } = play
@@ -74,12 +71,8 @@ const handOver = async (
   for (const one of scripts) {
     const { code, stderr } = await transport.run(scriptFor(one, HANDOVER), { timeout: HANDOVER + 10 })
     const why = stderr.trim().slice(-300) || `exit ${code}`
-    if (code !== 0)
-      emit({
-        event: 'warning',
-        host: host.name,
-        message: `${one.role} did not hand over, and requests may fail: ${why}`,
-      })
+    const message = `${one.role} did not hand over, and requests may fail: ${why}`
+    if (code !== 0) emit({ event: 'warning', host: host.name, message })
   }
 }
 

@@ -15,6 +15,7 @@ import { EVENTS_VERSION } from '../../core/events/version.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
+import { rolesOf } from '../shared/members.ts'
 import { secretsInputOf } from '../shared/opening-secrets.ts'
 import { lockFile } from '../shared/releases.ts'
 import { type Playbook, type PlaybookInput, runPlaybook, selectHosts } from '../shared/runner.ts'
@@ -39,17 +40,10 @@ const usage = {
 
 /** The playbook `reboot`. The roles of the site's `plays` provide the health checks. */
 export const reboot = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ plays: readonly Play[] }>): Promise<void> =>
-  runPlaybook(
-    { ...usage, ...(lab && { lab }) },
-    plays.map(({ role }) => role),
-    ({ options, ...input }) =>
-      rebootHosts(
-        plays,
-        options.positionals,
-        { ...input, options: { ...options, limit: [], roles: [], vars: [], diff: false } },
-        dueBy(options),
-      ),
-  )
+  runPlaybook({ ...usage, ...(lab && { lab }) }, rolesOf(plays), (input) => {
+    const options = { ...input.options, limit: [], roles: [], vars: [], diff: false }
+    return rebootHosts(plays, options.positionals, { ...input, options }, dueBy(options))
+  })
 
 /** Reboot `all` selected hosts, or only those where it is `required`. `off` powers them all off instead. */
 type Due = 'all' | 'required' | 'off'

@@ -3,6 +3,7 @@ import type { ClusterHealth } from '../../core/converge/cluster/quorum.ts'
 import type { Host } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
 import { noProviders } from '../../core/declare/providers.ts'
+import type { Role } from '../../core/declare/role.ts'
 import { UsageError } from '../../core/errors.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
@@ -10,6 +11,8 @@ import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { secretsInputOf } from './opening-secrets.ts'
 import type { PlaybookInput } from './runner.ts'
+
+export const rolesOf = (plays: readonly Play[]): readonly Role[] => plays.map(({ role }) => role)
 
 /** The host named on the command line. @throws UsageError that suggests the closest name. */
 export const hostNamed = (playbook: string, words: readonly string[], { hosts }: Inventory): Host => {
@@ -34,11 +37,8 @@ export const clustersNow = async (
 ): Promise<readonly ClusterNow[]> => {
   const { secrets } = await openSecrets(secretsInputOf(plays, new Set(plays.keys()), input))
   const asked = { ...input, providers: { ...noProviders, secrets } }
-  return Promise.all(
-    plays
-      .flatMap((play) =>
-        play.cluster === undefined ? [] : [{ cluster: play.cluster, play, hostRuns: [], input: asked }],
-      )
-      .map(async (cluster) => ({ ...cluster, health: (await observeCluster(cluster)).health })),
+  const all = plays.flatMap((play) =>
+    play.cluster ? [{ cluster: play.cluster, play, hostRuns: [], input: asked }] : [],
   )
+  return Promise.all(all.map(async (cluster) => ({ ...cluster, health: (await observeCluster(cluster)).health })))
 }

@@ -3,6 +3,7 @@ import { CONTROLLER } from '../../core/declare/host.ts'
 import type { Play } from '../../core/declare/play.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import { UsageError } from '../../core/errors.ts'
+import { rolesOf } from '../shared/members.ts'
 import { endedServices, oppositesOf, withoutData, withoutDirectories } from '../shared/opposite.ts'
 import { lockFile } from '../shared/releases.ts'
 import { type BootLab, runPlaybook } from '../shared/runner.ts'
@@ -29,28 +30,24 @@ export type Teardown = Readonly<{ plays: readonly Play[]; first: readonly Play[]
 
 /** The playbook `teardown`. It runs on all hosts at once and does not keep the cluster available. */
 export const teardown = ({ plays, first, lab }: Teardown): Promise<void> =>
-  runPlaybook(
-    { ...usage, lab },
-    plays.map(({ role }) => role),
-    async (input) => {
-      const { name } = input.inventory.cluster
-      const { purge } = input.options
-      if (purge !== undefined && purge !== name)
-        throw new UsageError(`--purge takes the name of the cluster, and this one is called ${name}`)
-      const own = plays.filter(({ on, permanent }) => on !== CONTROLLER && !permanent).toReversed()
-      const purges = purge !== undefined
-      const steps = [
-        // delete data while its ownership files still exist, so that an interrupted teardown can resume
-        ...(purges ? [endedServices, withoutData] : []),
-        (resources: readonly Resource[]) => oppositesOf(resources, purges),
-        // several roles may have files in one directory
-        withoutDirectories,
-      ]
-      const reversed = steps.flatMap((step) => own.map((play) => withoutIt(play, step)))
-      const options = { ...input.options, limit: [], roles: [], acceptNewHostKeys: false }
-      const exit = await runSite({ playbook: usage.playbook, plays: [...first, ...reversed] }, { ...input, options })
-      // a new cluster begins with the releases of its set
-      if (purges && exit === 0 && !options.check) await forgetInstalled(lockFile(input.inventory))
-      return exit
-    },
-  )
+  runPlaybook({ ...usage, lab }, rolesOf(plays), async (input) => {
+    const { name } = input.inventory.cluster
+    const { purge } = input.options
+    if (purge !== undefined && purge !== name)
+      throw new UsageError(`--purge takes the name of the cluster, and this one is called ${name}`)
+    const own = plays.filter(({ on, permanent }) => on !== CONTROLLER && !permanent).toReversed()
+    const purges = purge !== undefined
+    const steps = [
+      // delete data while its ownership files still exist, so that an interrupted teardown can resume
+      ...(purges ? [endedServices, withoutData] : []),
+      (resources: readonly Resource[]) => oppositesOf(resources, purges),
+      // several roles may have files in one directory
+      withoutDirectories,
+    ]
+    const reversed = steps.flatMap((step) => own.map((play) => withoutIt(play, step)))
+    const options = { ...input.options, limit: [], roles: [], acceptNewHostKeys: false }
+    const exit = await runSite({ playbook: usage.playbook, plays: [...first, ...reversed] }, { ...input, options })
+    // a new cluster begins with the releases of its set
+    if (purges && exit === 0 && !options.check) await forgetInstalled(lockFile(input.inventory))
+    return exit
+  })

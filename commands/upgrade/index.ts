@@ -3,6 +3,7 @@ import { UsageError } from '../../core/errors.ts'
 import { editVersions } from '../../core/inventory/edit.ts'
 import { hostNames } from '../../core/terminal/host-names.ts'
 import { installedOn } from '../shared/installed.ts'
+import { rolesOf } from '../shared/members.ts'
 import { type Playbook, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
 import { runSite } from '../site/index.ts'
 import { goalOf } from './goal.ts'
@@ -31,21 +32,15 @@ const usage = {
 } as const
 
 export const upgrade = ({ plays, lab }: Pick<Playbook, 'lab'> & Readonly<{ plays: readonly Play[] }>): Promise<void> =>
-  runPlaybook(
-    { ...usage, ...(lab && { lab }) },
-    plays.map(({ role }) => role),
-    ({ options, ...rest }) => {
-      const input = { ...rest, options: { ...ALL, ...options } }
-      if (!options.packages) return perform(plays.map(carefully), options.positionals, input)
-      if (options.positionals.length > 0)
-        throw new UsageError(`--packages takes no release: ${options.positionals.join(' ')}`, {
-          hint: 'one after the other',
-        })
-      return upgradePackages(plays, input)
-    },
-  )
-
-const ALL = { limit: [], roles: [], vars: [] }
+  runPlaybook({ ...usage, ...(lab && { lab }) }, rolesOf(plays), ({ options, ...rest }) => {
+    const input = { ...rest, options: { limit: [], roles: [], vars: [], ...options } }
+    if (!options.packages) return perform(plays.map(carefully), options.positionals, input)
+    if (options.positionals.length > 0)
+      throw new UsageError(`--packages takes no release: ${options.positionals.join(' ')}`, {
+        hint: 'one after the other',
+      })
+    return upgradePackages(plays, input)
+  })
 
 // one host at a time, so that a bad release stops at the first client
 const carefully = (play: Play): Play => ({ ...play, serial: true })

@@ -33,22 +33,17 @@ export const keepSnapshots = async (
     const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')
     const path = join(directory, `${cluster.name}-${time}.snap.age`)
     await writeWhole(path, content, 0o600)
-    dropOld(directory, cluster.name)
+    for (const name of surplus(readdirSync(directory), cluster.name)) rmSync(join(directory, name), { force: true })
     taken.push(path)
   }
   return taken
 }
 
-const dropOld = (directory: string, cluster: string): void => {
-  for (const name of surplus(readdirSync(directory), cluster)) rmSync(join(directory, name), { force: true })
-}
-
 /** Snapshots to delete. The first of a day is kept, because later ones may capture a damaged cluster. */
 export const surplus = (names: readonly string[], cluster: string): readonly string[] => {
   const own = names.filter((name) => name.startsWith(`${cluster}-`) && name.endsWith('.snap.age')).toSorted()
-  const firstOfDays = [...Map.groupBy(own, (name) => name.slice(0, cluster.length + 9)).values()].flatMap(
-    ([one]) => one ?? [],
-  )
+  const days = Map.groupBy(own, (name) => name.slice(0, cluster.length + 9))
+  const firstOfDays = [...days.values()].map(([first]) => first)
   const kept = new Set([...own.slice(-KEPT), ...firstOfDays.slice(-KEPT)])
   return own.filter((name) => !kept.has(name))
 }
