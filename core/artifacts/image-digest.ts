@@ -23,9 +23,8 @@ export const digestOf = async (image: string, mirror: string | undefined): Promi
   const response = await askRegistry(manifestOf(image), mirror, MANIFESTS).catch((error: unknown) => {
     throw new CaravanError(`${image}: ${reasonOf(error)}`)
   })
-  return `sha256:${createHash('sha256')
-    .update(new Uint8Array(await response.arrayBuffer()))
-    .digest('hex')}`
+  const manifest = new Uint8Array(await response.arrayBuffer())
+  return `sha256:${createHash('sha256').update(manifest).digest('hex')}`
 }
 
 /** Sends an anonymous request to a registry. @throws CaravanError with the URL. */
@@ -75,27 +74,14 @@ export const imageIn = (digests: Lock['images'], name: string): string => {
 /** `hint`: the advice to print. Default: look for newer releases. */
 export type Warning = Readonly<{ message: string; hint?: string }>
 
-type Resolved = Readonly<{
-  digests: readonly (readonly [name: string, digest: string])[]
-  warnings: readonly Warning[]
-}>
-
 /** Resolves the digests that the lock lacks. A failed lookup becomes a warning. */
-export const resolveImages = async (
-  names: readonly string[],
-  { images }: Lock,
-  mirror: string | undefined,
-): Promise<Resolved> => {
+export const resolveImages = async (names: readonly string[], { images }: Lock, mirror: string | undefined) => {
   const missing = [...new Set(names)].filter((name) => !name.includes('@') && images?.[name] === undefined)
   const results = await Promise.allSettled(missing.map(async (name) => [name, await digestOf(name, mirror)] as const))
+  const reasons = results.flatMap((one) => (one.status === 'rejected' ? [asCaravanError(one.reason).message] : []))
+  const hint = 'write the digest behind its name in the inventory, as in NAME:TAG@sha256:…'
   return {
     digests: results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])),
-    warnings: results.flatMap((one) =>
-      one.status === 'rejected'
-        ? [{ message: `${asCaravanError(one.reason).message}, so the image is pulled by its tag`, hint: HINT }]
-        : [],
-    ),
+    warnings: reasons.map((reason): Warning => ({ message: `${reason}, so the image is pulled by its tag`, hint })),
   }
 }
-
-const HINT = 'write the digest behind its name in the inventory, as in NAME:TAG@sha256:…'

@@ -41,11 +41,7 @@ export const openReleases = async (input: ReleasesInput): Promise<Opened> => {
   const catalogue = readCatalogue(input.catalogue)
   const known = await readLock(input.lock)
   const offers = offersFor(input, catalogue)
-  const names = imagesIn(input, catalogue)
-  const accepted = checkVulnerabilities(catalogue, input.inventory, [
-    ...offers,
-    ...programsAmong(names, catalogue, input.inventory),
-  ])
+  const accepted = checkVulnerabilities(catalogue, input.inventory, programsIn(input, catalogue))
   const missing = offers.filter((offer) => lockedIn(known, offer) === undefined)
   const others = offers
     .filter((offer) => missing.includes(offer) || runsLaterLine(input, offer))
@@ -53,7 +49,7 @@ export const openReleases = async (input: ReleasesInput): Promise<Opened> => {
     .filter((offer) => lockedIn(known, offer) === undefined)
   const [verified, images, ...more] = await Promise.all([
     withVerified(known, missing),
-    resolveImages(names, known, input.inventory.downloads.mirror),
+    resolveImages(imagesIn(input, catalogue), known, input.inventory.downloads.mirror),
     // a mirror may lack this release; all hosts then get the set's release
     ...others.map((offer) => withVerified({}, [offer]).catch((): Lock => ({}))),
   ])
@@ -96,9 +92,8 @@ const staying = (input: ReleasesInput, catalogue: Catalogue): readonly Warning[]
   const { versions, kept = {} } = input.inventory
   const names = undecided(input).flatMap((program) => {
     const [own, newer] = [kept[program], versionIn(catalogue, versions.set, program)]
-    return pinOf(versions, program) !== undefined || own === undefined || atLeast(own, newer)
-      ? []
-      : [`${program} ${own}`]
+    const isBehind = pinOf(versions, program) === undefined && own !== undefined && !atLeast(own, newer)
+    return isBehind ? [`${program} ${own}`] : []
   })
   if (names.length === 0) return []
   const hint = `npx zx playbooks/upgrade.mjs installs the releases of the set ${versions.set}`
@@ -137,18 +132,14 @@ const imagesIn = ({ asked, inventory }: Asked, catalogue: Catalogue): readonly s
 /** Each requested program version, once. @throws CaravanError for a known bad version */
 export const programsIn = (input: Asked, catalogue: Catalogue): readonly Used[] => [
   ...offersFor(input, catalogue),
-  ...programsAmong(imagesIn(input, catalogue), catalogue, input.inventory),
+  ...programsAmong(input, catalogue),
 ]
 
-const programsAmong = (
-  images: readonly string[],
-  catalogue: Catalogue,
-  { kept = {} }: Asked['inventory'],
-): readonly Used[] =>
-  images.flatMap((name) => {
+const programsAmong = (input: Asked, catalogue: Catalogue): readonly Used[] =>
+  imagesIn(input, catalogue).flatMap((name) => {
     const used = ofImage(name)
     for (const { product, version } of used)
-      if (kept[product] !== version) refuse(catalogue, product, version, `the image ${name}`)
+      if (input.inventory.kept?.[product] !== version) refuse(catalogue, product, version, `the image ${name}`)
     return used
   })
 

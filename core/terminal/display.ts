@@ -1,4 +1,4 @@
-import type { Emit, RunEvent } from '../events/schema.ts'
+import type { RunEvent } from '../events/schema.ts'
 import { count, duration, pad } from '../text/layout.ts'
 import { safeLine } from '../text/safe.ts'
 import { errorLines, warningLines } from './error-view.ts'
@@ -18,24 +18,19 @@ export type DisplayOptions = ScreenOptions &
   }>
 
 /** Shows a run: a live display on a terminal, else plain lines. */
-export type Display = Readonly<{
-  emit: Emit
-  /** Removes the live display and flushes all output. */
-  settle: () => Promise<void>
-}>
-
-export const createDisplay = (options: DisplayOptions): Display => {
+export const createDisplay = (options: DisplayOptions) => {
   const progress = newProgress()
   const screen = createScreen(progress, options)
   const problems = createProblems(progress, screen, options)
   const handlers = handlersOf(progress, screen, problems, options)
   return Object.freeze({
-    emit: (event) => {
+    emit: (event: RunEvent): void => {
       follow(progress, event, performance.now())
       // biome-ignore lint/suspicious/noExplicitAny: the name picks the function that takes this event
       ;(handlers[event.event] as ((event: any) => void) | undefined)?.(event)
       screen.refresh()
     },
+    /** Removes the live display and flushes all output. */
     settle: () => {
       problems.show()
       return screen.settle()
@@ -46,22 +41,13 @@ export const createDisplay = (options: DisplayOptions): Display => {
 type WarningEvent = Extract<RunEvent, { event: 'warning' }>
 
 /** Collects warnings and errors, so that the same problem on 50 hosts is shown once. */
-type Problems = Readonly<{
-  warn: (warning: WarningEvent) => void
-  /** Shows the problems that were not shown yet. */
-  show: () => void
-  /** Makes the next `show` repeat the errors, which may have scrolled away. */
-  repeat: () => void
-}>
-
-const createProblems = (progress: Progress, screen: Screen, options: DisplayOptions): Problems => {
+const createProblems = (progress: Progress, screen: Screen, options: DisplayOptions) => {
   const { style, stderr, columns, verbose, isKnown = () => false } = options
   const warnings: WarningEvent[] = []
   let shown = 0
   return {
-    warn: (warning) => {
-      warnings.push(warning)
-    },
+    warn: (warning: WarningEvent) => warnings.push(warning),
+    /** Shows the problems that were not shown yet. */
     show: () => {
       const layout = {
         hosts: [...progress.hosts.keys()],
@@ -73,21 +59,17 @@ const createProblems = (progress: Progress, screen: Screen, options: DisplayOpti
         isKnown(JSON.stringify(warning)) && !verbose ? 'known' : 'fresh',
       )
       const different = new Set(known.map(({ message }) => message)).size
+      const asBefore = `${count(different, 'warning')} as before (--verbose shows ${different === 1 ? 'it' : 'them'})`
       const lines = [
         ...warningLines(fresh, style, layout),
-        ...(different === 0
-          ? []
-          : [
-              style.dim(
-                `${count(different, 'warning')} as before (--verbose shows ${different === 1 ? 'it' : 'them'})`,
-              ),
-            ]),
+        ...(different === 0 ? [] : [style.dim(asBefore)]),
         ...errorLines(progress.errors.slice(shown), style, layout),
       ]
       const gap = lines.length > 0 && countPlan(progress.plan).all > 0 ? [''] : []
       screen.print([...gap, ...lines], 'stderr')
       shown = progress.errors.length
     },
+    /** Makes the next `show` repeat the errors, which may have scrolled away. */
     repeat: () => {
       shown = 0
     },
@@ -101,6 +83,7 @@ const slowestParts = (host: string, parts: Readonly<Record<string, number>>): re
   return named.length === 0 ? [] : [`${pad('', 8)}  ${safeLine(host)}  ${safeLine(named.join(', '))}`]
 }
 
+type Problems = ReturnType<typeof createProblems>
 type Handlers = { readonly [Name in RunEvent['event']]?: (event: Extract<RunEvent, { event: Name }>) => void }
 
 const handlersOf = (progress: Progress, screen: Screen, problems: Problems, options: DisplayOptions): Handlers => {
@@ -136,9 +119,7 @@ const handlersOf = (progress: Progress, screen: Screen, problems: Problems, opti
     stopping: () => {
       if (!canMove || !progress.applied) screen.print([stoppingLine(progress)])
     },
-    cluster: (cluster) => {
-      clusters.push(clusterLine(cluster, style))
-    },
+    cluster: (cluster) => clusters.push(clusterLine(cluster, style)),
     summary: () => {
       screen.print(summaryLines(progress, view()))
       if (progress.applied) problems.repeat()
@@ -163,10 +144,6 @@ const appliedLine = (event: Extract<RunEvent, { event: 'applied' }>, hosts: read
   const longest = Math.max(...hosts.map((name) => safeLine(name).length))
   const outcome = event.ok ? { change: 'changed', wait: 'met' }[event.kind] : 'failed'
   const took = pad(duration(event.seconds), 6, 'left')
-  return [
-    pad(safeLine(event.host), longest),
-    pad(outcome, 7),
-    took,
-    safeLine(`${event.role} › ${event.resource}`),
-  ].join('  ')
+  const what = safeLine(`${event.role} › ${event.resource}`)
+  return `${pad(safeLine(event.host), longest)}  ${pad(outcome, 7)}  ${took}  ${what}`
 }

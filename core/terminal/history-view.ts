@@ -14,13 +14,9 @@ export const runLines = (runs: readonly RecordedRun[]): readonly string[] =>
   })
 
 /** Every change in a run, with its old and new values and its source line. */
-export const changeLines = (run: RecordedRun): readonly string[] => run.applied.flatMap((one) => appliedLines(run, one))
-
-const appliedLines = (
-  run: RecordedRun,
-  { host, time, ok, planned }: RecordedRun['applied'][number],
-): readonly string[] => {
-  const place = planned.at === '' ? '' : `  (${planned.at})`
-  const head = `${time}  ${safeLine(`${host} › ${planned.role} › ${planned.resource}`)}${ok ? '' : '  failed'}${place}  run ${run.run}`
-  return [head, ...planned.changes.map(({ property, from, to }) => `    ${safeLine(`${property}: ${from} → ${to}`)}`)]
-}
+export const changeLines = (run: RecordedRun): readonly string[] =>
+  run.applied.flatMap(({ host, time, ok, planned }) => {
+    const place = planned.at === '' ? '' : `  (${planned.at})`
+    const head = `${time}  ${safeLine(`${host} › ${planned.role} › ${planned.resource}`)}${ok ? '' : '  failed'}${place}  run ${run.run}`
+    return [head, ...planned.changes.map(({ property, from, to }) => `    ${safeLine(`${property}: ${from} → ${to}`)}`)]
+  })

@@ -5,18 +5,10 @@ import { hostNames } from './host-names.ts'
 import { type HostProgress, type Progress, phaseText } from './progress.ts'
 import type { Style } from './style.ts'
 
-export type LiveOptions = Readonly<{
+type LiveOptions = Readonly<{
   stdout: NodeJS.WriteStream
   stderr: NodeJS.WriteStream
   style: Style
-}>
-
-/** The live display during apply. */
-export type Live = Readonly<{
-  /** To be called after each event. */
-  refresh: () => void
-  /** Removes the display. */
-  stop: () => Promise<void>
 }>
 
 /** Milliseconds that a host may idle between two changes before it is shown as waiting. */
@@ -31,14 +23,16 @@ type Titled = { title: string | undefined }
 type Settle = { resolve: () => void; reject: (error: Error) => void }
 
 /** Starts the live display: one line per host, or per busy host if there are many. */
-export const startLive = (progress: Progress, options: LiveOptions): Live => {
+export const startLive = (progress: Progress, options: LiveOptions) => {
   const rows = rowsOf(progress, options)
   let stopped = false
   const refresh = (): void => rows.forEach(refreshRow)
   const ended = show(rows, options, () => stopped)
   const timer = setInterval(refresh, 1000).unref()
   return {
+    /** To be called after each event. */
     refresh,
+    /** Removes the display. */
     stop: async () => {
       stopped = true
       clearInterval(timer)

@@ -19,20 +19,11 @@ export const shownOf = ({ hosts, foreign = {} }: Reported): Readonly<Record<stri
     ]),
   )
 
-/** The work that a set of hosts shares, per role, in plan order. */
-export type PlanGroup = Readonly<{
-  hosts: readonly string[]
-  roles: readonly Readonly<{ role: string; planned: readonly ShownEvent[] }>[]
-}>
-
 /**
  * Groups hosts with equal changes, the largest group first. Different contents split a group only if diffs are shown.
  * Otherwise two groups would look the same.
  */
-export const groupPlan = (
-  plan: Readonly<Record<string, readonly ShownEvent[]>>,
-  diff: boolean,
-): readonly PlanGroup[] => {
+export const groupPlan = (plan: Readonly<Record<string, readonly ShownEvent[]>>, diff: boolean) => {
   const shared = new Map<string, Shared>()
   for (const [host, all] of Object.entries(plan)) {
     for (const planned of all) {
@@ -94,10 +85,7 @@ const keyOf = ({ play, role, resource, kind, changes }: ShownEvent, diff: boolea
   JSON.stringify([play, role, resource, kind, diff ? changes : changes.map(shownPart)])
 
 /** Compare only the changed lines, so that files that differ elsewhere are still grouped. */
-const shownPart = (change: ChangeEvent): unknown => {
-  const { diff: _, ...others } = change
-  return changedLines(change) ?? others
-}
+const shownPart = (change: ChangeEvent): unknown => changedLines(change) ?? { ...change, diff: undefined }
 
 /** Properties whose values are checksums and line counts. The changed lines are more useful. */
 const TEXTS: ReadonlySet<string> = new Set(['content', 'block'])
@@ -132,5 +120,6 @@ export const isCreated = ({ changes }: Pick<ShownEvent, 'changes'>): boolean =>
 /** Properties that follow from other changes. */
 const DERIVED: ReadonlySet<string> = new Set(['restart', 'reload', 'guard', 'definition'])
 
-const byRole = (planned: readonly ShownEvent[]): PlanGroup['roles'] =>
+/** In plan order. */
+const byRole = (planned: readonly ShownEvent[]) =>
   [...Map.groupBy(planned, ({ role }) => role)].map(([role, planned]) => ({ role, planned }))

@@ -127,12 +127,11 @@ const plannedLines = (planned: ShownEvent, { style, columns, diff, verbose }: Pl
     wait: style.dim('…'),
     foreign: style.cyan('='),
   }
-  const mark = marks[planned.kind]
   const text =
     planned.kind === 'wait'
       ? hanging('      ', `waits for: ${condition(resource)}`, columns)
       : changeLines(resource, changes, columns)
-  return [`    ${mark} ${text[0]?.slice(6)}`, ...text.slice(1), ...at, ...diffs, ...notes]
+  return [`    ${marks[planned.kind]} ${text[0]?.slice(6)}`, ...text.slice(1), ...at, ...diffs, ...notes]
 }
 
 /** Matches properties that only hash the other changes, such as `backend caravan_revision`. `--diff` shows them. */
@@ -168,10 +167,7 @@ const condition = (resource: string): string => resource.slice(resource.indexOf(
 const changeText = ({ property, from, to }: ChangeEvent): string =>
   `${safeLine(property)}: ${value(from)} → ${value(to)}`
 
-const value = (text: string): string => {
-  const line = text === '' ? "''" : safeLine(text)
-  return cut(line, LONGEST_VALUE, text.length)
-}
+const value = (text: string): string => cut(safeLine(text) || "''", LONGEST_VALUE, text.length)
 
 const cut = (line: string, longest: number, length = line.length): string =>
   line.length <= longest ? line : `${line.slice(0, longest)}… (${length} characters)`

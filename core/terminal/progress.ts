@@ -68,8 +68,7 @@ export const follow = (progress: Progress, event: RunEvent, now: number): void =
   else if (event.event === 'summary') progress.summary = event
 }
 
-/** Hosts that have left the run because of an error. */
-/** In the run's order, so that their names fold into ranges. */
+/** Hosts that have left the run because of an error. In the run's order, so that their names fold into ranges. */
 export const failedHosts = ({ errors, hosts }: Progress): ReadonlySet<string> => {
   const failed = new Set(errors.flatMap(({ host }) => host ?? []))
   return new Set([...[...hosts.keys()].filter((name) => failed.has(name)), ...failed])
@@ -85,8 +84,6 @@ export const secondsOf = ({ seconds }: HostSummary): number =>
   seconds.connect + seconds.probe + seconds.apply + seconds.wait
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
-
-const newHost = (): HostProgress => ({ doing: undefined, idle: 0, open: [], planned: 0, done: 0, failed: false })
 
 const takeApplying = (progress: Progress, event: Extract<RunEvent, { event: 'applying' }>, now: number): void => {
   const host = hostOf(progress, event.host)
@@ -105,7 +102,7 @@ const placeOf = (open: readonly Place[]): string => {
 }
 
 const hostOf = ({ hosts }: Progress, name: string): HostProgress => {
-  const host = hosts.get(name) ?? newHost()
+  const host = hosts.get(name) ?? { doing: undefined, idle: 0, open: [], planned: 0, done: 0, failed: false }
   hosts.set(name, host)
   return host
 }
@@ -113,7 +110,7 @@ const hostOf = ({ hosts }: Progress, name: string): HostProgress => {
 // All runs of a playbook share one progress, so each begins by clearing it.
 const begin = (progress: Progress, start: Extract<RunEvent, { event: 'start' }>): void => {
   Object.assign(progress, newProgress())
-  for (const host of start.hosts) progress.hosts.set(host, newHost())
+  for (const host of start.hosts) hostOf(progress, host)
 }
 
 const takeError = (progress: Progress, error: ErrorEvent): void => {

@@ -46,24 +46,20 @@ const fitted = (head: string, parts: readonly Part[], legend: string): string =>
   const open = parts.reduce((sum, { lines }) => sum + lines.length, 0) <= SHORT
   const rest = (left: number) => `\n${left} more parts are not shown here: see what the run printed.\n`
   const room = LONGEST - sizeOf(`${head}\n\n${legend}\n${rest(parts.length)}`)
-  const { text, left } = parts.reduce(
-    ({ text, left }, part) => {
-      const more = left === 0 ? folded(part, open, room - sizeOf(text)) : undefined
-      return more === undefined ? { text, left: left + 1 } : { text: text + more, left }
-    },
-    { text: '', left: 0 },
-  )
+  let [text, left] = ['', parts.length]
+  for (const part of parts) {
+    const more = folded(part, open, room - sizeOf(text))
+    if (more === undefined) break
+    text += more
+    left--
+  }
   return `${head}\n${text}${left === 0 ? '' : rest(left)}${legend === '' ? '' : `\n${legend}\n`}`
 }
 
 /** Fits a part into `room` bytes. Undefined if none of it fits. */
 const folded = ({ title, lines }: Part, open: boolean, room: number): string | undefined => {
-  const longest =
-    lines
-      .join('\n')
-      .match(/`{3,}/g)
-      ?.reduce((most, ticks) => Math.max(most, ticks.length), 2) ?? 2
-  const fence = '`'.repeat(longest + 1)
+  const runs = lines.join('\n').match(/`{3,}/g) ?? []
+  const fence = '`'.repeat(runs.reduce((most, ticks) => Math.max(most, ticks.length + 1), 3))
   const block = (shown: readonly string[]) =>
     `\n<details${open ? ' open' : ''}><summary>${escaped(title)}</summary>\n\n${fence}text\n${shown.join('\n')}\n${fence}\n</details>\n`
   if (sizeOf(block(lines)) <= room) return block(lines)

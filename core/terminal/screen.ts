@@ -1,4 +1,4 @@
-import { type Live, startLive } from './live.ts'
+import { startLive } from './live.ts'
 import type { Progress } from './progress.ts'
 import { createStatusLine, statusText } from './status-line.ts'
 import type { Style } from './style.ts'
@@ -12,23 +12,13 @@ export type ScreenOptions = Readonly<{
   style: Style
 }>
 
-/** Printed lines, with at most one live element below them. Lines are buffered while the live display is shown. */
-export type Screen = Readonly<{
-  print: (lines: readonly string[], stream?: 'stdout' | 'stderr') => void
-  /** Shows a status line if observing takes long. */
-  observing: () => void
-  /** Starts the live display for an apply. */
-  working: () => void
-  /** Redraws the live display after an event. */
-  refresh: () => void
-  /** Removes the live element and writes the buffered lines. */
-  settle: () => Promise<void>
-}>
+export type Screen = ReturnType<typeof createScreen>
 
-export const createScreen = (progress: Progress, options: ScreenOptions): Screen => {
+/** Printed lines, with at most one live element below them. Lines are buffered while the live display is shown. */
+export const createScreen = (progress: Progress, options: ScreenOptions) => {
   const { canMove, columns, style } = options
   const held: (() => void)[] = []
-  let live: Live | undefined
+  let live: ReturnType<typeof startLive> | undefined
   const status = createStatusLine(
     (text) => options.stdout.write(text),
     (seconds) => statusText(progress, seconds, columns(), style),
@@ -43,20 +33,24 @@ export const createScreen = (progress: Progress, options: ScreenOptions): Screen
   }
   let settling: Promise<void> | undefined
   return Object.freeze({
-    print: (lines, stream = 'stdout') => {
+    print: (lines: readonly string[], stream: 'stdout' | 'stderr' = 'stdout') => {
       if (lines.length === 0) return
       status.clear()
       held.push(() => options[stream].write(`${lines.join('\n')}\n`))
       if (live === undefined) flush()
     },
+    /** Shows a status line if observing takes long. */
     observing: () => {
       if (canMove && live === undefined) status.start()
     },
+    /** Starts the live display for an apply. */
     working: () => {
       status.stop()
       if (canMove) live ??= startLive(progress, options)
     },
+    /** Redraws the live display after an event. */
     refresh: () => live?.refresh(),
+    /** Removes the live element and writes the buffered lines. */
     settle: () => {
       status.stop()
       settling ??= stop().finally(() => {
@@ -64,5 +58,5 @@ export const createScreen = (progress: Progress, options: ScreenOptions): Screen
       })
       return settling
     },
-  } satisfies Screen)
+  })
 }

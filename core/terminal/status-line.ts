@@ -3,18 +3,11 @@ import { hostNames } from './host-names.ts'
 import type { Progress } from './progress.ts'
 import type { Style } from './style.ts'
 
-/** A temporary line that is shown while hosts are observed. */
-export type StatusLine = Readonly<{
-  start: () => void
-  /** Erases the line until the next redraw, so that other output can be written. */
-  clear: () => void
-  stop: () => void
-}>
-
 /** Milliseconds before the line appears, so that a quick run never shows it. */
 const DELAY = 400
 
-export const createStatusLine = (write: (text: string) => void, text: (seconds: number) => string): StatusLine => {
+/** A temporary line that is shown while hosts are observed. */
+export const createStatusLine = (write: (text: string) => void, text: (seconds: number) => string) => {
   let timer: NodeJS.Timeout | undefined
   let shown = ''
   const began = performance.now()
@@ -33,6 +26,7 @@ export const createStatusLine = (write: (text: string) => void, text: (seconds: 
       // Unref'd: a display never keeps a run alive.
       timer ??= setInterval(draw, DELAY).unref()
     },
+    /** Erases the line until the next redraw, so that other output can be written. */
     clear,
     stop: () => {
       clearInterval(timer)

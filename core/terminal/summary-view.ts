@@ -99,12 +99,10 @@ const rowsOf = (hosts: Readonly<Record<string, HostSummary>>, verbose: boolean):
   return [...alike.values()].map((group) => {
     const folded = hostNames(group.map(([name]) => name))
     const name = group.length > 1 && width(folded) > LONGEST_NAME ? count(group.length, 'host') : folded
-    return rowOf(name, slowest(group.map(([, host]) => host)), verbose)
+    const [, slowest] = group.reduce((one, other) => (secondsOf(other[1]) > secondsOf(one[1]) ? other : one))
+    return rowOf(name, slowest, verbose)
   })
 }
-
-const slowest = (hosts: readonly HostSummary[]): HostSummary =>
-  hosts.reduce((one, other) => (secondsOf(other) > secondsOf(one) ? other : one))
 
 const rowOf = (name: string, host: HostSummary, verbose: boolean): Row => {
   const { connect, probe, apply, wait } = host.seconds

@@ -1,11 +1,5 @@
-import type { Member, ServerHealth } from '../../declare/cluster.ts'
+import type { Member } from '../../declare/cluster.ts'
 import type { Host } from '../../declare/host.ts'
-
-/** The member list from the leader, or else from any healthy server. Empty if no server responds. */
-export const membersTold = (servers: Iterable<ServerHealth | undefined>): readonly Member[] => {
-  const all = [...servers].filter((one) => one?.healthy === true && one.members !== undefined)
-  return (all.find((one) => one?.leader) ?? all[0])?.members ?? []
-}
 
 /**
  * Voting servers that the cluster may soon remove: the reason for each host name. After a while, a failed member counts

@@ -25,12 +25,6 @@ export type AskedCluster = Omit<ClusterRun, 'input'> &
 export const clusterRunOf = (play: Play, hostRuns: readonly HostRun[], input: RunInput): ClusterRun | undefined =>
   play.cluster === undefined ? undefined : { cluster: play.cluster, play, hostRuns, input }
 
-export type ObservedCluster = Readonly<{
-  health: ClusterHealth
-  /** Whether any server has the mark or is the leader. */
-  established: boolean
-}>
-
 /** Polls all servers until the answer is true, or cannot become true. @throws WaitError */
 export const waitUntil = async (
   run: ClusterRun,
@@ -69,7 +63,7 @@ const unreachableIn = ({ hostRuns }: Pick<ClusterRun, 'hostRuns'>): ReadonlySet<
   )
 
 /** Queries every server in the inventory, regardless of `--limit`. */
-export const observeCluster = async (run: AskedCluster): Promise<ObservedCluster> => {
+export const observeCluster = async (run: AskedCluster) => {
   const unreachable = unreachableIn(run)
   const hosts = hostsOfPlay(run.play, run.input.inventory)
   const asked = await Promise.all(
@@ -81,6 +75,7 @@ export const observeCluster = async (run: AskedCluster): Promise<ObservedCluster
   )
   return {
     health: clusterHealth(hosts, new Map(asked.map(([name, observed]) => [name, observed?.health]))),
+    /** Whether any server has the mark or is the leader. */
     established: asked.some(([, observed]) => observed !== undefined && isEstablished(observed)),
   }
 }

@@ -2,15 +2,8 @@ import type { Play } from '../../declare/play.ts'
 import { type HostRun, type RunInput, selectedPlays } from '../host-run.ts'
 import { clustersOf, isFirstBoot } from './gates.ts'
 
-export type PlayOrder = Readonly<{
-  /** Indices of the selected plays, in the order in which they run. */
-  order: readonly number[]
-  /** The plays that a first boot has moved. */
-  postponed: ReadonlySet<number>
-}>
-
 /** Applies `atFirstBootAfter`. Without a first boot, plays run in the order of the playbook. */
-export const playOrder = (hostRuns: readonly HostRun[], input: RunInput): PlayOrder => {
+export const playOrder = (hostRuns: readonly HostRun[], input: RunInput) => {
   const selected = selectedPlays(input)
   const booting = clustersOf(hostRuns, input).flatMap((run) => (isFirstBoot(run) ? [run.play.role.name] : []))
   const playAt = (index: number) => input.plays[index] as Play
@@ -26,7 +19,9 @@ export const playOrder = (hostRuns: readonly HostRun[], input: RunInput): PlayOr
     return index
   }
   return {
+    /** Indices of the selected plays, in the order in which they run. */
     order: selected.toSorted((one, other) => placeOf(one) - placeOf(other)),
+    /** The plays that a first boot has moved. */
     postponed: new Set(selected.filter((index) => placeOf(index) !== index)),
   }
 }

@@ -1,6 +1,6 @@
 import type { Member, ServerHealth } from '../../declare/cluster.ts'
 import type { Host } from '../../declare/host.ts'
-import { doubtsAbout, membersTold } from './members.ts'
+import { doubtsAbout } from './members.ts'
 
 export type ClusterHealth = Readonly<{
   /** The inventory's servers by host name. Undefined: the server cannot be queried. */
@@ -17,10 +17,9 @@ export type ClusterHealth = Readonly<{
 
 /** Combines the servers' reports. The leader's voter list takes precedence. */
 export const clusterHealth = (hosts: readonly Host[], servers: ClusterHealth['servers']): ClusterHealth => {
-  const answers = [...servers.values()].filter((one) => one?.healthy === true && one.voters !== undefined)
-  const listed = (answers.find((one) => one?.leader) ?? answers[0])?.voters
+  const listed = reportWith('voters', servers)?.voters
   const known = new Set(hosts.map(({ privateIp }) => privateIp))
-  const members = membersTold(servers.values())
+  const members = reportWith('members', servers)?.members ?? []
   return {
     servers,
     members,
@@ -28,6 +27,12 @@ export const clusterHealth = (hosts: readonly Host[], servers: ClusterHealth['se
     unlisted: (listed ?? []).filter((address) => !known.has(address)),
     voters: listed?.length ?? servers.size,
   }
+}
+
+/** The leader's report if it has this list, or else that of any healthy server. */
+const reportWith = (list: 'voters' | 'members', servers: ClusterHealth['servers']): ServerHealth | undefined => {
+  const all = [...servers.values()].filter((one) => one?.healthy === true && one[list] !== undefined)
+  return all.find((one) => one?.leader) ?? all[0]
 }
 
 export const isVoting = (server: ServerHealth | undefined): boolean => server?.healthy === true && server.voter

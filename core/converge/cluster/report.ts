@@ -17,16 +17,13 @@ export const reportCluster = (run: ClusterRun): void => {
     inside: namesOf(true),
     outside: namesOf(false),
   })
+  const warn = (message: string, removal = 'remove it from the cluster') =>
+    emit({ event: 'warning', message, hint: `add it to the inventory; or, if it is gone for good: ${removal}` })
   for (const address of health.unlisted)
-    emit({
-      event: 'warning',
-      message: `${address} is a voter of ${name} and not in the inventory: it counts as missing`,
-      hint: `add it to the inventory; or, if it is gone for good: ${removeVoter?.(address) ?? 'remove it from the cluster'}`,
-    })
-  for (const member of goneFrom(inventory.hosts, health.members))
-    emit({
-      event: 'warning',
-      message: `${member.name} (${member.address}) is a member of ${name} that has failed, and not in the inventory`,
-      hint: `add it to the inventory; or, if it is gone for good: ${forgetMember?.(member.name) ?? 'remove it from the cluster'}`,
-    })
+    warn(`${address} is a voter of ${name} and not in the inventory: it counts as missing`, removeVoter?.(address))
+  for (const { name: member, address } of goneFrom(inventory.hosts, health.members))
+    warn(
+      `${member} (${address}) is a member of ${name} that has failed, and not in the inventory`,
+      forgetMember?.(member),
+    )
 }
