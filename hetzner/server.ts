@@ -5,7 +5,6 @@ import { poll } from '../core/local/poll.ts'
 import type { Secret } from '../core/secrets/secret.ts'
 import { type Hetzner, ownProject } from './client.ts'
 import { type Order, refuseJoins, refuseOrders, refuseResizes } from './refusals.ts'
-import { serverNamed } from './server-named.ts'
 import { CLUSTER_LABEL, type Thing } from './things.ts'
 
 type Want = Order &
@@ -94,6 +93,13 @@ const type = apiType<Want, Have>({
 
 /** A Hetzner server. An existing server is adopted. Source: docs.hetzner.cloud, "Servers" */
 export const hetznerServer = (name: string, want: Want): Resource<Want> => declare(type, name, want)
+
+/** @throws CaravanError if the server no longer exists. */
+export const serverNamed = async (project: Hetzner, name: string): Promise<Thing<'servers'>> => {
+  const [server] = await project.list('servers', { name })
+  if (server === undefined) throw new CaravanError(`the project has no server ${name} any more`, { hint: 'run again' })
+  return server
+}
 
 const networkNamed = async (project: Hetzner, name: string): Promise<number | undefined> =>
   (await project.list('networks', { name }))[0]?.id

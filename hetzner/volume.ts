@@ -1,7 +1,7 @@
 import { apiType, declare, type Resource } from '../core/declare/resource.ts'
 import { CaravanError } from '../core/errors.ts'
 import { ownProject } from './client.ts'
-import { serverNamed } from './server-named.ts'
+import { serverNamed } from './server.ts'
 import { CLUSTER_LABEL, type Thing } from './things.ts'
 
 type Want = Readonly<{

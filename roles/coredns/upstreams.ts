@@ -1,13 +1,7 @@
-import { BlockList } from 'node:net'
-import { type Facts, type Finding, type Host, type RoleInput, z } from '../../core/index.ts'
+import { type Facts, type Finding, type Host, isWithin, type RoleInput, z } from '../../core/index.ts'
 
 /** Matches 127.0.0.0/8, 0.0.0.0/8, ::1 and :: in any notation. */
-const itself = new BlockList()
-itself.addSubnet('127.0.0.0', 8)
-itself.addSubnet('0.0.0.0', 8)
-itself.addSubnet('::', 127, 'ipv6')
-
-const isItself = (address: string): boolean => itself.check(address, address.includes(':') ? 'ipv6' : 'ipv4')
+const isItself = (address: string): boolean => isWithin(address, ['127.0.0.0/8', '0.0.0.0/8', '::/127'])
 
 /** Resolvers for names outside Consul. The maximum is the limit of `forward`. Source: CoreDNS, plugin forward. */
 export const upstreamsSchema = z
@@ -46,12 +40,7 @@ const noneByIpv6: Finding = {
 }
 
 /** True for an IPv4 address outside the private network. */
-const isOutside = (address: string, network: string): boolean => {
-  const [base = '', bits] = network.split('/')
-  const inside = new BlockList()
-  inside.addSubnet(base, Number(bits))
-  return !address.includes(':') && !inside.check(address)
-}
+const isOutside = (address: string, network: string): boolean => !address.includes(':') && !isWithin(address, [network])
 
 /** A cluster node as an upstream can cause a loop. The schema cannot check this, because it has no list of nodes. */
 const loops = (upstreams: readonly string[], hosts: readonly Host[]): readonly Finding[] =>

@@ -11,15 +11,11 @@ import {
   template,
   z,
 } from '../../core/index.ts'
+import { CorednsVars } from '../coredns/index.ts'
 import { resolvedHealth, resolves } from './health.ts'
 
 export const ResolvedVars = z.strictObject({
-  // an IP address would always count as resolved
-  publicName: z
-    .string()
-    .regex(/^([a-z\d]([a-z\d-]*[a-z\d])?\.)+[a-z]([a-z\d-]*[a-z\d])?$/i, 'must be a name such as example.com')
-    .default('example.com')
-    .meta({ description: 'A public name that the host must resolve' }),
+  publicName: CorednsVars.shape.publicName.meta({ description: 'A public name that the host must resolve' }),
   resolver: z.enum(['systemd-resolved', 'external']).default('systemd-resolved').meta({
     description: 'external: something else resolves names for programs of the host; leave it alone, without a warning',
   }),

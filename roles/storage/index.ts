@@ -59,7 +59,7 @@ const storage = defineRole(
   StorageVars,
   ({ host, vars }) => {
     if (host.slot === undefined) return []
-    const volumes = Object.entries(vars.volumes).map(([name, rest]) => ({ name, ...rest }))
+    const volumes = volumesOf(vars)
     const offered = volumes.map((one) => ({ name: `${one.name}[${host.slot}]`, path: dataOf(one) }))
     return [
       directory(VOLUMES, {}),
@@ -73,15 +73,15 @@ const storage = defineRole(
     ]
   },
   {
-    health: ({ host, vars }) =>
-      storageHealth(
-        host.slot === undefined ? [] : Object.entries(vars.volumes).map(([name, one]) => storedAt({ name, ...one })),
-      ),
+    health: ({ host, vars }) => storageHealth(host.slot === undefined ? [] : volumesOf(vars).map(storedAt)),
   },
 )
 export default storage
 
 export const plays = [play(storage)]
+
+const volumesOf = ({ volumes }: z.infer<typeof StorageVars>): readonly Volume[] =>
+  Object.entries(volumes).map(([name, rest]) => ({ name, ...rest }))
 
 const placeOf = ({ name, path }: Volume): string => path ?? `${VOLUMES}/${name}`
 
