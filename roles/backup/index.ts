@@ -17,6 +17,7 @@ import {
 import { CrateVars } from '../crate/index.ts'
 import { NomadVars } from '../nomad/index.ts'
 import { access, OWN } from './access.ts'
+import { withoutBackups } from './departure.ts'
 import { backupHealth } from './health.ts'
 import { program, repositoryOf } from './program.ts'
 import { BackupVars, place } from './vars.ts'
@@ -47,17 +48,14 @@ const backup = defineRole('backup', BackupVars, (input) => (place(input.vars) ==
 })
 export default backup
 
-/** Removes the credentials for the cluster and its backups from a host without backups, such as a former server. */
-const withoutBackups = defineRole('backup', BackupVars, () => off(['caravan-backup']), { isOff: () => true })
-
 export const plays = {
   servers: [play(backup, { on: 'servers', needs: ['consul', 'nomad'] })],
   formerServers: [play(withoutBackups, { except: 'servers' })],
 }
 
 // unused tokens must not stay on the host
-const off = (timers: readonly string[] = TIMERS): readonly Resource[] => [
-  ...timers.map((name) => service(`${name}.timer`, { enabled: false, running: false })),
+const off = (): readonly Resource[] => [
+  ...TIMERS.map((name) => service(`${name}.timer`, { enabled: false, running: false })),
   absent(OWN, { recursive: true }),
 ]
 
