@@ -63,17 +63,18 @@ export const daemonFile = (input: RoleInput<DockerVars>) => {
 
 const settingsOf = ({ host, usesOf, vars: { logMaxSize, logMaxFiles, settings } }: RoleInput<DockerVars>) => {
   const metrics = metricsAddress({ host, usesOf }, 'docker')
-  const { 'log-driver': driver = 'json-file' } = settings
+  const { 'log-driver': driver = 'json-file', 'log-opts': options } = settings
   // other drivers do not support these options, and an unsupported option prevents dockerd from starting
-  const rotates = driver === 'json-file' || driver === 'local'
+  const rotates = (driver === 'json-file' || driver === 'local') && options !== null
+  const rotation = { 'max-size': logMaxSize, 'max-file': String(logMaxFiles) }
   return {
     'live-restore': true,
     'log-driver': driver,
-    ...(rotates && { 'log-opts': { 'max-size': logMaxSize, 'max-file': String(logMaxFiles) } }),
     ...(privateIpOf(host) !== undefined && { mtu: host.facts.privateMtu ?? 1450 }),
     'userland-proxy': false,
     ...(metrics && { 'metrics-addr': metrics }),
     ...settings,
+    ...(rotates && { 'log-opts': { ...rotation, ...(options as object | undefined) } }),
   } as Parameters<typeof json>[1]['merge']
 }
 

@@ -97,15 +97,15 @@ test('limits the user to its schemas, and does not release after a failed migrat
 test('loses no request in ten releases, a bad one, a rotation, 30 reloads and a minute without Consul', async (t) => {
   const stop = visitors()
   t.teardown(stop)
-  for (let tag = 2; tag <= 11; tag++) {
+  for (let tag = 11; tag <= 20; tag++) {
     const ran = await release(tag)
     t.is(ran.exit, 0, ran.errors.join('\n'))
   }
   const bad = await release('bad')
   t.regex(`${bad.exit} ${bad.errors}`, /^1 .*rolling back/s)
-  t.is((await deploy(11)).exit, 0)
+  t.is((await deploy(20)).exit, 0)
   const key = await visit('/key')
-  await outputOf('secrets', 'rotate', 'job-shop-session-key', '--yes', '--inventory', await inventory(11))
+  await outputOf('secrets', 'rotate', 'job-shop-session-key', '--yes', '--inventory', await inventory(20))
   await sleep(20_000)
   t.not(await visit('/key'), key)
   await Promise.all([
@@ -115,18 +115,18 @@ test('loses no request in ten releases, a bad one, a rotation, 30 reloads and a 
       on('node-1', 'systemctl stop consul; sleep 60; systemctl start consul; sleep 20'),
     ),
   ])
-  const { sent, failed } = await stop()
-  t.log(`${failed.length} of ${sent} requests failed`)
+  const { sent, failed, seconds } = await stop()
+  t.log(`${failed.length} of ${sent} requests failed in ${seconds} s`)
   t.deepEqual(failed.slice(0, 20), [])
 })
 
 test('keeps two unused images, also across a restart of Nomad, and reports a job that was taken out', async (t) => {
   await on('node-1', 'systemctl restart nomad')
   await patiently(() => playbook('nomad', 'job', 'status', 'shop'), 60)
-  t.is((await deploy(12)).exit, 0)
+  t.is((await deploy(21)).exit, 0)
   const tags = `docker images --format '{{.Tag}}' ${REGISTRY}/team/shop | sort | xargs`
-  t.regex(await eventually('node-1', `${tags} | awk 'NF == 3' | grep .`, 90), /^11 12 bad$/)
-  const without = ['--inventory', await inventory(12, ({ jobs }) => delete jobs?.shop)]
+  t.regex(await eventually('node-1', `${tags} | awk 'NF == 3' | grep .`, 90), /^20 21 bad$/)
+  const without = ['--inventory', await inventory(21, ({ jobs }) => delete jobs?.shop)]
   const { stdout } = await outputOf('status', '--orphans', ...without).catch((error) => error)
   t.regex(stdout, /job shop +npx caravan nomad job stop shop/)
   await playbook('nomad', 'job', 'stop', '-detach', 'shop')

@@ -4,21 +4,18 @@ import { Agent, type RequestOptions, request } from 'node:https'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { createSecureContext } from 'node:tls'
 import { labNodes } from '../../lab/config.ts'
 
 // the certificate is not what these visitors are about
 const SITE = { host: labNodes(1)[0]?.address, servername: 'shop.lab', rejectUnauthorized: false }
-const agent = new Agent({ keepAlive: true, timeout: 10_000 })
+// a context for each connection would cost more than the requests
+const secureContext = createSecureContext()
+const quick = new Agent({ keepAlive: true, maxSockets: 50, scheduling: 'fifo', secureContext })
+const slow = new Agent({ keepAlive: true, secureContext })
 
 const open = (path: string, { headers, ...more }: RequestOptions = {}) =>
-  request({
-    ...SITE,
-    path,
-    agent,
-    headers: { host: 'shop.lab', ...headers },
-    signal: AbortSignal.timeout(300_000),
-    ...more,
-  })
+  request({ ...SITE, path, agent: path === '/' ? quick : slow, headers: { host: 'shop.lab', ...headers }, ...more })
 
 /** The body of a response of test/lab/shop. Rejects for another status than 200. */
 export const visit = async (path: string, method = 'GET'): Promise<string> => {
@@ -53,9 +50,9 @@ export const visitors = () => {
   const [pending, failed] = [new Set<Promise<unknown>>(), [] as string[]]
   let sent = 0
   const start = (kind: string, work: Promise<unknown>) => {
-    const at = new Date().toISOString()
+    const at = Date.now()
     const done: Promise<unknown> = work
-      .catch((error) => failed.push(`${at} ${kind}: ${error.message}`))
+      .catch((error) => failed.push(`${new Date(at).toISOString()} ${kind}: ${error.message}`))
       .then(() => pending.delete(done))
     pending.add(done)
   }
@@ -72,6 +69,6 @@ export const visitors = () => {
   return async () => {
     clearInterval(timer)
     await Promise.all(pending)
-    return { sent, failed }
+    return { sent, failed, seconds: Math.round((Date.now() - began) / 1000) }
   }
 }

@@ -40,6 +40,7 @@ const orphanedJobsType: ResourceType<Want, readonly string[]> = {
         hint: `npx caravan nomad job stop${namespace === 'default' ? '' : ` -namespace ${namespace}`} ${name}`,
       }
     }),
+  order: { asksProgram: true },
   batches: { requests: (_, { access }) => requestsTo(access, [LIST]) },
 }
 
