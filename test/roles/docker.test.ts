@@ -60,7 +60,10 @@ const drivers: [settings: Record<string, unknown>, expected: Record<string, unkn
   [{ 'log-driver': 'journald' }, { 'log-driver': 'journald', 'log-opts': undefined }],
   [{ 'log-driver': 'local' }, { 'log-driver': 'local', 'log-opts': { 'max-size': '50m', 'max-file': '3' } }],
   [{ 'log-driver': null }, { 'log-driver': null, 'log-opts': undefined }],
-  [{ 'log-opts': { tag: 'x' } }, { 'log-driver': 'json-file', 'log-opts': { tag: 'x', 'max-size': '50m', 'max-file': '3' } }],
+  [
+    { 'log-opts': { tag: 'x' } },
+    { 'log-driver': 'json-file', 'log-opts': { tag: 'x', 'max-size': '50m', 'max-file': '3' } },
+  ],
 ]
 for (const [settings, expected] of drivers)
   test(`docker passes options only to a driver that supports them: ${JSON.stringify(settings)}`, (t) => {
