@@ -3,7 +3,7 @@ groups:
   db: [db-1]
 
 vars:
-  app: { repo: 'https://git.example.com/shop.git', ref: v1 }
+  app: { repo: "https://git.example.com/shop.git", ref: v1 }
 
 hosts:
   web-1: { address: 203.0.113.11 }

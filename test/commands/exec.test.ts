@@ -129,3 +129,10 @@ test.serial('Ctrl-C ends the command on the hosts; until then one line of any te
   t.regex(text, /node-1, node-2: the command was ended by Ctrl-C/)
   t.true(await isOver())
 })
+
+test.serial('--stream prints each line behind its host, and nothing of the session', async (t) => {
+  const ran = await exec('--stream', '--limit', 'node-1', "echo a; echo b >&2; printf 'c\\033'; exit 3")
+  t.is(ran.status, 1)
+  t.regex(ran.stdout, /^node-1 {2}a\nnode-1 {2}c\P{Cc}+\n$/u)
+  t.is(ran.stderr, 'node-1  b\nnode-1 failed with exit 3\n')
+})

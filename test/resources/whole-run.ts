@@ -15,7 +15,8 @@ export const wholeRuns = (t: ExecutionContext) => {
   const host = toyHost(t)
   chmodSync(host.dir, 0o755)
   const cache = memoryCache()
-  const run = (resources: readonly Resource[], check = false) => toyRun([host], { own: () => resources }, { check, cache })
+  const run = (resources: readonly Resource[], check = false) =>
+    toyRun([host], { own: () => resources }, { check, cache })
   return {
     at: host.dir,
     host,

@@ -21,7 +21,8 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   ].map((page) => `docs/${page}`),
   'Your own': [
     'docs/project',
-    'docs/web-and-database', 'docs/write-a-role',
+    'docs/web-and-database',
+    'docs/write-a-role',
     'docs/playbooks',
     'docs/nomad-job',
     'docs/publish',

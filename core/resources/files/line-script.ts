@@ -1,5 +1,5 @@
 /** Finds and changes lines on the host, because a package of the same play may bring the file. Source: grep(1), -P */
-import { type Change, Unknown } from '../../declare/resource.ts'
+import type { Change } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, type Secret } from '../../secrets/secret.ts'
@@ -40,7 +40,10 @@ export const parseLines = (output: string): LineHave => {
 
 export const lineChanges = ({ line, alone }: LineWant, have: LineHave): readonly Change[] => {
   if (have !== 'absent' && have.unfit !== undefined)
- throw new ProbeError(`it is a ${have.unfit.replace('fifo', 'FIFO').replace('special file', 'device')}, not a file`, { hint: 'name the file where it really is' })
+    throw new ProbeError(
+      `it is a ${have.unfit.replace('fifo', 'FIFO').replace('special file', 'device')}, not a file`,
+      { hint: 'name the file where it really is' },
+    )
   const wanted = line === undefined ? [] : [revealed(line) as string]
   const lines = have === 'absent' ? [] : line === undefined || alone ? have.lines : have.lines.slice(-1)
   if (lines.length === wanted.length && lines[0] === wanted[0]) return []

@@ -1,8 +1,10 @@
 import test from 'ava'
 import { group } from '../../../core/resources/accounts/group.ts'
 import { type UserHave, type UserOptions, user, userType } from '../../../core/resources/accounts/user.ts'
+import { Secret } from '../../../core/secrets/secret.ts'
 import { applyOnce, law, lawOfUnknown, myName, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
+import { sh } from '../sh.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../tables.ts'
 
 const want = (options: UserOptions = {}) => user('nomad', options).want
@@ -113,4 +115,15 @@ test('law: on a private host', async (t) => {
   const { code, stderr } = await applyOnce(user('bad', { groups: ['no-such-group'] }), world.options)
   t.not(code, 0)
   t.regex(stderr, /group 'no-such-group' does not exist/)
+})
+
+test('law: sets a password that the host accepts, and sends only its hash', async (t) => {
+  const world = await privateHost(t)
+  if (world === undefined) return
+  const ada = (password: string) => user('ada', { system: true, password: Secret.of('password', password) })
+  const { text } = await applyOnce(ada("it's ü"), world.options)
+  t.false(text.includes('ü'))
+  const accepts = 'my $hash = (getpwnam "ada")[1]; print crypt($ARGV[0], $hash) eq $hash'
+  t.is((await sh(`perl -e '${accepts}' "it's ü"`, world.options)).stdout, '1')
+  t.deepEqual((await law(t, world, ada('another one'))).map(show), ['password: another → as declared'])
 })

@@ -342,3 +342,28 @@ test('the plan refuses a package that apt would not install', async (t) => {
   const huge = `${HUGE}; rm -r /var/lib/apt/lists/*; apt-get -qq update`
   t.regex(await refused(huge), /the disk is too small for it: \d+ MB are needed, and \d+ MB are left$/)
 })
+
+test('the plan refuses a misspelt package, and accepts one that only newer lists have', async (t) => {
+  const world = await repository(t)
+  if (world === undefined) return
+  const verdict = async (name: string, thorough: boolean) => {
+    const { id, want } = one(name)
+    const [have] = await observe([one(name)], world.options)
+    const input = { id, want, have: have as PackageHave, changes: [] }
+    const script =
+      packageType.guards?.rehearse?.(input, { staged: '', all: [], others: [] }, thorough) ?? 'echo unasked'
+    return (
+      await fragment(
+        `CARAVAN_RUN_DIRECTORY=$(mktemp -dp /run); chmod 0711 $CARAVAN_RUN_DIRECTORY\n${script}`,
+        world.options,
+      )
+    ).stdout
+  }
+  t.is(await verdict('caravan-ab', false), 'unasked\n', 'a first run does not fetch the lists twice')
+  t.deepEqual(
+    [await verdict('caravan-ab', true), await verdict('caravan-aa', true)],
+    ['no repository of the host has this package\n', ''],
+  )
+  await sh('apt-get update', world.options)
+  t.is(await verdict('caravan-ab', false), 'no repository of the host has this package\n')
+})

@@ -1,7 +1,19 @@
 // What a user's role brings: commands in their surroundings, and types of its own.
+
 import test from 'ava'
-import { command, defineResource, file, type OwnType, quote, Secret, symlink, timer } from '../../../core/index.ts'
+import {
+  command,
+  defineResource,
+  file,
+  type OwnType,
+  quote,
+  Secret,
+  service,
+  symlink,
+  timer,
+} from '../../../core/index.ts'
 import { breachesOf, textOf } from '../../../testing/index.ts'
+import { systemctlIn } from '../../stand-ins/systemctl.ts'
 import { me, myName, sandbox } from '../law.ts'
 import { sh } from '../sh.ts'
 import { wrongTable } from '../tables.ts'
@@ -36,6 +48,26 @@ test('runs a command after each change of its inputs, also when that run failed'
   await shell('echo drift >conf')
   await converge(...all('2', 'b'))
   t.is(await shell('cat loaded'), '1222')
+})
+
+test('restarts a service on a command and on a link to a directory, also after a run that failed', async (t) => {
+  const { at, shell, run, converge } = wholeRuns(t)
+  const { changes } = systemctlIn(`${at}/bin`, { 'shop.service': { ActiveState: 'inactive' } })
+  const all = (release: string, schema: string) => {
+    const link = symlink(`${at}/current`, release, me)
+    const migration = command('migrate', { run: `touch ${schema}`, unless: `test -e ${schema}`, cwd: at, after: [] })
+    const between = command('between', { run: 'false', unless: 'test ! -e broken', cwd: at, after: [] })
+    return [link, migration, between, service('shop', { running: true, restartOn: [link, migration] })]
+  }
+  await shell('mkdir v1 v2')
+  await converge(...all('v1', 'a'))
+  for (const resources of [all('v2', 'a'), all('v2', 'b')]) {
+    await shell('touch broken')
+    t.is((await run(resources)).exit, 1)
+    await shell('rm broken')
+    t.deepEqual(await converge(...resources), ['service: runs with older files → restarted'])
+  }
+  t.is(changes().filter((one) => one.startsWith('restart')).length, 3)
 })
 
 const NOTE: OwnType<{ text: string }, string> = {
