@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import type { RunOptions, ScriptResult, Transport } from '../../core/remote/transport.ts'
@@ -31,15 +32,13 @@ export const streamed = async (
 const linesOf = (host: string, to: NodeJS.WriteStream) => {
   const decoder = new StringDecoder()
   let rest = ''
-  return (piece?: Buffer | string): Promise<void> => {
+  return async (piece?: Buffer | string): Promise<void> => {
     const lines = (rest + (piece === undefined ? decoder.end() : decoder.write(piece))).split('\n')
     rest = lines.pop() ?? ''
     if (rest.length > 65_536 || (piece === undefined && rest !== '')) {
       lines.push(rest)
       rest = ''
     }
-    return new Promise((resolve) =>
-      to.write(lines.map((line) => `${host}  ${safeText(line)}\n`).join(''), () => resolve()),
-    )
+    if (!to.write(lines.map((line) => `${host}  ${safeText(line)}\n`).join(''))) await once(to, 'drain')
   }
 }

@@ -4,6 +4,8 @@ export type Port = Readonly<{
   port: number | `${number}-${number}`
   /** True: UDP as well. Default: only TCP. */
   udp?: true
+  /** True: not every cluster has the listener, so `status` does not try the port. */
+  optional?: true
   /** A description of the listener, such as `Consul gossip`. */
   what: string
   /** The allowed sources: the cluster, the private network, the management addresses, or everybody. */

@@ -12,7 +12,7 @@ export const reachesNodes = ({
 }: Pick<HealthInput<unknown>, 'host' | 'hosts' | 'portsOf'>): HealthCheck => {
   const others = hosts.filter(({ name }) => name !== host.name)
   const asked = others.flatMap((other) =>
-    [...new Set(portsOf(other).map(({ port }) => port))].flatMap((port) =>
+    [...new Set(portsOf(other).flatMap(({ port, optional }) => (optional ? [] : [port])))].flatMap((port) =>
       typeof port === 'number' ? [`${other.name}/${other.privateIp}/${port}`] : [],
     ),
   )

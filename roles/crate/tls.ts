@@ -23,7 +23,7 @@ export const TLS_ARGUMENT = '-Cssl.transport.mode=on'
 export const usesTls = ({ tls }: CrateSettings, { edition = 1 }: Secrets): boolean => tls ?? edition >= 2
 
 /** Only for the cluster. Ports do not depend on its edition, so a port for the network would change older firewalls. */
-export const HTTPS: Port = { port: 4443, what: 'HTTPS of CrateDB, by HAProxy', for: 'cluster' }
+export const HTTPS: Port = { port: 4443, what: 'HTTPS of CrateDB, by HAProxy', for: 'cluster', optional: true }
 
 /** The names under which clients reach the database. The HAProxy of any host forwards them to any node. */
 export const namesOf = (services: readonly string[], datacenter: string, hosts: readonly Host[]): readonly string[] => [

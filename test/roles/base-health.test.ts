@@ -5,6 +5,7 @@ import type { Port } from '../../core/declare/ports.ts'
 import exposed from '../../roles/base/exposed.ts'
 import { hasSettings } from '../../roles/base/kernel.ts'
 import { reachesNodes } from '../../roles/base/reach.ts'
+import { HTTPS } from '../../roles/crate/tls.ts'
 import { fragment } from '../resources/sh.ts'
 import { declared, facts, host, hosts, input } from './fixtures.ts'
 
@@ -40,6 +41,8 @@ test("a node checks the cluster's ports on every other node", async (t) => {
   t.is(await answerOf(fine), 'all answer')
   t.true(fine.judge('all answer', 0))
   t.is(await answerOf(asking([open, 1])), 'node-2: nothing listens on 1')
+  const withoutTls = reachesNodes({ host: nodes[0] as Host, hosts: nodes.slice(0, 2), portsOf: () => [HTTPS] })
+  t.is(await answerOf(withoutTls), 'all answer', "a cluster without TLS has no listener for CrateDB's HTTPS")
   const silent = asking([8300, 8301])
   t.is(silent.read?.('node-2/127.0.0.1/8300 silent'), 'node-2: a firewall drops 8300, 8301, or the host is off')
   t.false(silent.judge(silent.read?.('') ?? '', 124))
