@@ -9,7 +9,7 @@ import type { Store } from '../../core/secrets/store.ts'
 import { labPath } from '../../lab/config.ts'
 import { labUp } from '../../lab/index.ts'
 import { holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
-import { askConsul, askNomad, bodyOf, outputOf } from './cluster.ts'
+import { askConsul, askNomad, bodyOf, outputOf, playbook } from './cluster.ts'
 import { HOUR, saySkipped, slow } from './full.ts'
 import { changedNothing, converged, inventoryText, labInventory, NODES, on, site } from './machines.ts'
 import { can, keyOf, NO_RIGHTS, rightsOf, room, sessionOf, tokensOf } from './persons.ts'
@@ -79,7 +79,8 @@ slow('ends all access of an admin who leaves by the docs, or lists it', async (t
     writeFileSync(labInventory(), original)
     bucket.end()
     rmSync(room, { recursive: true })
-    await converged(t, '--roles', 'people,backup')
+    // a teardown cannot assert
+    await playbook('site', '--yes', '--roles', 'people,backup')
     await Promise.all(NODES.map((name) => on(name, 'rm -rf /home/*.removed-* /run/copied /etc/ssh/caravan-people')))
   })
   const anna = { access: 'admin', keys: [keyOf('anna')], age: await makeIdentity(HERS) }
