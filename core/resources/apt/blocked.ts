@@ -102,7 +102,7 @@ if grep -qsE '^Package:' /etc/apt/preferences /etc/apt/preferences.d/* || grep -
   df -k --output=avail /var/cache /usr | awk 'NR > 1 && $1 < ${PLENTY} { low = 1 } END { exit !low }'; then
   blocked=$(set +e; found=${findBlocked(installs)}
   ) || :
-  printf '%s\\n' "$blocked" | sed '/^unknown|/d' | {
+  printf '%s\\n' "$blocked" | { sed '/^unknown|/d'; echo; } | {
     IFS='|' read -r _ name by detail
     case $by in
 ${Object.entries(REASONS)

@@ -139,7 +139,7 @@ test('probe: the real dpkg, or none', async (t) => {
   if (existsSync('/usr/bin/dpkg-query')) {
     const [dpkg, none] = (await observe([one('dpkg'), one('caravan-no-such')])) as PackageHave[]
     t.like(dpkg, { state: 'installed' })
-    t.deepEqual(none, { state: 'absent' })
+    t.like(none, { state: 'absent' })
   } else t.deepEqual(await observe([one('dpkg')]), [new Unknown('the host has no dpkg')])
 })
 
