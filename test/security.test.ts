@@ -129,7 +129,7 @@ const PROTECTIONS: readonly (readonly [claim: string, first: Shown, ...more: Sho
     ['secrets/redact.test.ts', 'redacts the known secrets in events, and keeps their identifying names'],
   ],
   [
-    'A signal that ends `secrets.mjs edit` leaves no plain text.',
+    'A signal that ends `npx caravan secrets edit` leaves no plain text.',
     ['commands/secrets.test.ts', 'no plain text is left by '],
   ],
   [
