@@ -84,9 +84,11 @@ try {
     stdio: 'inherit',
   })
   const offers = ['core/index.ts', 'hashicorp/index.ts', 'index.ts'].flatMap((index) =>
-    [...readFileSync(join(root, index), 'utf8').matchAll(/^export (?:type )?\{([^}]*)\} from '(\.[^']+)'/gm)].map(
-      ([, list, from = '']) => ({ names: named(list), path: join(dirname(index), from) }),
-    ),
+    [
+      ...readFileSync(join(root, index), 'utf8').matchAll(
+        /(?<!@internal \*\/\n)^export (?:type )?\{([^}]*)\} from '(\.[^']+)'/gm,
+      ),
+    ].map(([, list, from = '']) => ({ names: named(list), path: join(dirname(index), from) })),
   )
   const offered = new Set(offers.flatMap(({ names }) => names))
   const families = Map.groupBy(offers, ({ path }) => dirname(path).replace(/^core\/?/, ''))
