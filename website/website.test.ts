@@ -95,11 +95,11 @@ inBrowser('the search finds a page by its words, and opens it', async (t) => {
 
 inBrowser('the copy button copies a command as it is written', async (t) => {
   const complaints = await onPage('/docs/first-hour.html', async (page) => {
-    const block = page.locator('div[class*=language-]').first()
+    const block = page.locator('div[class*=language-]', { hasText: '--lab --yes' }).first()
     await block.hover()
     await block.locator('button.copy').click()
     const copied = await page.evaluate(() => navigator.clipboard.readText())
-    t.is(copied.trim(), 'npm ci\nnpx zx playbooks/site.mjs --lab --yes')
+    t.is(copied.trim(), 'npm ci\nnpx caravan site --lab --yes')
   })
   t.deepEqual(complaints, [])
 })

@@ -64,15 +64,15 @@ const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
 const judging = (questions: readonly Question[]): string => `unshare -m sh -s <<'CARAVAN_JUDGE'
 { (
 mount -t tmpfs -o mode=0711 tmpfs /tmp || exit 0
-umask 077
-export CARAVAN_RUN_DIRECTORY=/tmp
+export CARAVAN_RUN_DIRECTORY=/tmp/own
+mkdir -m 0700 /tmp/own
 ${questions
   .map(
     ({ script }, index) => `
 (set -e
 ${script}
-) >/tmp/said 2>&1 || tail -n 1 /tmp/said | grep -qE '\\(exit 12[4-7]\\)$' ||
-  echo "refused ${index} $(tail -c 4000 /tmp/said | base64 -w 0)"`,
+) >/tmp/own/said 2>&1 || tail -n 1 /tmp/own/said | grep -qE '\\(exit 12[4-7]\\)$' ||
+  echo "refused ${index} $(tail -c 4000 /tmp/own/said | base64 -w 0)"`,
   )
   .join('\n')}
 ) </dev/null; exit; }

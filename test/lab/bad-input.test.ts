@@ -150,7 +150,7 @@ const failing: readonly (readonly [
     ':',
     ':',
     ['--limit', NODE, '--vars', 'base.packages=[curl, nope-nope]'],
-    /^node-1 › base › package nope-nope: apply failed: apt does not find the package nope-nope: is the name right for this release, and its repository set up\?/,
+    /^node-1 › base › package nope-nope: no repository of the host has this package/,
   ],
 ]
 

@@ -113,11 +113,11 @@ ${Object.entries(REASONS)
 fi`
 
 /**
- * Fails if new package lists lack the package too. They are fetched as nobody, into the judge's own directory.
+ * Fails if new package lists lack the package too. They are fetched as nobody, beside the judge's own directory.
  * A repository that does not answer gives no verdict.
  */
 export const failIfUnknown = (name: string): string => `
-room=$CARAVAN_RUN_DIRECTORY/apt
+room=$CARAVAN_RUN_DIRECTORY.apt
 apt() {
   LC_ALL=C TMPDIR=$room timeout 50 setpriv --reuid 65534 --regid 65534 --clear-groups apt-get -o Dir::State::Lists="$room" \\
     -o Dir::Cache="$room" -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=1 -o APT::Cmd::Pattern-Only=true "$@" 2>&1

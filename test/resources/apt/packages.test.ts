@@ -352,12 +352,7 @@ test('the plan refuses a misspelt package, and accepts one that only newer lists
     const input = { id, want, have: have as PackageHave, changes: [] }
     const script =
       packageType.guards?.rehearse?.(input, { staged: '', all: [], others: [] }, thorough) ?? 'echo unasked'
-    return (
-      await fragment(
-        `CARAVAN_RUN_DIRECTORY=$(mktemp -dp /run); chmod 0711 $CARAVAN_RUN_DIRECTORY\n${script}`,
-        world.options,
-      )
-    ).stdout
+    return (await fragment(`CARAVAN_RUN_DIRECTORY=$(mktemp -dp /run)\n${script}`, world.options)).stdout
   }
   t.is(await verdict('caravan-ab', false), 'unasked\n', 'a first run does not fetch the lists twice')
   t.deepEqual(
