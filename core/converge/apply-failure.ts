@@ -5,7 +5,8 @@ import { LOCKED } from './obstacles.ts'
 
 export const detailsOf = ({ works }: Fragment) => {
   const [first] = works
-  const resource = works.map(({ resource }) => describe(resource)).join(', ')
+  const names = works.map(({ resource }) => describe(resource))
+  const resource = names.length > 30 ? `${names[0]} and ${names.length - 1} more` : names.join(', ')
   return { role: first?.role, resource, at: first?.resource.at }
 }
 

@@ -32,9 +32,7 @@ export const applyScript = (
     '(umask 077; : >>"$log"; : >"$out"; : >"$made")',
     FINISH,
     PATH_USERS,
-    ...(checksApproved
-      ? fragments.map(({ works }, index) => works.map((work) => approvedCheck(index, work)).join(''))
-      : []),
+    ...(checksApproved ? fragments.map(approvedCheck) : []),
     ...fragments.flatMap((fragment, index) => [
       ...lockFor(fragments, index, run),
       framed(index, fragment.text, fragment.works, run),
@@ -48,11 +46,17 @@ export const CHANGED_SINCE = 213
 /** The status of a frame whose resource was checked again, and needed no change. */
 export const UNCHANGED = 214
 
-/** Before the first change, checks that a resource is still in the state that the user approved. */
-const approvedCheck = (index: number, { resource: { type, id }, kind, have }: Planned): string =>
-  kind !== 'firm' || type.guards?.stillIs === undefined || Unknown.is(have)
-    ? ''
-    : `( ${type.guards?.stillIs(id, have)} ) </dev/null >/dev/null 2>&1 9>&- || { frame ${index} begin; frame ${index} end ${CHANGED_SINCE}; finish; }\n`
+/** Before the first change, checks that resources are still in the approved state. Else it prints the position of one. */
+const approvedCheck = ({ works }: Fragment, index: number): string => {
+  const checks = works.flatMap(({ resource: { type, id }, kind, have }, position) =>
+    kind !== 'firm' || type.guards?.stillIs === undefined || Unknown.is(have)
+      ? []
+      : `{ ${type.guards.stillIs(id, have)}\n} >/dev/null 2>&1 || { echo ${position}; exit 1; }`,
+  )
+  if (checks.length === 0) return ''
+  return `still() {\n${checks.join('\n')}\n}
+position=$(still </dev/null 9>&-) || { frame ${index} output; echo "$position"; frame ${index} end ${CHANGED_SINCE}; finish; }`
+}
 
 const hasChange = ({ works }: Fragment): boolean => works.some(isChange)
 
@@ -82,7 +86,7 @@ const framed = (index: number, text: string, works: readonly Planned[], run: str
     // POSIX sh ignores `set -e` in a subshell whose status is tested, so read the status from $?.
     `(\ntrap - PIPE HUP\nset -e\n${text}\n) </dev/null >"$out" 2>&1 9>&-`,
     'status=$?',
-    `{ printf '%s\\n' ${quote(`== ${works.map(nameOf).join(', ')}`)}; cat "$out"; } >>"$log"`,
+    `{ printf '%s\\n' ${quote(`== ${works.map(nameOf).join(', ')}`)}; [ ! -s "$out" ] || cat "$out"; } >>"$log"`,
     `if [ $status != 0 ]; then frame ${index} output; tail -c 4000 "$out"; frame ${index} end $((status == ${UNCHANGED} ? 1 : status)); finish; fi`,
     ...(works[0]?.isRecheck
       ? [

@@ -89,12 +89,14 @@ const applySegment = async (
   if (result.code === 75)
     throw new ApplyError('another run is still applying changes', { hint: 'wait for it to end, then run again' })
   const frames = reader.frames()
-  const changed = fragments.find((_, index) => frames.get(index)?.code === CHANGED_SINCE)
-  if (changed !== undefined)
+  const changed = [...frames.values()].find(({ code }) => code === CHANGED_SINCE)
+  if (changed !== undefined) {
+    const position = Number(changed.output) || 0
     throw new ChangedSincePlanError('it changed after the plan, so nothing was applied', {
-      ...detailsOf(changed),
+      ...detailsOf({ text: '', works: fragments[changed.index]?.works.slice(position, position + 1) ?? [] }),
       hint: 'run again: the next plan will show it',
     })
+  }
   for (const [index, fragment] of fragments.entries()) {
     const frame = frames.get(index)
     if (stateOf(frame?.code) !== 'failed') continue
@@ -141,11 +143,16 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
       const [first] = inputs
       const many = type.batches?.applyAll !== undefined && inputs.length > 1
       if (first === undefined) continue
-      const text = (await (many ? type.batches?.applyAll?.(inputs) : type.apply(first))) ?? ''
-      fragments.push({
-        works: group,
-        text: `${group.map(({ resource }) => onlyRoot(resource) + stamping(resource)).join('')}${text}`,
-      })
+      const made = (await (many ? type.batches?.applyAll?.(inputs) : type.apply(first))) ?? ''
+      let done = 0
+      for (const { count, text } of typeof made === 'string' ? [{ count: group.length, text: made }] : made) {
+        const own = group.slice(done, done + count)
+        done += count
+        fragments.push({
+          works: own,
+          text: `${own.map(({ resource }) => onlyRoot(resource) + stamping(resource)).join('')}${text}`,
+        })
+      }
     } catch (error) {
       throw asCaravanError(error).with(detailsOf({ works: group, text: '' }))
     }

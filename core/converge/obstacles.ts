@@ -1,6 +1,6 @@
 import { type Change, type Resource, type Written, writtenBy } from '../declare/resource.ts'
 import { ProbeError } from '../errors.ts'
-import { escapeField, words } from '../remote/shell.ts'
+import { escapeField, heredoc, words } from '../remote/shell.ts'
 
 /** The state of a path that a resource writes, and of its parents. */
 export type Place = Readonly<{
@@ -49,8 +49,8 @@ export const probePlaces = (resources: readonly Resource[]): string => {
   const paths = pathsOf(resources)
   if (paths.length === 0) return ':'
   // a host may have hundreds of mounts
-  const known = words(paths.flatMap((path) => ['-e', escapeField(path)]))
-  const mounts = `mounts=$nl$(cut -d ' ' -f 5 /proc/self/mountinfo | grep -axF ${known})$nl`
+  const known = heredoc(paths.map(escapeField).join('\n'))
+  const mounts = `mounted() { cut -d ' ' -f 5 /proc/self/mountinfo | grep -axF -f /dev/fd/3; } 3${known}mounts=$nl$(mounted)$nl`
   return [LOOK, mounts, ...paths.map((path) => `look ${words([path, escapeField(path)])}`)].join('\n')
 }
 
@@ -75,9 +75,8 @@ const parsePlace = (line: string): Place => {
 
 /** The part of a host's plan that precedes a resource. */
 type Before = Readonly<{
-  planned: readonly Readonly<{ resource: Resource }>[]
-  /** Resources that were already rejected. */
-  refused: readonly Resource[]
+  /** Planned mounts, whose content is unknown, and paths that were already rejected. Paths below them are skipped. */
+  hiding: ReadonlySet<string>
   /** Whether any host has an earlier change. */
   earlier: boolean
 }>
@@ -86,14 +85,11 @@ type Before = Readonly<{
 export const refuseObstacles = (
   { resource, changes }: Readonly<{ resource: Resource; changes: readonly Change[] }>,
   places: readonly Place[],
-  { planned, refused, earlier }: Before,
+  { hiding, earlier }: Before,
 ): void => {
-  // Skip paths below a planned mount, whose content is unknown, and below a path that was already rejected.
-  const mounts = planned.flatMap((one) => writtenBy(one.resource)).filter(({ becomes }) => becomes === 'a mount')
-  const hiding = [...mounts, ...refused.flatMap(writtenBy)]
   for (const [index, written] of writtenBy(resource).entries()) {
     const place = places[index]
-    const isHidden = hiding.some(({ path }) => `${written.path}/`.startsWith(`${path}/`))
+    const isHidden = written.path.split('/').some((_, end, parts) => hiding.has(parts.slice(0, end + 1).join('/')))
     const found = place === undefined || isHidden ? undefined : obstacleTo(written, place, changes, earlier)
     if (found !== undefined) throw new ProbeError(found[0], { hint: found[1] })
   }

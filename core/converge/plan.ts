@@ -1,4 +1,12 @@
-import { type Change, describe, identityOf, pathIdentity, type Resource, Unknown } from '../declare/resource.ts'
+import {
+  type Change,
+  describe,
+  identityOf,
+  pathIdentity,
+  type Resource,
+  Unknown,
+  writtenBy,
+} from '../declare/resource.ts'
 import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../errors.ts'
 import type { Entry } from './compile.ts'
 import { refuseObstacles } from './obstacles.ts'
@@ -40,7 +48,7 @@ export type Plan = ReadonlyMap<string, HostPlan>
 type Progress = {
   planned: Planned[]
   problems: CaravanError[]
-  refused: Resource[]
+  hiding: Set<string>
   unchanged: number
   foreign: Foreign[]
   unconfirmed: Entry[]
@@ -69,8 +77,8 @@ export const makePlan = (states: readonly HostState[], earlier = false): Plan =>
 }
 
 const newProgress = (): Progress => ({
-  ...{ planned: [], problems: [], refused: [], unchanged: 0, foreign: [], unconfirmed: [] },
-  ...{ changed: new Map(), replaces: false, installs: false },
+  ...{ planned: [], problems: [], unchanged: 0, foreign: [], unconfirmed: [] },
+  ...{ changed: new Map(), hiding: new Set(), replaces: false, installs: false },
 })
 
 type Before = Readonly<{ changes: boolean; replaces: boolean }>
@@ -85,7 +93,7 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
       const planned =
         planEntry(entry, have, earlier, replaced, progress) ?? recheck(entry, have, progress.changed.size > atStart)
       if (planned !== undefined)
-        refuseObstacles(planned, placesIn(state.haves, entry.identity), { ...progress, earlier })
+        refuseObstacles(planned, placesIn(state.haves, entry.identity), { hiding: progress.hiding, earlier })
       if (planned === undefined) takeRight(entry, have, replaced, progress)
       else takePlanned(planned, progress)
       const changes = foreignTo(entry, have)
@@ -94,13 +102,14 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
       const { role, resource } = entry
       const details = { host: state.host, role, resource: describe(resource), at: resource.at }
       progress.problems.push(asCaravanError(error).with(details))
-      progress.refused.push(entry.resource)
+      for (const { path } of writtenBy(resource)) progress.hiding.add(path)
     }
   }
 }
 
 const takePlanned = (planned: Planned, progress: Progress): void => {
   progress.planned.push(planned)
+  for (const { path, becomes } of writtenBy(planned.resource)) if (becomes === 'a mount') progress.hiding.add(path)
   if (planned.kind === 'wait') return
   const { identity, changes, resource } = planned
   progress.changed.set(identity, changes)

@@ -3,14 +3,14 @@ import { fetchAll } from '../remote/requests.ts'
 import { waitForDeadMen } from './dead-man.ts'
 import { prelude } from './frames.ts'
 import { probePlaces } from './obstacles.ts'
-import { probeDirectories } from './root-alone.ts'
+import { inParts, probeDirectories } from './root-alone.ts'
 
 export type Batch = Readonly<{ type: ResourceType<unknown, unknown>; resources: readonly Resource[] }>
 
-export const batchesOf = (resources: readonly Resource[]): readonly Batch[] => {
-  const byType = Map.groupBy(resources, ({ type }) => type)
-  return [...byType].map(([type, batch]) => ({ type: type as ResourceType<unknown, unknown>, resources: batch }))
-}
+export const batchesOf = (resources: readonly Resource[]): readonly Batch[] =>
+  [...Map.groupBy(resources, ({ type }) => type)].flatMap(([type, all]) =>
+    inParts(all).map((part) => ({ type: type as Batch['type'], resources: part })),
+  )
 
 /** Waits for an apply that outlived its controller, or the probe would be stale. `patience` is in seconds. */
 const waitForApply = `
@@ -58,13 +58,12 @@ caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} o
 }
 
 /** Parses the last frame into seconds per frame name. The host's clock has a resolution of 10 ms. */
-export const parseTimes = (output: string, names: readonly string[]): Readonly<Record<string, number>> =>
-  Object.fromEntries(
-    [...output.matchAll(/^(\d+) (\d{1,12}\.\d\d) (\d{1,12}\.\d\d)$/gm)].flatMap(([, index, from, to]) => {
-      const [name, seconds] = [
-        [...names, 'API requests'][Number(index)],
-        Math.round((Number(to) - Number(from)) * 100) / 100,
-      ]
-      return name !== undefined && seconds > 0 ? [[name, seconds]] : []
-    }),
-  )
+export const parseTimes = (output: string, names: readonly string[]): Readonly<Record<string, number>> => {
+  const times: Record<string, number> = {}
+  for (const [, index, from, to] of output.matchAll(/^(\d+) (\d{1,12}\.\d\d) (\d{1,12}\.\d\d)$/gm)) {
+    const name = [...names, 'API requests'][Number(index)]
+    const seconds = Number(to) - Number(from)
+    if (name !== undefined && seconds > 0) times[name] = Math.round(((times[name] ?? 0) + seconds) * 100) / 100
+  }
+  return times
+}

@@ -53,6 +53,12 @@ const allOf = (resources: readonly Resource[]): readonly string[] => [
   ...new Set(resources.flatMap(writtenBy).map(directoryOf)),
 ]
 
+/** The most resources in one probe fragment. A shell's loops over its arguments take quadratic time. */
+const PART = 200
+
+export const inParts = <T>(all: readonly T[]): readonly (readonly T[])[] =>
+  Array.from({ length: Math.ceil(all.length / PART) }, (_, index) => all.slice(index * PART, (index + 1) * PART))
+
 type Group = Readonly<{ directory: string; all: readonly Resource[] }>
 
 /** The resources that their directory's user would observe, by type and directory. */
@@ -61,9 +67,9 @@ const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
     const [written, ...more] = writtenBy(resource)
     return written?.user === ANY_USER && more.length === 0 ? [{ resource, directory: directoryOf(written) }] : []
   })
-  return [...Map.groupBy(able, ({ resource, directory }) => `${resource.type.name} ${directory}`).values()].map(
-    (group) => ({ directory: group[0]?.directory ?? '', all: group.map(({ resource }) => resource) }),
-  )
+  return [...Map.groupBy(able, ({ resource, directory }) => `${resource.type.name} ${directory}`).values()]
+    .flatMap(inParts)
+    .map((group) => ({ directory: group[0]?.directory ?? '', all: group.map(({ resource }) => resource) }))
 }
 
 // The user may change what its shell prints, so that output is limited and encoded.

@@ -220,6 +220,10 @@ type Order<Want> = Readonly<{
   rechecks?: (want: Want) => boolean
 }>
 
+type Eventually<T> = T | Promise<T>
+
+export type Batched = Readonly<{ count: number; text: string }>
+
 /** Work that is faster when it is done together or early. */
 type Batches<Want, Have> = Readonly<{
   /** The requests that the fragment always sends. A probe sends those of all types at once, each only once. */
@@ -229,8 +233,11 @@ type Batches<Want, Have> = Readonly<{
    * plays, so it must change nothing else. `apply` must work without it. Undefined: nothing to fetch.
    */
   prefetch?: (input: Pick<ApplyInput<Want, Have>, 'id' | 'want' | 'changes'>) => string | undefined
-  /** One fragment for several consecutive resources, if that is faster. Default: `apply` for each. */
-  applyAll?: (inputs: readonly ApplyInput<Want, Have>[]) => string | Promise<string>
+  /**
+   * One fragment for several consecutive resources, if that is faster. Or several, each for the next `count` of them.
+   * Default: `apply` for each.
+   */
+  applyAll?: (inputs: readonly ApplyInput<Want, Have>[]) => Eventually<string | readonly Batched[]>
   /** For `packagesWith`: changes with the same key can share one `applyAll`. Undefined: they wait for their play. */
   transaction?: (want: Want, changes: readonly Change[]) => string | undefined
 }>

@@ -1,6 +1,7 @@
 import type { RunEvent } from '../events/schema.ts'
 import { count, duration, pad } from '../text/layout.ts'
 import { safeLine } from '../text/safe.ts'
+import { appliedLog } from './applied-log.ts'
 import { errorLines, warningLines } from './error-view.ts'
 import { hostNames } from './host-names.ts'
 import { countPlan } from './plan-groups.ts'
@@ -89,6 +90,7 @@ type Handlers = { readonly [Name in RunEvent['event']]?: (event: Extract<RunEven
 const handlersOf = (progress: Progress, screen: Screen, problems: Problems, options: DisplayOptions): Handlers => {
   const { verbose, canMove, style } = options
   const clusters: string[] = []
+  const log = appliedLog(() => [...progress.hosts.keys()], verbose)
   const began = performance.now()
   const view = () => ({ ...options, columns: Math.min(200, Math.max(60, options.columns())) })
   return {
@@ -110,18 +112,18 @@ const handlersOf = (progress: Progress, screen: Screen, problems: Problems, opti
       problems.show()
     },
     play: ({ play, hosts }) => {
-      if (!canMove) screen.print(['', `${style.cyan(safeLine(play))} on ${hostNames(hosts)}`])
+      if (!canMove) screen.print([...log.endPlay(), '', `${style.cyan(safeLine(play))} on ${hostNames(hosts)}`])
     },
     applying: () => screen.working(),
     applied: (event) => {
-      if (!canMove) screen.print([appliedLine(event, [...progress.hosts.keys()])])
+      if (!canMove) screen.print(log.add(event))
     },
     stopping: () => {
       if (!canMove || !progress.applied) screen.print([stoppingLine(progress)])
     },
     cluster: (cluster) => clusters.push(clusterLine(cluster, style)),
     summary: () => {
-      screen.print(summaryLines(progress, view()))
+      screen.print([...log.endPlay(), ...summaryLines(progress, view())])
       if (progress.applied) problems.repeat()
       problems.show()
       screen.print([...(progress.applied && clusters.length > 0 ? [''] : []), ...clusters.splice(0)])
@@ -137,13 +139,4 @@ const stoppingLine = ({ hosts }: Progress): string => {
     doing === undefined || doing.kind === 'phase' ? [] : [safeLine(`${name} finishes ${doing.text}`)],
   )
   return `stopping: ${[...busy, 'nothing else begins'].join('; ')}. Ctrl-C again leaves it alone`
-}
-
-// `node-1  changed   1.6 s  base › package nftables`
-const appliedLine = (event: Extract<RunEvent, { event: 'applied' }>, hosts: readonly string[]): string => {
-  const longest = Math.max(...hosts.map((name) => safeLine(name).length))
-  const outcome = event.ok ? { change: 'changed', wait: 'met' }[event.kind] : 'failed'
-  const took = pad(duration(event.seconds), 6, 'left')
-  const what = safeLine(`${event.role} › ${event.resource}`)
-  return `${pad(safeLine(event.host), longest)}  ${pad(outcome, 7)}  ${took}  ${what}`
 }

@@ -97,7 +97,7 @@ const takeApplying = (progress: Progress, event: Extract<RunEvent, { event: 'app
 const placeOf = (open: readonly Place[]): string => {
   const [{ role, resource } = { role: '', resource: '' }] = open
   if (open.length < 2) return `${role} › ${resource}`
-  const names = open.map((one) => one.resource.slice(one.resource.indexOf(' ') + 1))
+  const names = open.slice(0, 40).map((one) => one.resource.slice(one.resource.indexOf(' ') + 1))
   return `${role} › ${open.length} ${resource.split(' ')[0]}s: ${names.join(', ')}`
 }
 

@@ -64,8 +64,9 @@ path=${quote(path)} tmp=${quote(temporaryOf(path))} check= room=
 if [ -L "$path" ] || [ -p "$path" ] || [ -f "$path" ] || [ ! -e "$path" ]; then :
 else ${failWith('the existing path is not a file, and is not replaced: move it away by hand')}
 fi
-rm -rf -- "$tmp"
-trap 'rm -rf -- "\${room:-$tmp}" \${check:+"$check"}' EXIT
+clear() { for one do if [ -e "$one" ] || [ -L "$one" ]; then rm -rf -- "$one"; fi; done; }
+clear "$tmp"
+trap 'clear "\${room:-$tmp}" "$check"' EXIT
 umask 077
 # everybody can put a link beside it, but not into a directory of ours
 [ ! -k ${quote(parentOf(path))} ] || { mkdir -- "$tmp"; room=$tmp tmp=$tmp/new; }`

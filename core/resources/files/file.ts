@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { checkOptions } from '../../declare/options.ts'
 import {
   ANY_USER,
+  type ApplyInput,
+  type Batched,
   type Change,
   declare,
   pathIdentity,
@@ -13,7 +15,7 @@ import {
 import { sourcePath } from '../../local/project.ts'
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
 import { onlyGive } from '../common/actor.ts'
-import { checkFilePath, declarationError } from '../common/declared.ts'
+import { checkFilePath, declarationError, parentOf } from '../common/declared.ts'
 import { type Absent, type PathState, type Present, sha256Of, stillIs } from '../common/observe.ts'
 import {
   OWNERSHIP,
@@ -25,6 +27,7 @@ import {
 import { pathProbe } from '../common/path-probe.ts'
 import { judgeContent, replaceAsActor, type Validation } from '../common/replace.ts'
 import { checkValidation, VALIDATION } from '../common/validation.ts'
+import { replaceMany } from './many-files.ts'
 
 /** Options of `file`. Set exactly one of `content` and `source`. Default mode: `'0644'`, or `'0600'` for a secret. */
 export type FileOptions = OwnershipOptions &
@@ -59,21 +62,54 @@ export const fileType: ResourceType<FileWant, PathState> = {
     if (have.kind !== 'file') return [{ property: 'kind', from: have.kind, to: 'file' }]
     return [...contentChange(want, have), ...ownershipChanges(want, have)]
   },
-  apply: ({ id, want, have, upload }) =>
-    !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
-      ? onlyGive(id, want, '-f')
-      : replaceAsActor({ ...want, content: bytesOf(want), path: id }, upload),
+  apply: (input) => applyFile(input),
   sensitive: ({ content }) => isSecret(content),
   owners: { identity: pathIdentity, merge: (one, other) => (isDeepStrictEqual(one, other) ? one : undefined) },
   paths: { writes: (path, ownership) => [{ path, becomes: 'a file', user: ANY_USER, ownership }] },
   guards: {
     stillIs,
-    judge: ({ id, want, have }) =>
-      !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
-        ? undefined
-        : judgeContent({ ...want, path: id, content: bytesOf(want) }),
+    judge: ({ id, want, have }) => (hasContent(want, have) ? undefined : judgeContent(replacementOf({ id, want }))),
   },
+  batches: { applyAll: (inputs) => applyFiles(inputs) },
   restarts: { nonDisruptive: () => true, inputs: (id) => [id] },
+}
+
+type Input = ApplyInput<FileWant, PathState>
+
+const hasContent = (want: FileWant, have: PathState | Unknown): boolean =>
+  !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
+
+const replacementOf = ({ id, want }: Pick<Input, 'id' | 'want'>) => ({ ...want, content: bytesOf(want), path: id })
+
+const applyFile = ({ id, want, have, upload }: Input): string | Promise<string> =>
+  hasContent(want, have) ? onlyGive(id, want, '-f') : replaceAsActor(replacementOf({ id, want }), upload)
+
+/** Fewer files are applied one by one, so that an error names the one that failed. */
+const MANY = 10
+/** The most files in a fragment, whose names are a program's arguments. */
+const MOST = 250
+
+const isPlain = ({ want, have }: Input): boolean =>
+  want.validate === undefined && bytesOf(want).length <= DIFF_LIMIT && !hasContent(want, have)
+
+/** Joins consecutive small files of one directory that need no validator. */
+const applyFiles = async (inputs: readonly Input[]): Promise<readonly Batched[]> => {
+  const runs: [Input, ...Input[]][] = []
+  let open: string | undefined
+  for (const input of inputs) {
+    const directory = inputs.length >= MANY && isPlain(input) ? parentOf(input.id) : undefined
+    const last = runs.at(-1)
+    if (last !== undefined && directory !== undefined && directory === open && last.length < MOST) last.push(input)
+    else runs.push([input])
+    open = directory
+  }
+  const batched: Batched[] = []
+  for (const [first, ...more] of runs) {
+    const text =
+      more.length === 0 ? await applyFile(first) : replaceMany([replacementOf(first), ...more.map(replacementOf)])
+    batched.push({ count: more.length + 1, text })
+  }
+  return batched
 }
 
 /** A regular file with this content. Its directory must exist. @throws DeclarationError */

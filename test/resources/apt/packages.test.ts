@@ -219,10 +219,7 @@ test('apply: installs many packages in one transaction', async (t) => {
     changes: [],
     upload: async () => '',
   }))
-  const { code, stderr, stdout } = await fragment(
-    (await packageType.batches?.applyAll?.(inputs)) ?? 'false',
-    world.options,
-  )
+  const { code, stderr, stdout } = await fragment(String(await packageType.batches?.applyAll?.(inputs)), world.options)
   t.is(code, 0, stderr)
   t.is(stdout.match(/^Setting up caravan-cc/gm)?.length, 1)
   const after = (await observe(all, world.options)) as PackageHave[]

@@ -1,0 +1,41 @@
+import type { RunEvent } from '../events/schema.ts'
+import { count, duration, pad } from '../text/layout.ts'
+import { safeLine } from '../text/safe.ts'
+
+type Applied = Extract<RunEvent, { event: 'applied' }>
+
+/** A log lists this many resources of one type for a host and a play, and counts the others. */
+const LISTED = 30
+
+/** The lines for applied resources, where the output is not a terminal. */
+export const appliedLog = (hosts: () => readonly string[], verbose: boolean) => {
+  const alike = new Map<string, Readonly<{ event: Applied; unlisted: number; seconds: number }>>()
+  return {
+    add: (event: Applied): readonly string[] => {
+      const key = `${event.host} ${event.ok} ${typeOf(event)}`
+      const { unlisted, seconds } = alike.get(key) ?? { unlisted: -LISTED, seconds: 0 }
+      if (!verbose)
+        alike.set(key, { event, unlisted: unlisted + 1, seconds: unlisted < 0 ? 0 : seconds + event.seconds })
+      return unlisted < 0 ? [lineOf(event, hosts())] : []
+    },
+    endPlay: (): readonly string[] => {
+      const folded = [...alike.values()].filter(({ unlisted }) => unlisted > 0)
+      alike.clear()
+      return folded.map(({ event, unlisted, seconds }) => {
+        const resource = `${count(unlisted, `more ${typeOf(event)}`)} (--verbose lists all)`
+        return lineOf({ ...event, resource, seconds }, hosts())
+      })
+    },
+  }
+}
+
+const typeOf = ({ resource }: Applied): string => resource.split(' ', 1).join()
+
+// `node-1  changed   1.6 s  base › package nftables`
+const lineOf = (event: Applied, hosts: readonly string[]): string => {
+  const longest = Math.max(...hosts.map((name) => safeLine(name).length))
+  const outcome = event.ok ? { change: 'changed', wait: 'met' }[event.kind] : 'failed'
+  const took = pad(duration(event.seconds), 6, 'left')
+  const what = safeLine(`${event.role} › ${event.resource}`)
+  return `${pad(safeLine(event.host), longest)}  ${pad(outcome, 7)}  ${took}  ${what}`
+}
