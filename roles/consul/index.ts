@@ -1,5 +1,6 @@
 import {
   defineRole,
+  directory,
   type Finding,
   file,
   type Host,
@@ -22,6 +23,8 @@ import { agentIdentity, agentOwnership } from './ownership.ts'
 import tokens from './tokens.ts'
 import { ConsulVars, consulPorts, consulSecrets, httpsPort } from './vars.ts'
 
+const DROP_INS = '/etc/systemd/system/consul.service.d'
+
 /** The Consul agent, with TLS and default-deny ACLs. Hosts in the group `servers` are servers, the rest are clients. */
 const consul = defineRole(
   'consul',
@@ -38,6 +41,7 @@ const consul = defineRole(
         type: peersOf(host, hosts).length === 0 ? 'exec' : 'notify',
       }),
     })
+    const dropIn = file(`${DROP_INS}/caravan.conf`, { content: template('consul/caravan.conf') })
     return [
       ...guarded('consul', { host, cluster, ports: consulPorts(input) }),
       agentOwnership(input),
@@ -46,6 +50,8 @@ const consul = defineRole(
       ...files.resources,
       ...cliOf('consul', installed.program, input),
       unit,
+      directory(DROP_INS),
+      dropIn,
       service('consul', {
         enabled: true,
         running: true,
@@ -53,7 +59,7 @@ const consul = defineRole(
         // the gate checks whether the agent found its peers
         noBlock: true,
         restartOn: [...installed.restartOn, unit, ...files.restartOn],
-        reloadOn: files.reloadOn,
+        reloadOn: [...files.reloadOn, dropIn],
       }),
       ready('consul shows its certificate', {
         check: servesCertificate(`${host.privateIp}:${httpsPort(cluster)}`, CERTIFICATE),

@@ -115,9 +115,8 @@ test('loses no request in ten releases, a bad one, a rotation, 30 reloads and a 
       on('node-1', 'systemctl stop consul; sleep 60'),
     ),
   ])
-  const { sent, failed, seconds } = await stop()
-  // after the count, because the start of a Consul server can lose requests: docs/roles/haproxy.md, "Reloads"
   await on('node-1', 'systemctl start consul; sleep 20')
+  const { sent, failed, seconds } = await stop()
   t.log(`${failed.length} of ${sent} requests failed in ${seconds} s`)
   t.deepEqual(failed.slice(0, 20), [])
 })

@@ -35,6 +35,8 @@ const agent = [
   'file /etc/consul.d/cli-token',
   'file /usr/local/sbin/consul',
   'file /etc/systemd/system/consul.service',
+  'directory /etc/systemd/system/consul.service.d',
+  'file /etc/systemd/system/consul.service.d/caravan.conf',
   'service consul.service',
   'ready consul shows its certificate',
 ]
@@ -96,7 +98,11 @@ test('restarts when startup settings change, and reloads when reloadable setting
     'file /etc/consul.d/consul.hcl',
     'file /etc/consul.d/settings.json',
   ])
-  t.deepEqual(names(want.reloadOn), ['file /etc/consul.d/tls/ca.pem', 'certificate /etc/consul.d/tls/agent.pem'])
+  t.deepEqual(names(want.reloadOn), [
+    'file /etc/consul.d/tls/ca.pem',
+    'certificate /etc/consul.d/tls/agent.pem',
+    'file /etc/systemd/system/consul.service.d/caravan.conf',
+  ])
   t.like(want, { enabled: true, running: true, noBlock: true })
 })
 
