@@ -62,11 +62,10 @@ export const frameReader = (
 const text = (bytes: Buffer): string =>
   bytes.toString('utf8', 0, bytes.at(-1) === NEWLINE ? bytes.length - 1 : undefined)
 
-/** The start of every script: a fixed PATH, locale and umask, and the `frame` function. */
-export const prelude = (nonce: string): string =>
-  [
-    'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH',
-    'LC_ALL=C.UTF-8; export LC_ALL',
-    'umask 022',
-    frameFunction(nonce),
-  ].join('\n')
+/** A fixed PATH, locale and umask. */
+export const ENVIRONMENT = `PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH
+LC_ALL=C.UTF-8; export LC_ALL
+umask 022`
+
+/** The start of every script. */
+export const prelude = (nonce: string): string => `${ENVIRONMENT}\n${frameFunction(nonce)}`

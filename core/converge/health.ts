@@ -3,7 +3,7 @@ import { ProbeError } from '../errors.ts'
 import { quote, unseenShell } from '../remote/shell.ts'
 import type { ScriptResult, Transport } from '../remote/transport.ts'
 import { isSecret } from '../secrets/secret.ts'
-import { newNonce } from './frames.ts'
+import { ENVIRONMENT, newNonce } from './frames.ts'
 
 export type Health = Readonly<{
   host: string
@@ -24,24 +24,31 @@ const MOST = 8 * 1024 ** 2
 /** In seconds. */
 export const timeoutOf = ({ within = TIMEOUT_SECONDS }: HealthCheck): number => within
 
-const shellFor = ({ ask }: HealthCheck): string =>
-  isSecret(ask) ? unseenShell(ask.reveal()) : `sh -c ${quote(ask)} </dev/null`
+const commandOf = (check: HealthCheck): string =>
+  `timeout ${timeoutOf(check)} ${isSecret(check.ask) ? unseenShell(check.ask.reveal()) : `sh -c ${quote(check.ask)} </dev/null`}`
 
-const asked = (check: HealthCheck): string => `
-ask() { timeout ${timeoutOf(check)} ${shellFor(check)}
+/** Checks that ask the same share one answer. */
+const commandsOf = (questions: readonly Question[]): readonly string[] => [
+  ...new Set(questions.map(({ check }) => commandOf(check))),
+]
+
+// All stages of the pipeline ask at once, and each prints its answer after those of the stages before it.
+const asked = (command: string): string => ` | {
+ask() { ${command}
 }
 answer=$(ask 2>&1) && status=0 || status=$?
-report`
+report
+}`
 
 const scriptOf = (questions: readonly Question[], nonce: string): string => {
   const share = Math.floor(MOST / Math.max(1, questions.length))
   // NUL ends an answer, because a shell variable cannot contain it.
-  const report = `report() { printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
-  return [`printf '${nonce}\\0'`, report, ...questions.map(({ check }) => asked(check))].join('\n')
+  const report = `report() { cat; printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
+  return `${report}\nprintf '${nonce}\\0'${commandsOf(questions).map(asked).join('')}`
 }
 
 const secondsFor = (questions: readonly Question[]): number =>
-  questions.reduce((sum, { check }) => sum + timeoutOf(check), 60)
+  60 + Math.max(0, ...questions.map(({ check }) => timeoutOf(check)))
 
 /** Runs all checks of a host in one round trip. @throws ProbeError for unexpected output; ConnectError */
 export const examine = async (
@@ -55,7 +62,7 @@ export const examine = async (
 }
 
 /**
- * A transport that appends the checks to its first script, so that the probe and the checks share one round trip. The
+ * A transport that runs the checks beside its first script, so that they share the probe's round trip. The
  * probe waits only briefly for a running apply. `heard` receives the answers, if there are any.
  */
 export const examining = (
@@ -72,10 +79,9 @@ export const examining = (
       isAsked = true
       const nonce = newNonce()
       const timeout = (options.timeout ?? 120) + secondsFor(questions)
-      const result = await transport.run(`patience=2\n${script}\n${scriptOf(questions, nonce)}`, {
-        ...options,
-        timeout,
-      })
+      const probe = `(patience=2\n${script.replace(ENVIRONMENT, '')}\n) </dev/null; [ $? != 75 ] || exit 75`
+      const both = `${ENVIRONMENT}\n${scriptOf(questions, nonce)} | {\n${probe}\ncat\n}`
+      const result = await transport.run(both, { ...options, timeout })
       if (result.stdout.includes(nonce)) heard(answersIn(host, questions, nonce, result))
       return result
     },
@@ -90,9 +96,11 @@ const answersIn = (
 ): readonly Health[] => {
   const begin = stdout.indexOf(`${nonce}\0`) + nonce.length + 1
   const answers = stdout.subarray(begin).toString().split('\0')
-  return questions.map((question, index) => {
+  const commands = commandsOf(questions)
+  return questions.map((question) => {
     const { role, check } = question
-    const [, status, text] = new RegExp(`${nonce} (\\d{1,3}) (.*)$`, 's').exec(answers[index] ?? '') ?? []
+    const [, status, text] =
+      new RegExp(`${nonce} (\\d{1,3}) (.*)$`, 's').exec(answers[commands.indexOf(commandOf(check))] ?? '') ?? []
     if (status === undefined || text === undefined)
       throw new ProbeError(`the host returned nothing about "${check.name}"`, {
         host,

@@ -3,7 +3,8 @@ import type { HealthCheck } from '../../core/index.ts'
 // apt lists the newest version first and marks the installed one with ***. Fixes come from the security archive, and on
 // Debian also from point releases. Source: developers-reference, "Special case: uploads to the stable distributions"
 const FIXES = `
-held=$(apt-mark showhold) || exit
+held=$(dpkg-query -Wf '\${db:Status-Want} \${binary:Package}\\n') || exit
+held=$(echo "$held" | sed -n 's/^hold //p')
 [ -n "$held" ] || { echo none; exit; }
 LC_ALL=C apt-cache policy $held | awk '
 function end() { if (name != "" && !listed) { print name, "not known: run apt-get update"; found = 1 } }

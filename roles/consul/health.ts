@@ -15,7 +15,7 @@ import { type ConsulVars, httpsPort } from './vars.ts'
 
 const curl = 'curl -q -s --noproxy "*" --max-time 5'
 const API = 'http://127.0.0.1:8500'
-const dig = 'dig +short +time=2 +tries=2 @127.0.0.1 -p 8600'
+const dig = 'dig +time=2 +tries=2 @127.0.0.1 -p 8600'
 
 /** Source: consul's API, "Status", "Agent" and "Operator: Autopilot"; `ss(8)`. */
 export const consulHealth = ({ host, hosts, cluster, secrets }: HealthInput<ConsulVars>): readonly HealthCheck[] => {
@@ -41,14 +41,15 @@ export const consulHealth = ({ host, hosts, cluster, secrets }: HealthInput<Cons
     },
     {
       name: 'names the servers',
-      ask: `${dig} consul.service.consul A`,
+      ask: `${dig} +short consul.service.consul A`,
       expect: addresses.join(' '),
       problem: 'Consul does not name its servers by DNS',
       judge: (answer) => sameWords(answer, addresses),
     },
     {
       name: 'knows every node',
-      ask: `for n in ${hosts.map(({ name }) => name).join(' ')}; do echo "$n $(${dig} "$n.node.consul" A)"; done`,
+      ask: `${dig} +noall +answer ${hosts.map(({ name }) => `${name}.node.consul A`).join(' ')}`,
+      read: (text) => text.replaceAll(/\.node\.consul\.\s+\d+\s+IN\s+A\s+/g, ' '),
       expect: 'the private address of each',
       problem: 'Consul does not name every node by DNS',
       judge: (answer) =>

@@ -42,7 +42,7 @@ curl -sS -m 8 -o /dev/null -w '%{http_code}' "http://$address/"`,
 const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   {
     name: 'sees all nodes',
-    ...sql(task, ROLE.countNodes),
+    ...sql(task, 'countNodes'),
     expect: `${nodes} nodes`,
     problem: (answer) =>
       /^\d+$/.test(answer) ? `CrateDB sees ${answer} of ${nodes} nodes` : 'CrateDB does not answer',
@@ -50,7 +50,7 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   },
   {
     name: 'health of tables',
-    ...sql(task, ROLE.countUnhealthy, 'GREEN'),
+    ...sql(task, 'countUnhealthy'),
     expect: 'none that is not GREEN',
     problem: (answer) =>
       /^\d+$/.test(answer) ? `copies of tables are missing: ${answer} are not GREEN` : 'CrateDB does not answer',
@@ -58,14 +58,14 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   },
   {
     name: 'checks of nodes',
-    ...sql(task, ROLE.countFailedChecks),
+    ...sql(task, 'countFailedChecks'),
     expect: 'none that failed',
     problem: 'checks of CrateDB itself fail: SELECT * FROM sys.node_checks',
     judge: (answer) => answer === '0',
   },
   {
     name: 'master',
-    ...sql(task, ROLE.master),
+    ...sql(task, 'master'),
     expect: 'the id of a node',
     problem: 'the nodes of CrateDB have no common master',
     judge: (answer) => /^[\w-]+$/.test(answer) && answer !== 'null',
@@ -73,9 +73,17 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   },
 ]
 
-/** A query that returns one value. */
-const sql = (task: string, stmt: string, ...args: readonly string[]): Pick<HealthCheck, 'ask' | 'read'> => ({
-  ask: `${insideTask(task)}
-inside curl -sS -m 8 -H 'Content-Type: application/json' -d '${JSON.stringify({ stmt, args })}' http://127.0.0.1:4200/_sql`,
-  read: (text) => String(JSON.parse(text).rows[0][0]),
+/** The queries with their arguments. Each returns one value. */
+const QUERIES = { countNodes: [], master: [], countUnhealthy: ['GREEN'], countFailedChecks: [] }
+type Query = keyof typeof QUERIES
+
+const REQUESTS = Object.entries(QUERIES).map(
+  ([name, args]) =>
+    `-sS -m 8 -w '\\n' -H 'Content-Type: application/json' -d '${JSON.stringify({ stmt: ROLE[name as Query], args })}' http://127.0.0.1:4200/_sql`,
+)
+
+/** All queries are one script, because finding the container costs more than they do. */
+const sql = (task: string, query: Query): Pick<HealthCheck, 'ask' | 'read'> => ({
+  ask: `${insideTask(task)}\ninside curl --fail-early ${REQUESTS.join(' --next ')}`,
+  read: (text) => String(JSON.parse(text.split(/\n+/)[Object.keys(QUERIES).indexOf(query)] ?? '').rows[0][0]),
 })

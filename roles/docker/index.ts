@@ -53,9 +53,9 @@ const docker = defineRole(
           needless: '[ -z "$(docker ps -q)" ]',
         },
       }),
-      // without is-active, `docker info` would start a stopped Docker through its socket
+      // without is-active, a request would start a stopped Docker through its socket
       ready('docker answers', {
-        check: 'systemctl -q is-active docker.service && docker info',
+        check: 'systemctl -q is-active docker.service && docker ps -q',
         within: '30s',
         unit: 'docker.service',
       }),

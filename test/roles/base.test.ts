@@ -145,7 +145,7 @@ for (const [title, answer, well, ...told] of held)
     t.teardown(() => rm(tools, { recursive: true }))
     const tool = (name: string, says: string) =>
       writeFile(join(tools, name), `#!/bin/sh\ncat <<'END'\n${says}END\n`, { mode: 0o755 })
-    await tool('apt-mark', told.length === 0 ? '' : 'some\n')
+    await tool('dpkg-query', told.length === 0 ? 'install some\n' : 'hold some\n')
     await tool('apt-cache', told.join(''))
     const { stdout, code } = await fragment(String(fixes?.ask), { env: { PATH: `${tools}:${process.env.PATH}` } })
     t.is(stdout.trim(), answer)

@@ -270,7 +270,7 @@ test('runs no checks on a host without a CrateDB node', (t) => {
   t.deepEqual(asked({ ...first, slot: 3 }), [])
 })
 
-const value = (one: unknown): string => JSON.stringify({ cols: ['x'], rows: [[one]], rowcount: 1 })
+const value = (one: unknown): string => `${JSON.stringify({ cols: ['x'], rows: [[one]], rowcount: 1 })}\n`.repeat(4)
 const running = (count: number): string =>
   JSON.stringify({ Summary: { crate: { Running: count } }, Children: { Running: 9 } })
 const ANSWERS: readonly [check: string, good: string, bad: readonly string[]][] = [

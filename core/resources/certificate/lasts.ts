@@ -9,7 +9,9 @@ export const certificateLasts = (path: string): HealthCheck => {
   checkFilePath('certificateLasts', path)
   return {
     name: 'certificate lasts',
-    ask: `openssl x509 -noout -enddate -in ${path} && openssl x509 -noout -checkend ${DAYS * 86_400} -in ${path} >/dev/null`,
+    // loading the host's CAs would take longer than all the rest
+    ask: `SSL_CERT_FILE=/dev/null openssl x509 -noout -enddate -checkend ${DAYS * 86_400} -in ${path}`,
+    read: (text) => text.replace(/\nCertificate will.*/, ''),
     expect: `another ${DAYS} days; each run of the site renews it in time`,
     problem: (answer) => `the certificate ${path} ends soon: ${answer.replace('notAfter=', '')}`,
     judge: (answer, status) => status === 0 && answer.startsWith('notAfter='),
