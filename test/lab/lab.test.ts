@@ -103,9 +103,13 @@ test.serial('netplan applies its files and the connection survives', async (t) =
     await on(one, 'ls -x /etc/netplan | xargs; stat -c %a /etc/netplan/*'),
     '50-cloud-init.yaml 60-private.yaml\n600\n600',
   )
-  await on(one, 'netplan apply 2>&1')
-  const addresses = () => on(one, 'ip -4 -o address show enp7s0 | wc -l')
-  t.true(await waitFor(async () => (await addresses()) === '1', 10), 'networkd asks for its address again')
+  const leases = async () =>
+    Number(await on(one, "journalctl -b -u systemd-networkd | grep -c 'enp7s0: DHCPv4 address'"))
+  const before = await leases()
+  // netplan apply would configure every interface twice, and networkd 252 may then lose an address
+  await on(one, 'netplan generate 2>&1 && networkctl reload')
+  t.true(await waitFor(async () => (await leases()) > before, 10), 'networkd asks for its address again')
+  t.is(await on(one, 'ip -4 -o address show enp7s0 | wc -l'), '1')
 })
 
 test.serial('the machines reach each other over the private network, up to its MTU', async (t) => {
