@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import test from 'ava'
 import { checkLines, statusEvents } from '../../commands/status/view.ts'
 import { compared, examine, examining, type Health } from '../../core/converge/health.ts'
@@ -7,6 +8,7 @@ import { localTransport } from '../../core/remote/local.ts'
 import { Secret } from '../../core/secrets/secret.ts'
 import { createStyle } from '../../core/terminal/style.ts'
 import { dockerHealth } from '../../roles/docker/health.ts'
+import { sandbox } from '../resources/law.ts'
 
 const check = (name: string, ask: string, good: string | number, more: Partial<HealthCheck> = {}): HealthCheck => ({
   name,
@@ -161,3 +163,19 @@ for (const [index, [answer, well]] of (
       well,
     )
   })
+
+test('runs checks at the same time, and a script that two of them share only once', async (t) => {
+  const at = sandbox(t)
+  const counted = `echo x >>${at}/count; wc -l <${at}/count`
+  const all = questions(
+    check('waits for a later one', `until [ -e ${at}/sign ]; do sleep 0.05; done; echo seen`, 'seen'),
+    check('counts', counted, '1'),
+    check('signs', `: >${at}/sign`, 0),
+    check('counts too', counted, '1'),
+  )
+  t.deepEqual(
+    (await examine('node-1', localTransport(), all)).map(({ answer }) => answer),
+    ['seen', '1', '', '1'],
+  )
+  t.is(readFileSync(`${at}/count`, 'utf8'), 'x\n')
+})
