@@ -13,7 +13,8 @@ function* endless() {
 /** A server of files that counts what was asked of it. A path that it does not know is a page that says so. */
 export const serve = async (t: ExecutionContext, files: ReadonlyMap<string, Uint8Array>) => {
   const requests: string[] = []
-  const server = createServer((request, response) => {
+  // A busy test would close an idle connection just as its client uses it again.
+  const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     const path = request.url ?? ''
     requests.push(path)
     if (path === '/endless.zip')

@@ -98,9 +98,9 @@ test('waits out a rate limit for as long as its headers specify', async (t) => {
 })
 
 test('reports a rate limit that persists', async (t) => {
-  const { hetzner, state } = await project(t)
+  const { as, state } = await project(t)
   Object.assign(state.rate, { left: -RATE, at: Date.now() })
-  await t.throwsAsync(hetzner.list('servers'), { message: /used up its requests/ })
+  await t.throwsAsync(as('writer', 2).list('servers'), { message: /used up its requests/ })
 })
 
 test('waits for a resource that another action has locked', async (t) => {
@@ -111,9 +111,9 @@ test('waits for a resource that another action has locked', async (t) => {
 })
 
 test('gives up on an action that never ends', async (t) => {
-  const { hetzner } = await project(t, { seconds: 60 })
+  const { as, hetzner } = await project(t, { seconds: 60 })
   const { actions } = await hetzner.create('servers', SERVER)
-  await t.throwsAsync(hetzner.finish(actions), { message: 'Hetzner has not finished after 2 s: create_server' })
+  await t.throwsAsync(as('writer', 2).finish(actions), { message: 'Hetzner has not finished after 2 s: create_server' })
 })
 
 test('does not print the token when a request gets no response', async (t) => {

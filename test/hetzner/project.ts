@@ -59,12 +59,14 @@ export const project = async (
       problems.push(...problemsOf(asked, answer).filter((problem) => isStrict || !problem.includes(': request ')))
     },
   })
+  // A busy test would close an idle connection just as its client uses it again.
+  server.keepAliveTimeout = 0
   t.teardown(() => {
     server.close()
     server.closeAllConnections()
     if (problems.length > 0) throw new Error(problems.join('\n'))
   })
-  const as = (token: string) =>
-    openHetzner({ endpoint: url, token: Secret.of('HCLOUD_TOKEN', token), pause: 10, patience: 2 })
+  const as = (token: string, patience = 60) =>
+    openHetzner({ endpoint: url, token: Secret.of('HCLOUD_TOKEN', token), pause: 10, patience })
   return { url, state, requests, as, hetzner: as('writer') }
 }

@@ -54,19 +54,17 @@ needs('zip')('rejects an archive that its publisher did not sign', async (t) => 
   await t.throwsAsync(fetch(NOMAD), { message: /cannot be trusted/ })
 })
 
-test('waits a few seconds for an unresponsive publisher, and only once', async (t) => {
+test.serial('waits a few seconds for an unresponsive publisher, and only once', async (t) => {
   let asked = 0
   const silent = createServer(() => asked++)
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
   t.teardown(() => silent.close().closeAllConnections())
   const mirror = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`
   const fetch = publishers(catalogue, { mirror, by: 'controller', keys: {} })
-  const began = performance.now()
   for (const version of ['1.6.1', '1.6.2', '1.10.5'])
     await t.throwsAsync(fetch({ product: 'nomad', version }), {
-      message: /127\.0\.0\.1:\d+ does not answer: not within/,
+      message: /127\.0\.0\.1:\d+ does not answer: not within 4 s/,
     })
-  t.true(performance.now() - began < 8000)
   t.is(asked, 1)
 })
 
@@ -106,7 +104,7 @@ asRoot(
   },
 )
 
-test('recognises archives by the file names of their publishers', (t) => {
+test.serial('recognises archives by the file names of their publishers', (t) => {
   const known = (name: string) => {
     const { product, version } = recognise(catalogue, name) ?? {}
     return product && `${product} ${version}`

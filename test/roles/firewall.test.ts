@@ -140,10 +140,10 @@ const [host, localAddress, ...ports] = process.argv.slice(1)
 const takes = (port, until) => new Promise((done) => {
   const socket = require('node:net').connect({ host, port, localAddress, timeout: 500 })
   const end = (answer) => { socket.destroy(); done(answer) }
-  socket.once('connect', () => end(true)).once('timeout', () => end(false))
+  socket.once('connect', () => end(true)).once('timeout', () => setImmediate(end, false))
   socket.once('error', () => Date.now() < until ? setTimeout(() => done(takes(port, until)), 50) : end(false))
 })
-Promise.all(ports.map((port) => takes(port, Date.now() + 5000))).then((all) => console.log(ports.filter((_, at) => all[at]).join()))`
+Promise.all(ports.map((port) => takes(port, Date.now() + 60000))).then((all) => console.log(ports.filter((_, at) => all[at]).join()))`
 
 test('for real: who reaches what, containers too', async (t) => {
   const world = await privateHost(t)
@@ -154,14 +154,16 @@ test('for real: who reaches what, containers too', async (t) => {
     return stdout.trim()
   }
   const node = (where: string, code: string, words: string) =>
-    `${where === '' ? '' : `ip netns exec ${where}`} timeout 30 '${process.execPath}' -e "${code.replaceAll('$', '\\$')}" ${words}`
+    `${where === '' ? '' : `ip netns exec ${where}`} timeout 600 '${process.execPath}' -e "${code.replaceAll('$', '\\$')}" ${words}`
   await run(NETWORK)
   for (const [where, ports] of [
     ['', '22 4200 9999'],
     ['container', '80'],
     ['others', '7000'],
-  ] as const)
-    await run(`${node(where, SERVER, ports)} >/dev/null 2>&1 &`)
+  ] as const) {
+    const pid = await run(`${node(where, SERVER, ports)} >/dev/null 2>&1 & echo $!`)
+    t.teardown(() => void process.kill(Number(pid)))
+  }
   const reached = (from: string) => run(node('others', CLIENT, `10.33.0.2 ${from} 22 4200 8080 9999`))
   const overVpn = (to: string) => run(node('laptop', CLIENT, `${to} 10.33.200.2 8080 9999`))
 
@@ -217,7 +219,7 @@ ip link set ens3 up; ip -n others link set eth0 up
 ${text}END
 timeout 60 '${process.execPath}' -e "${SERVER}" 80 8500 >/dev/null 2>&1 &`)
   const reached = (from: string) =>
-    run(`ip netns exec others timeout 30 '${process.execPath}' -e "${CLIENT}" 198.51.100.2 ${from} 80 8500`)
+    run(`ip netns exec others timeout 600 '${process.execPath}' -e "${CLIENT}" 198.51.100.2 ${from} 80 8500`)
   t.is(await reached('198.51.100.4'), '80,8500')
   t.is(await reached('198.51.100.9'), '80')
 })

@@ -15,7 +15,7 @@ const cursorIsBack = (screen: string) => screen.lastIndexOf('\u001b[?25h') > scr
 
 test('a yes applies; the live display updates, then leaves a table and restores the cursor', async (t) => {
   const { code, screen } = await watch(
-    'failing --ask --speed 10 --hold "applied","host":"node-1"=node-1.*package.jq --hold "phaseEnd","host":"node-1","phase":"verify"=node-1.*verifying',
+    'failing --ask --speed 10 --hold "applying".*nftables=node-1.*package.jq --hold "phaseEnd","host":"node-1","phase":"verify"=node-1.*verifying',
     [QUESTION, 'y'],
   )
   t.is(code, 0)
@@ -42,12 +42,14 @@ for (const [name, keys] of Object.entries({ n: 'n', Enter: '\r', 'Ctrl-C': CTRL_
 
 test('Ctrl-C during apply reports at once what will finish, and a second one restores the cursor', async (t) => {
   const applying = 'base › package'
-  const { screen } = await watch('apply --speed 10 --hold "applied"=finishes.base', [applying, CTRL_C])
+  // the line changes when the second package begins, so Ctrl-C must come before that
+  const second = '"applying".*nftables'
+  const { screen } = await watch(`apply --speed 10 --hold ${second}=finishes.base`, [applying, CTRL_C])
   t.regex(screen, /finishes base › package \S+.*Ctrl-C again leaves it alone/)
   t.regex(screen, /\d+ changes? made · .*stopped: run again to resume/)
   t.true(cursorIsBack(screen))
   const twice = [[applying, CTRL_C] as const, ['finishes', CTRL_C] as const]
-  const left = await onTerminal([process.execPath, replay, 'apply', '--hold', '"applied"=never'], twice)
+  const left = await onTerminal([process.execPath, replay, 'apply', '--hold', `${second}=never`], twice)
   t.is(left.code, 130)
   t.true(cursorIsBack(left.screen))
 })
