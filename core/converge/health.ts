@@ -32,23 +32,36 @@ const commandsOf = (questions: readonly Question[]): readonly string[] => [
   ...new Set(questions.map(({ check }) => commandOf(check))),
 ]
 
-// All stages of the pipeline ask at once, and each prints its answer after those of the stages before it.
-const asked = (command: string): string => ` | {
+// The stages of a pipeline ask at once, and each prints its answer after those of the stages before it.
+const asked = (command: string): string => `{
 ask() { ${command}
 }
 answer=$(ask 2>&1) && status=0 || status=$?
 report
 }`
 
+/** The checks of one wave. More at once starve each other and the host's programs, so healthy checks time out. */
+const AT_ONCE = 8
+
+// A dot passes a stage once that has its answer. A wave starts with the next dot, or after a second if a check waits.
+const inWaves = (stages: readonly string[]): string => {
+  const [wave, later] = [stages.slice(0, AT_ONCE).join(' | '), stages.slice(AT_ONCE)]
+  if (later.length === 0) return wave || 'cat'
+  return `${wave} | {\ntimeout 1 dd bs=1 count=1 >/dev/null 2>&1\n${inWaves(later)}\n}`
+}
+
+const wavesOf = (questions: readonly Question[]): number => Math.ceil(questions.length / AT_ONCE)
+
 const scriptOf = (questions: readonly Question[], nonce: string): string => {
   const share = Math.floor(MOST / Math.max(1, questions.length))
   // NUL ends an answer, because a shell variable cannot contain it.
   const report = `report() { cat; printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
-  return `${report}\nprintf '${nonce}\\0'${commandsOf(questions).map(asked).join('')}`
+  const dots = '.'.repeat(wavesOf(questions))
+  return `${report}\nprintf '${dots}${nonce}\\0' | ${inWaves(commandsOf(questions).map(asked))}`
 }
 
 const secondsFor = (questions: readonly Question[]): number =>
-  60 + Math.max(0, ...questions.map(({ check }) => timeoutOf(check)))
+  60 + wavesOf(questions) + Math.max(0, ...questions.map(({ check }) => timeoutOf(check)))
 
 /** Runs all checks of a host in one round trip. @throws ProbeError for unexpected output; ConnectError */
 export const examine = async (

@@ -179,3 +179,16 @@ test('runs checks at the same time, and a script that two of them share only onc
   )
   t.is(readFileSync(`${at}/count`, 'utf8'), 'x\n')
 })
+
+test('starts eight checks at a time, and the next ones a second later if one of them waits', async (t) => {
+  const at = sandbox(t)
+  const waits = `until [ -e ${at}/sign ]; do sleep 0.05; done`
+  const asks = Array.from(
+    { length: 17 },
+    (_, index) => `date +%s%3N; ${index < 16 ? waits : `: >${at}/sign`} # ${index}`,
+  )
+  const began = Date.now()
+  const all = questions(...asks.map((ask) => check(ask, ask, 0, { within: 60 })))
+  for (const [index, { answer, well }] of (await examine('node-1', localTransport(), all)).entries())
+    t.true(well && Number(answer) >= began + 1000 * Math.floor(index / 8), `${index}: ${Number(answer) - began}`)
+})
