@@ -15,6 +15,8 @@ export type PartDiff = Readonly<{
 export type JobDiff = PartDiff & Readonly<{ TaskGroups?: readonly PartDiff[] | null }>
 
 const LONGEST = 200
+/** The value of a field that is not set. */
+export const NONE = '(none)'
 
 /** One change per field, such as `crate.update.MaxParallel: 1 → 2`. */
 export const jobChanges = (diff: JobDiff): readonly Change[] => {
@@ -43,4 +45,4 @@ export const changedFields = ({ Fields }: PartDiff): readonly FieldDiff[] =>
   (Fields ?? []).filter(({ Type }) => Type !== 'None')
 
 const show = (value: string): string =>
-  value === '' ? '(none)' : value.length > LONGEST ? `${value.slice(0, LONGEST)}…` : value
+  value === '' ? NONE : value.length > LONGEST ? `${value.slice(0, LONGEST)}…` : value

@@ -1,5 +1,12 @@
 import { checkOptions } from '../../core/declare/options.ts'
-import { declare, type Resource, type ResourceType, Unknown, type Warning } from '../../core/declare/resource.ts'
+import {
+  type Change,
+  declare,
+  type Resource,
+  type ResourceType,
+  Unknown,
+  type Warning,
+} from '../../core/declare/resource.ts'
 import { ForeignError, ProbeError } from '../../core/errors.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { checkText, declarationError } from '../../core/resources/common/declared.ts'
@@ -16,6 +23,7 @@ import type { KeptJob } from './kept-job.ts'
 import { ASK_JOB, accessTo } from './namespace.ts'
 import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from './nomad.ts'
 import { nomadDeployment } from './nomad-deployment.ts'
+import { NONE } from './nomad-diff.ts'
 import { OUTCOME } from './outcome.ts'
 import { registerJob } from './register-job.ts'
 
@@ -114,11 +122,28 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
     Unknown.is(have) || have.kind !== 'planned'
       ? registerJob({ id, ...want })
       : registerJob({ id, ...want }, { ...have, isRetry: changes.includes(RETRY) }),
-  warnings: ({ advise }, have) =>
-    have.kind === 'planned' && have.parsed !== undefined ? (advise?.(have.parsed, have.changes.length > 0) ?? []) : [],
+  warnings: ({ advise }, have) => {
+    if (have.kind !== 'planned') return []
+    const { parsed, changes, inPlace } = have
+    return [...(inPlace ? changes.flatMap(unsigned) : []), ...((parsed && advise?.(parsed, changes.length > 0)) ?? [])]
+  },
   order: { asksProgram: true, installs: () => 'program' },
   batches: { requests: (id, { access }) => (id.includes('/') ? [] : requestsTo(access, [`/v1/job/${id}`])) },
 }
+
+/**
+ * A client stores identities only when an allocation starts, and trusts them at a restart until they expire.
+ * Source: hashicorp/nomad 1.11.3, client/widmgr/widmgr.go, restoreStoredIdentities
+ */
+const unsigned = ({ property, to }: Change): readonly Warning[] =>
+  property.endsWith('.Service.Identity.ServiceName') && to !== NONE
+    ? [
+        {
+          message: `running allocations get the service ${to}, and can fail if Nomad restarts within the next hour`,
+          hint: 'wait an hour before a reboot or upgrade, or change a task too, so that Nomad replaces them',
+        },
+      ]
+    : []
 
 const HINTS: readonly (readonly [refusal: RegExp, hint: string])[] = [
   [/filesystem function disabled/, 'give file() a plain path, as in file("app.conf"), so that Caravan can read it'],

@@ -113,6 +113,12 @@ test('rolls out a heap change node by node, with no lost data, RED status or fai
   const careless = await using(() => roll('crate.outage=accept', 'crate.minHealthyTime=1'))
   t.log(`accepting an outage: ${careless.failed.length} requests failed, RED ${careless.red} times`)
   t.true(careless.red > 0)
+
+  // The check of copies is a service. Allocations that get it in place would fail in a later test's reboot.
+  t.regex((await site(['--check', '--roles', 'crate'])).stdout, /running allocations get the service crate-copies/)
+  await playbook('nomad', 'job', 'stop', '-detach', 'crate')
+  for (const name of NODES) await eventually(name, `[ -z "$(${CONTAINER})" ]`, 120)
+  await roll()
 })
 
 slow('reports why an image cannot be pulled, and does not resubmit the job', async (t) => {
