@@ -117,11 +117,15 @@ export const prepareCatalogue = (file: string): void => {
   writeFileSync(`${file}.json`, JSON.stringify({ text, catalogue: parseCatalogue(text, file) }))
 }
 
+/** The last result, because a command may read the catalogue three times. */
+let prepared: Readonly<{ text: string; catalogue: Catalogue }> | undefined
+
 /** Uses the result of `prepareCatalogue` unless the file was edited since. @throws CaravanError */
 export const readCatalogue = (file: string): Catalogue => {
   const text = readFileSync(file, 'utf8')
-  const prepared = existsSync(`${file}.json`) ? JSON.parse(readFileSync(`${file}.json`, 'utf8')) : undefined
-  return withOwnProducts(prepared?.text === text ? prepared.catalogue : parseCatalogue(text, file))
+  if (existsSync(`${file}.json`)) prepared = JSON.parse(readFileSync(`${file}.json`, 'utf8'))
+  if (prepared?.text !== text) prepared = { text, catalogue: parseCatalogue(text, file) }
+  return withOwnProducts(prepared.catalogue)
 }
 
 /** A project's own product has the same version in every set. */

@@ -49,6 +49,9 @@ export const parseRun = (run: string, text: string): RecordedRun => {
   const events = lines.flatMap(parseLine)
   const start = events.find((event) => event.event === 'start')
   const plan = events.find((event) => event.event === 'plan')
+  const planned: Planned = new Map(
+    Object.entries(plan?.hosts ?? {}).map(([host, all]) => [host, Map.groupBy(all, ({ resource }) => resource)]),
+  )
   const summary = events.find((event) => event.event === 'summary')
   return {
     run,
@@ -58,7 +61,7 @@ export const parseRun = (run: string, text: string): RecordedRun => {
     hosts: start?.hosts ?? [],
     exit: summary?.exit,
     seconds: summary?.seconds,
-    applied: events.flatMap((event) => appliedBy(event, plan?.hosts ?? {})),
+    applied: events.flatMap((event) => appliedBy(event, planned)),
     errors: events.flatMap((event) => (event.event === 'error' ? [event.error.message] : [])),
     unreadable: lines.length - events.length,
   }
@@ -66,10 +69,13 @@ export const parseRun = (run: string, text: string): RecordedRun => {
 
 const parseLine = (line: string): RunLine | readonly [] => runLine.safeParse(parseJson(line)).data ?? []
 
-const appliedBy = (event: RunLine, plan: Readonly<Record<string, readonly PlannedEvent[]>>): RecordedRun['applied'] => {
+/** By host and resource. */
+type Planned = ReadonlyMap<string, ReadonlyMap<string, readonly PlannedEvent[]>>
+
+const appliedBy = (event: RunLine, plan: Planned): RecordedRun['applied'] => {
   if (event.event !== 'applied' || event.kind !== 'change') return []
   const { host, play, role, resource, ok, time, seconds } = event
-  const known = plan[host]?.find((one) => one.resource === resource)
+  const known = plan.get(host)?.get(resource)?.[0]
   return [
     { host, time, seconds, ok, planned: known ?? { play, role, resource, at: '', kind: 'provisional', changes: [] } },
   ]
