@@ -5,7 +5,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { prepareCatalogue } from '../core/artifacts/catalogue.ts'
 import { bundle } from './bundle.ts'
 
@@ -22,8 +22,9 @@ execFileSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '
 const copied = (path: string): boolean => !/\.ts$|playbooks\/plays\.mjs$|docs\/tables/.test(path)
 for (const path of ['lab', 'playbooks', 'docs'])
   cpSync(join(root, path), join(dist, path), { recursive: true, filter: copied })
+// a run of an example leaves its records in .caravan
 for (const path of ['examples', 'starter', 'templates', 'inventory.schema.json', 'inventory.yaml', 'versions.yaml'])
-  cpSync(join(root, path), join(dist, path), { recursive: true })
+  cpSync(join(root, path), join(dist, path), { recursive: true, filter: (one) => basename(one) !== '.caravan' })
 prepareCatalogue(join(dist, 'versions.yaml'))
 for (const path of ['README.md', 'CHANGELOG.md', 'LICENSE']) copyFileSync(join(root, path), join(dist, path))
 
