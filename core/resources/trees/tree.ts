@@ -49,7 +49,9 @@ type Have = ReadonlyMap<string, Found>
 
 const FORMAT = `-printf '%y %m %u %g %p\\0%l\\0'`
 
-const list = (id: string, want: Want): string => `[ -e ${quote(id)} ] || exit 0
+const list = (id: string, want: Want): string => `
+[ ! -L ${quote(id)} ] || { echo 'it is a link, so declare the directory that it leads to' >&2; exit 1; }
+[ -e ${quote(id)} ] || exit 0
 ${inside(
   id,
   want,

@@ -69,3 +69,10 @@ wrongTable([
   [() => tree('/etc', { source: '.', exclusive: true }), /part of the system/],
   [() => tree('/srv/a', { source: '.', mode: '0755' }), /does not fit a tree/],
 ])
+
+test('fails the plan when its path is a link, which the apply would refuse', async (t) => {
+  const { at, shell, run } = wholeRuns(t)
+  await shell('mkdir source v1; echo a >source/a; ln -s v1 current')
+  const { errors } = await run([tree(`${at}/current`, { source: `${at}/source`, owner })], true)
+  t.regex(errors.join(), /it is a link, so declare the directory that it leads to/)
+})
