@@ -134,8 +134,10 @@ const RUNS = 10
 
 /** Adds the project's own templates and a time estimate to a plan. */
 const completed = (plan: PlanEvent, templates: readonly string[], dir: string): PlanEvent => {
-  const hasChanges = Object.values(plan.hosts).some((all) => all.length > 0)
-  const estimate = hasChanges ? estimateOf(plan.hosts, readRuns(join(dir, 'runs'), RUNS)) : undefined
+  const changes = Object.values(plan.hosts).flat().length
+  // reading the record of a far larger run would take longer than applying a small plan
+  const bytes = 500_000 + 10_000 * changes
+  const estimate = changes > 0 ? estimateOf(plan.hosts, readRuns(join(dir, 'runs'), RUNS, bytes)) : undefined
   return { ...plan, ...(estimate !== undefined && { estimate }), ...(templates.length > 0 && { templates }) }
 }
 

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs'
+import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseJson, readText } from '../text/read.ts'
 import { type PlannedEvent, type RunLine, runLine } from './schema.ts'
@@ -20,8 +20,12 @@ export type RecordedRun = Readonly<{
   unreadable: number
 }>
 
-/** Up to `most` recorded runs, newest first. Empty if the directory does not exist. */
-export const readRuns = (directory: string, most = Number.POSITIVE_INFINITY): readonly RecordedRun[] => {
+/** Up to `most` recorded runs of at most `bytes` each, newest first. Empty if the directory does not exist. */
+export const readRuns = (
+  directory: string,
+  most = Number.POSITIVE_INFINITY,
+  bytes?: number,
+): readonly RecordedRun[] => {
   let names: readonly string[]
   try {
     names = readdirSync(directory).filter((name) => name.endsWith('.ndjson'))
@@ -30,7 +34,11 @@ export const readRuns = (directory: string, most = Number.POSITIVE_INFINITY): re
   }
   // a run's name begins with its time
   const newest = names.toSorted().reverse().slice(0, most)
-  const runs = newest.map((name) => parseRun(name.replace(/\.ndjson$/, ''), recordAt(join(directory, name))))
+  const fits = (name: string) =>
+    bytes === undefined || (statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0) <= bytes
+  const runs = newest
+    .filter(fits)
+    .map((name) => parseRun(name.replace(/\.ndjson$/, ''), recordAt(join(directory, name))))
   return runs.sort((a, b) => (a.time < b.time ? 1 : a.time > b.time ? -1 : 0))
 }
 

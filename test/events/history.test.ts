@@ -65,6 +65,8 @@ test('reads runs newest first, and returns none for a missing directory', (t) =>
     ['b', 'a'],
   )
   t.deepEqual(readRuns(join(directory, 'none')), [])
+  writeFileSync(join(directory, 'c.ndjson'), ' '.repeat(100_001))
+  t.is(readRuns(directory, 10, 100_000).length, 2, 'skips a record above the limit')
 })
 
 test('skips and counts invalid event lines, and a record that is a directory', (t) => {
