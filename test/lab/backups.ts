@@ -68,11 +68,11 @@ export const fill = async (word: string): Promise<void> => {
 }
 
 /** What of it is there: `of old, of old, kept`. */
-export const content = async (): Promise<string> => {
+export const content = async (only?: string): Promise<string> => {
   const [consul, nomad] = await Promise.all([secret('consul-management-token'), secret('nomad-management-token')])
-  const [key] = (await askConsul('node-2', consul, '/v1/kv/kept?raw')).split('\n')
-  const variable = bodyOf(await askNomad('node-3', nomad, '/v1/var/kept')) as { Items: { word: string } }
-  const { ID } = bodyOf(await askNomad('node-3', nomad, '/v1/job/kept')) as typeof job
+  const [key] = (await askConsul(only ?? 'node-2', consul, '/v1/kv/kept?raw')).split('\n')
+  const variable = bodyOf(await askNomad(only ?? 'node-3', nomad, '/v1/var/kept')) as { Items: { word: string } }
+  const { ID } = bodyOf(await askNomad(only ?? 'node-3', nomad, '/v1/job/kept')) as typeof job
   return `${key}, ${variable.Items.word}, ${ID}`
 }
 
@@ -134,13 +134,13 @@ export const month = async (name: string): Promise<readonly string[]> => {
 const dropIn = (unit: string): string => `/run/systemd/system/${unit}.service.d`
 
 /** Keeps the real timers from taking a backup in the middle of a test, until the next boot. `trigger` still starts the units. */
-export const holdTimers = (): Promise<unknown> => {
+export const holdTimers = (names: readonly string[] = NODES): Promise<unknown> => {
   const script = `for directory in ${dropIn('caravan-backup')} ${dropIn('caravan-backup-drill')}; do
   mkdir -p $directory
   printf '[Unit]\\nConditionPathExists=/run/triggered\\n' >$directory/test.conf
 done
 systemctl daemon-reload`
-  return Promise.all(NODES.map((name) => on(name, script)))
+  return Promise.all(names.map((name) => on(name, script)))
 }
 
 /** Starts a unit on all servers at once, as its timer does. */

@@ -1,9 +1,8 @@
-import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import test, { type ExecutionContext } from 'ava'
 import { ISSUER } from '../../lab/authority.ts'
 import { dnsmasqConfig } from '../../lab/dnsmasq.ts'
@@ -19,6 +18,7 @@ import { FULL, HOUR, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
 import { changedNothing, converged, NODES, on, planOf, site } from './machines.ts'
 import { openPorts, openPortsOverIpv6 } from './ports.ts'
+import { keyServedBy } from './served.ts'
 
 saySkipped(
   'a domain on new machines or a worker, a renewal while a node is off, a port scan, and a restored certificate',
@@ -181,22 +181,8 @@ hosts:
 ${PAIR.map((name) => `  ${name}: { vars: { haproxy: { publish: { ${name}.lab: { service: shop } } } } }\n`).join('')}`
 
 /** Waits until each host of the pair serves a trusted certificate with a key that is not in `former`. */
-const keysOfPair = (former: readonly string[] = []): Promise<readonly string[]> => {
-  const keyOf = async (name: string): Promise<string> => {
-    const socket = connect({
-      host: nodeNamed(name).address,
-      port: 443,
-      servername: `${name}.lab`,
-      ca: readFileSync(ISSUER),
-    })
-    await once(socket, 'secureConnect')
-    const key = socket.getPeerCertificate().pubkey?.toString('hex') ?? ''
-    socket.destroy()
-    if (former.includes(key)) throw new Error(`${name} serves its former key`)
-    return key
-  }
-  return patiently(() => Promise.all(PAIR.map(keyOf)), 240)
-}
+const keysOfPair = (former: readonly string[] = []): Promise<readonly string[]> =>
+  patiently(() => Promise.all(PAIR.map((name) => keyServedBy(name, former))), 240)
 
 slow('gets, renews and replaces the certificate of a worker when backups are on', async (t) => {
   t.timeout(HOUR)

@@ -5,10 +5,10 @@ import { labReboot, labReset, nodeNamed } from '../../lab/index.ts'
 import ssh from '../../roles/ssh/index.ts'
 import { eventually } from './cluster.ts'
 import { runOnLab } from './engine.ts'
-import { FULL, saySkipped, slow } from './full.ts'
+import { saySkipped, slow } from './full.ts'
 import { on } from './machines.ts'
 
-saySkipped('changes of sshd that fail or lock Caravan out, on Debian and Ubuntu')
+saySkipped('further changes of sshd, and all on Ubuntu')
 
 const NODE = 'node-1'
 const FILE = '/etc/ssh/sshd_config.d/zz-caravan.conf'
@@ -33,12 +33,12 @@ const isAsBefore = async (t: ExecutionContext): Promise<void> => {
   t.is(await on(NODE, `tail -n 1 ${FILE}; ${LEFT}; ${PORTS}`), 'MaxAuthTries 4\n22')
 }
 
-test.after.always(async () => {
-  if (FULL) await labReset({ nodes: 1, log: () => {} })
-})
+test.after.always(() => labReset({ nodes: 1, log: () => {} }))
 
 for (const system of ['bookworm', 'noble']) {
-  slow(`${system}: a failed change keeps the hardening across a reboot`, async (t) => {
+  const short = system === 'bookworm' ? test : slow
+
+  short(`${system}: a failed change keeps the hardening across a reboot`, async (t) => {
     await labReset({ nodes: 1, system, log: t.log })
     t.deepEqual((await run(GOOD)).errors, [])
     // the new file is valid and in place, and a later step fails
@@ -50,7 +50,7 @@ for (const system of ['bookworm', 'noble']) {
     await isAsBefore(t)
   })
 
-  slow(`${system}: undoes a Port that locks Caravan out`, async (t) => {
+  short(`${system}: undoes a Port that locks Caravan out`, async (t) => {
     t.regex((await run({ Port: 2222 })).errors.join(), /was undone by its dead-man switch/)
     await isAsBefore(t)
   })
