@@ -11,7 +11,7 @@ import { parse, stringify } from 'yaml'
 import { labDir } from '../../lab/index.ts'
 import { sshOptions } from '../../lab/ssh.ts'
 import { inventoryText } from './machines.ts'
-import { metered, type Usage, usageIn } from './meter.ts'
+import { median, metered, type Usage, usageIn } from './meter.ts'
 import { type Relay, relay } from './relay.ts'
 
 const ROUNDS = Number(process.argv[2] ?? 7)
@@ -141,9 +141,6 @@ const closeMasters = async (): Promise<void> => {
   const sockets = files.flatMap((entry) => (entry.isSocket() ? [join(entry.parentPath, entry.name)] : []))
   await Promise.all(sockets.map((socket) => timed('sh', ['-c', `ssh -O exit -S '${socket}' any 2>/dev/null || :`])))
 }
-
-const median = (all: readonly number[]): number =>
-  [...all].sort((a, b) => a - b)[Math.floor(all.length / 2)] ?? Number.NaN
 
 const measure = async (way: Way, before: () => Promise<unknown>) => {
   const runs = {

@@ -5,28 +5,34 @@ import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import { quote } from '../../core/remote/shell.ts'
 import { makeIdentity } from '../../core/secrets/identity.ts'
-import { nodeNamed } from '../../lab/index.ts'
+import { labNodes } from '../../lab/config.ts'
 import { site, type Watch } from '../../testing/lab.ts'
 import { inventoryText, on } from './machines.ts'
 
 export const room = mkdtempSync(join(tmpdir(), 'caravan-example-'))
 export const INVENTORY = join(room, 'inventory.yaml')
+export const IDENTITY = join(room, 'identity')
 export const WEB = ['node-1', 'node-2']
 export const DB = 'node-3'
-export const REPO = `git://${nodeNamed(DB).address}/shop`
+export const REPO = `git://${labNodes(3)[2]?.address}/shop`
 
 export const exampleRun = (args: readonly string[], playbook = 'site', watch?: Watch) =>
   site([...args, '--inventory', INVENTORY], watch, [], `../examples/web-and-database/playbooks/${playbook}`)
 
-/** Writes an inventory without the private network, and serves the tags v1 to v13. */
+/** Writes an inventory without the private network, and serves the application. */
 export const prepareExample = async (): Promise<void> => {
-  process.env.CARAVAN_AGE_IDENTITY = join(room, 'identity')
-  await makeIdentity(process.env.CARAVAN_AGE_IDENTITY)
+  process.env.CARAVAN_AGE_IDENTITY = IDENTITY
+  await makeIdentity(IDENTITY)
   const lab: Record<string, Record<string, unknown>> = parse(inventoryText()).hosts
   const hosts = Object.entries(lab).map(([name, { privateIp: _, slot: __, ...login }]) => [name, login])
   // a container cannot have swap
   const vars = { app: { repo: REPO }, common: { swap: false } }
   writeFileSync(INVENTORY, stringify({ groups: { web: WEB, db: [DB] }, vars, hosts: Object.fromEntries(hosts) }))
+  await serveShop()
+}
+
+/** Serves the tags v1 to v13. */
+export const serveShop = async (): Promise<void> => {
   const files = ['app.py', 'migrate.py'].map(
     (name) => `printf %s ${quote(readFileSync(join(import.meta.dirname, 'shop', name), 'utf8'))} >${name}`,
   )

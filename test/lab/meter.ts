@@ -14,3 +14,13 @@ export const usageIn = (file: string): Usage => {
   const { userCPUTime, systemCPUTime, maxRSS } = JSON.parse(readFileSync(file, 'utf8'))
   return { cpu: (userCPUTime + systemCPUTime) / 1e6, mib: maxRSS / 1024 }
 }
+
+export const secondsOf = async (work: () => Promise<unknown>): Promise<number> => {
+  const began = performance.now()
+  await work()
+  return (performance.now() - began) / 1000
+}
+
+/** The lower one of an even number. */
+export const median = (times: readonly number[]): number =>
+  times.toSorted((a, b) => a - b)[(times.length - 1) >> 1] ?? Number.NaN

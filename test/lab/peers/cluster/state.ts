@@ -1,24 +1,24 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { compile } from '../../../core/converge/compile.ts'
-import type { Host } from '../../../core/declare/host.ts'
-import { noProviders } from '../../../core/declare/providers.ts'
-import { writtenBy } from '../../../core/declare/resource.ts'
-import { readInventory } from '../../../core/inventory/read.ts'
-import { words } from '../../../core/remote/shell.ts'
-import { revealed } from '../../../core/secrets/secret.ts'
-import { plays } from '../../../playbooks/plays.mjs'
-import { machines, releasesOf, secretsOf } from '../../../testing/index.ts'
-import { labInventory, on } from '../machines.ts'
+import { compile } from '../../../../core/converge/compile.ts'
+import type { Host } from '../../../../core/declare/host.ts'
+import { noProviders } from '../../../../core/declare/providers.ts'
+import { writtenBy } from '../../../../core/declare/resource.ts'
+import { readInventory } from '../../../../core/inventory/read.ts'
+import { words } from '../../../../core/remote/shell.ts'
+import { revealed } from '../../../../core/secrets/secret.ts'
+import { plays } from '../../../../playbooks/plays.mjs'
+import { machines, releasesOf, secretsOf } from '../../../../testing/index.ts'
+import { labInventory, on } from '../../machines.ts'
 
 const roles = plays.map(({ role }) => role)
-export const inventory = readInventory(labInventory(), { roles, roleNames: roles.map(({ name }) => name) })
+const inventory = readInventory(labInventory(), { roles, roleNames: roles.map(({ name }) => name) })
 
 /**
  * The part of a converged host that the peers check. They get rendered files, and skip programs, live kernel settings,
  * preconditions and everything behind an API.
  */
-export const stateOf = async (host: Host, only: readonly string[], room: string) => {
+const stateOf = async (host: Host, only: readonly string[], room: string) => {
   const all = compile(
     plays,
     new Set(roles.flatMap(({ name }, index) => (only.length === 0 || only.includes(name) ? [index] : []))),
@@ -58,3 +58,6 @@ done`,
     ),
   }
 }
+
+export const statesOf = (only: readonly string[], room: string) =>
+  Promise.all(inventory.hosts.map((host) => stateOf(host, only, room)))
