@@ -56,7 +56,7 @@ const pyinfra: Tool = async (room, { peers, inStep }) => {
   const flags = inStep ? ['-y'] : ['-y', '--no-wait']
   const { stderr } = await run(`${python}/bin/pyinfra`, [...flags, `${room}/hosts.py`, `${peers}/deploy.py`])
   // the columns of its results: operation, hosts, success, error, no change
-  return found(stderr, /^ +(?!Grand total)(\S.*?) +\d+ +\d+ +- +[-\d]+ *$/gm)
+  return found(stderr.replaceAll(/ +/g, ' '), /^ (?!Grand total)(.*) \d+ \d+ - [-\d]+ ?$/gm)
 }
 
 const ansible =

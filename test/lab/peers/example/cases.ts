@@ -1,5 +1,5 @@
 /** Equal work: examples/web-and-database, and the same site for Ansible and pyinfra. */
-import { deepEqual } from 'node:assert/strict'
+import { deepEqual, notDeepEqual } from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { nodeNamed } from '../../../../lab/index.ts'
@@ -34,7 +34,8 @@ const open = async (converge: Converge): Promise<Site> => {
   return site()
 }
 
-const prove: Case['prove'] = async (converge, tool) => {
+const prove: Case['prove'] = async (converge, tool, changed) => {
+  notDeepEqual(changed, [], `${tool} reports no change`)
   for (const name of WEB)
     deepEqual(await (await fetch(`http://${nodeNamed(name).address}/`)).text(), `${version} ${version}`)
   if (tool === 'Caravan') return
