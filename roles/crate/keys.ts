@@ -13,6 +13,7 @@ import {
   type Resource,
   varsOf,
 } from '../../core/index.ts'
+import { insideTask } from '../../hashicorp/index.ts'
 import { NomadVars } from '../nomad/index.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
 import { CA, HTTPS, namesOf, POLL, STORE_PASSWORD, STORES, TLS_ARGUMENT, usesTls } from './tls.ts'
@@ -92,11 +93,9 @@ digest >${stamp}`,
 
 const nodesUseTls: HealthCheck = {
   name: 'nodes use TLS',
-  ask: `case $(docker ps --no-trunc --format '{{.Command}}' --filter 'name=^/?crate-[0-9a-f-]{36}$' 2>/dev/null) in
-  '') echo 'no node' ;;
-  *' ${TLS_ARGUMENT}'[' "']*) echo TLS ;;
-  *) echo plain ;;
-esac`,
+  ask: `${insideTask('crate')}
+[ -n "$task" ] || { echo 'no node'; exit; }
+if docker inspect -f '{{json .Args}}' "$task" | grep -qF '"${TLS_ARGUMENT}"'; then echo TLS; else echo plain; fi`,
   expect: 'TLS',
   problem: "CrateDB's nodes do not use TLS, so any container can join them and read all data",
   remedy: ['docs', 'roles/crate'],
