@@ -140,9 +140,11 @@ const refusalOf = (written: Written, answer: string): Unknown | undefined => {
   if (answer === '-') return undefined
   const [kind = '', why] = [answer.split(' ', 1)[0], answer.slice(answer.indexOf(' ') + 1)]
   const user = kind.startsWith('user:') ? kind.slice('user:'.length) : undefined
+  // everybody could add a link to a sticky directory while it is filled
+  const isShared = kind === 'many' || (kind === 'sticky' && written.path.endsWith('/'))
   const isAllowed =
     user === undefined
-      ? kind !== 'many' && written.user !== undefined
+      ? !isShared && written.user !== undefined
       : written.user === user || (written.user === ANY_USER && !isHiddenFrom(user, written))
   return isAllowed ? undefined : new Unknown(why, why.replace(/ (belongs to|can be changed by) [^/]*$/, ''))
 }

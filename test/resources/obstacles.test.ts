@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -9,6 +10,7 @@ import { makePlan } from '../../core/converge/plan.ts'
 import { type Haves, probe } from '../../core/converge/probe.ts'
 import { onlyRoot } from '../../core/converge/root-alone.ts'
 import { type Change, describe, identityOf, type Resource, writtenBy } from '../../core/declare/resource.ts'
+import { archive, git, tree } from '../../core/index.ts'
 import { quote } from '../../core/remote/shell.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 import { group } from '../../core/resources/accounts/group.ts'
@@ -44,30 +46,59 @@ const TMPFS = 'mount -t tmpfs -o mode=755 tmpfs "$d"'
 /** What stands at `$p`, the path that is written, or at `$d`, its directory; and how a plan that it stops names it. */
 const OBSTACLES: readonly (readonly [name: string, script: string, words: RegExp])[] = [
   ['nothing', ':', /^$/],
-  ['a file', 'echo "{}" >"$p"', /file/],
+  ['a file', 'echo "{}" >"$p"', /file|not a directory/],
   ['a directory', 'mkdir -p "$p/x"', /directory/],
-  ['a symlink to a directory', 'ln -s /mnt "$p"', /symlink|symbolic link/],
-  ['a symlink to nothing', 'ln -s /nowhere "$p"', /symlink|symbolic link/],
-  ['a FIFO', 'mkfifo "$p"', /FIFO/],
-  ['a socket', 'cp -a "$socket" "$p"', /socket/],
-  ['a device', 'mknod "$p" c 1 3', /device/],
-  ['a busy file', 'echo "{}" >"$p"; echo "{}" >/mnt/from; mount --bind /mnt/from "$p"', /mount point|file is in/],
-  ['a busy directory', 'mkdir "$p"; mount -t tmpfs tmpfs "$p"', /mount|directory/],
+  ['an empty directory', 'mkdir "$p"', /directory/],
+  ['a symlink to a directory', 'mkdir "$p.real"; ln -s "$p.real" "$p"', /link|cannot write/],
+  ['a symlink to nothing', 'ln -s /nowhere "$p"', /link|is not a directory/],
+  ['a FIFO', 'mkfifo "$p"', /FIFO|not a directory/],
+  ['a socket', 'cp -a "$socket" "$p"', /socket|not a directory/],
+  ['a device', 'mknod "$p" c 1 3', /device|not a directory/],
+  [
+    'a busy file',
+    'echo "{}" >"$p"; echo "{}" >/mnt/from; mount --bind /mnt/from "$p"',
+    /mount point|file is in|not a directory/,
+  ],
+  ['a busy directory', 'mkdir "$p"; mount -t tmpfs tmpfs "$p"', /mount|directory|everybody/],
   // an overlay takes no such flag, so that a directory of a tmpfs is put there
-  ['an immutable file', `${TMPFS}; echo "{}" >"$p"; chattr +i "$p"`, /immutable|file is in/],
+  ['an immutable file', `${TMPFS}; echo "{}" >"$p"; chattr +i "$p"`, /immutable|file is in|not a directory/],
   ['an immutable directory', `${TMPFS}; mkdir "$p"; chattr +i "$p"`, /immutable|directory/],
   ['an immutable directory above', `${TMPFS}; chattr +i "$d"`, /immutable/],
-  ['a file in an immutable directory', `${TMPFS}; echo "{}" >"$p"; chattr +i "$d"`, /immutable|file is in/],
+  [
+    'a file in an immutable directory',
+    `${TMPFS}; echo "{}" >"$p"; chattr +i "$d"`,
+    /immutable|file is in|not a directory/,
+  ],
   ['a read-only file system', `${TMPFS}; mount -o remount,ro "$d"`, /read-only/],
-  ['a file on a read-only file system', `${TMPFS}; echo "{}" >"$p"; mount -o remount,ro "$d"`, /read-only|file is in/],
+  [
+    'a file on a read-only file system',
+    `${TMPFS}; echo "{}" >"$p"; mount -o remount,ro "$d"`,
+    /read-only|file is in|not a directory/,
+  ],
   ['a file above', 'rm -rf "$d"; echo >"$d"', /is not a directory/],
   ['a symlink to nothing above', 'rm -rf "$d"; ln -s /nowhere "$d"', /is not a directory|symbolic link/],
   ['no directory above', 'rm -rf "$d"', /does not exist/],
   ['a directory of a user above', `chown ${ATTACKER} "$d"`, new RegExp(`belongs to ${ATTACKER}`)],
 ]
 
+const SOURCE = join(process.env.XDG_CACHE_HOME, 'source')
+mkdirSync(SOURCE)
+execFileSync('sh', ['-ec', 'echo a >a; tar -cf ../a.tar a'], { cwd: SOURCE })
+
+const REPO = `git init -q /mnt/repo; git -C /mnt/repo -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty
+git config --system safe.directory '*'`
+
+/** The types that fill a directory. */
+const filling = (owner: string): Readonly<Record<string, Writer>> => ({
+  [`tree of ${owner}`]: (path) => tree(path, { source: SOURCE, owner }),
+  [`archive of ${owner}`]: (path) => archive(path, { source: `${SOURCE}/../a.tar`, owner }),
+  [`git of ${owner}`]: (path) => git(path, { repo: '/mnt/repo', owner }),
+})
+
 const WRITERS: Readonly<Record<string, Writer>> = {
   ...CHOSEN,
+  ...filling('root'),
+  ...filling('daemon'),
   mount: (path) => mount(path, { source: 'tmpfs', fsType: 'tmpfs', options: [] }),
   // their paths are their own; the others of that list are here already, or take a network
   ...Object.fromEntries(FIXED.slice(0, 2).map(([resource]) => [describe(resource), () => resource])),
@@ -129,9 +160,9 @@ for (const [name, script, words] of OBSTACLES)
     const obstacles = resources.map((resource) => {
       const written = writtenBy(resource)
       const { path } = written.find(({ becomes }) => becomes === 'a mount') ?? written[0] ?? { path: '' }
-      return `p=${quote(path)} d=${quote(dirname(path))}; mkdir -p "$d"; ${script}`
+      return `p=${quote(path.replace(/\/$/, ''))} d=${quote(dirname(path))}; mkdir -p "$d"; ${script}`
     })
-    const made = await sh(`set -e; socket=${quote(socket)}\n${obstacles.join('\n')}`, world.options)
+    const made = await sh(`set -e; socket=${quote(socket)}\n${REPO}\n${obstacles.join('\n')}`, world.options)
     t.is(made.code, 0, made.stderr)
     const problems = await problemsOf(t, resources, world)
     for (const [index, problem] of problems.entries())

@@ -12,11 +12,13 @@ import {
   giveGroup,
   inside,
   MERGE,
+  noOtherAt,
   OWNER,
   type Owned,
   type OwnerOptions,
   ownedOf,
   STAGE,
+  WRITABLE,
   writesInto,
 } from './staging.ts'
 
@@ -42,13 +44,16 @@ const headerOf = ({ sha256, strip, owner, group }: Want): string =>
 /** The header, the whole sum, and the names of the files. */
 const recordOf = (id: string): string => `\${CARAVAN_STATE_DIRECTORY:-}${stampOf(id)}.files`
 
-const probe = (id: string, want: Want): string => `
-[ -d ${quote(want.path)} ] && [ -f "${recordOf(id)}" ] || exit 0
-exec 7<"${recordOf(id)}"
-IFS= read -r header <&7; read -r sum <&7
-[ "$sum" = ${want.sha256} ] || [ "$header" != ${quote(headerOf(want))} ] || header=another
+const MISSING = `xargs -0 sh -c 'for name do [ -e "$name" ] || [ -L "$name" ] || printf "%s\\0" "$name"; done' sh <&7`
+
+const probe = (id: string, want: Want): string => `${noOtherAt(want.path)}
+[ -d ${quote(want.path)} ] || exit 0
+header=
+[ ! -f "${recordOf(id)}" ] || { exec 7<"${recordOf(id)}"; IFS= read -r header <&7; read -r sum <&7; }
+[ "$header" != ${quote(headerOf(want))} ] || [ "$sum" = ${want.sha256} ] || header=another
 printf '%s\\n' "$header"
-${inside(want.path, want, `xargs -0 sh -c 'for name do [ -e "$name" ] || [ -L "$name" ] || printf "%s\\0" "$name"; done' sh <&7`)}`
+[ "$header" = ${quote(headerOf(want))} ] || { ${inside(want.path, want, WRITABLE)}exit; }
+${inside(want.path, want, `${MISSING} | grep -az . || exit 0\n${WRITABLE}`)}`
 
 // Names are checked before anything is unpacked, and links before anything is moved into place. tar and unzip make
 // links last, so no file is written through one.

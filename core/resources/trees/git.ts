@@ -6,7 +6,7 @@ import { quote, words } from '../../remote/shell.ts'
 import { ownDirectory } from '../common/actor.ts'
 import { checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
-import { inside, type Owned, ownedOf, writesInto } from './staging.ts'
+import { inside, noOtherAt, type Owned, ownedOf, WRITABLE, writesInto } from './staging.ts'
 
 /** Options of `git`. */
 export type GitOptions = Readonly<{
@@ -63,7 +63,8 @@ const probe = (id: string, want: Want): string =>
     want.owner,
     `set -e${functions(want)}
 head= origin= tag=
-if [ -e ${quote(id)} ]; then cd -- ${quote(id)}; [ -e .git ] || ${NOT_EMPTY}; fi
+${noOtherAt(id)}
+if [ -e ${quote(id)} ]; then cd -- ${quote(id)}; [ -e .git ] || { ${NOT_EMPTY}; ${WRITABLE}; }; fi
 if [ -e ${quote(`${id}/.git`)} ]; then
   git rev-parse --git-dir >/dev/null
   head=$(git rev-parse -q --verify HEAD || :) origin=$(git config remote.origin.url || :)

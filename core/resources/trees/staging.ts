@@ -35,10 +35,17 @@ export const writesInto = (path: string, { owner, group }: Owned): readonly Writ
 export const inside = (path: string, { owner }: Owned, script: string): string =>
   asUser(owner, `set -e\ndie() { printf '%s\\n' "$*" >&2; exit 1; }\ncd -- ${quote(path)}\n${script}`)
 
+/** For a probe: fails if something other than a directory is at the path. */
+export const noOtherAt = (path: string): string =>
+  `[ ! -e ${quote(path)} ] || [ -d ${quote(path)} ] || { echo 'it is not a directory: move it away by hand' >&2; exit 1; }`
+
+/** Fails if the owner cannot write in the working directory. A probe runs it before it reports a change. */
+export const WRITABLE = `[ -w . ] || { echo "$(id -un) cannot write in $PWD: give it that owner, or use a new directory" >&2; exit 1; }`
+
 /** Makes the private directory `$stage`. It is removed at the end, also that of a run that was cut off. */
 export const STAGE = `
 stage=$PWD/.caravan-new
-[ -w . ] || die "$(id -un) cannot write in $PWD: give it that owner, or use a new directory"
+${WRITABLE}
 unstage() { [ ! -d "$stage" ] || find "$stage" -type d ! -perm -u+rwx -exec chmod u+rwx -- {} \\; ; rm -rf -- "$stage"; }
 unstage
 trap unstage EXIT

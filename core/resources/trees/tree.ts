@@ -23,6 +23,7 @@ import {
   giveGroup,
   inside,
   MERGE,
+  noOtherAt,
   OWNER,
   type Owned,
   type OwnerOptions,
@@ -51,6 +52,7 @@ const FORMAT = `-printf '%y %m %u %g %p\\0%l\\0'`
 
 const list = (id: string, want: Want): string => `
 [ ! -L ${quote(id)} ] || { echo 'it is a link, so declare the directory that it leads to' >&2; exit 1; }
+${noOtherAt(id)}
 [ -e ${quote(id)} ] || exit 0
 ${inside(
   id,
