@@ -13,7 +13,7 @@ import { LAST_APPLIED } from '../remote/lease.ts'
 export const hostsTemplateFragment = `
 hosts=kept
 [ ! -f /etc/cloud/templates/hosts.debian.tmpl ] ||
-  ! grep -qsiE '^manage_etc_hosts:[^a-z0-9]*(true|yes|on|1|template)\\b|^# Your system .*manage_etc_hosts.* as True' \\
+  ! grep -D skip -qsiE '^manage_etc_hosts:[^a-z0-9]*(true|yes|on|1|template)\\b|^# Your system .*manage_etc_hosts.* as True' \\
     /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d/*.cfg /var/lib/cloud/instance/*cloud-config.txt /etc/hosts || hosts=template
 echo "hosts $hosts"`
 

@@ -24,7 +24,7 @@ export const gossipKeys = (secrets: Secrets, servers: number): readonly Resource
   if (other.ended)
     return onOne(everywhere('have forgotten the gossip key before', 'remove', ({ Keys }, key) => !Keys[key]))
   const inUse = secrets.value('nomad-gossip-key')
-  const first = `[ "$(grep -oE '[A-Za-z0-9+/]{20,}={0,2}' ${DATA}/server/serf.keyring | head -n 1)" = '${inUse.reveal()}' ]`
+  const first = `[ "$(grep -D skip -oE '[A-Za-z0-9+/]{20,}={0,2}' ${DATA}/server/serf.keyring | head -n 1)" = '${inUse.reveal()}' ]`
   return [
     ...onOne(everywhere('know both gossip keys', 'install', ({ Keys, NumNodes }, key) => Keys[key] === NumNodes)),
     command('nomad sends by the gossip key in use', {

@@ -11,7 +11,7 @@ export const isMarked = (cluster: string): string => `[ -e ${markOf(cluster)} ]`
 
 /** Prints `marked` and the server's record of `secrets.age`, or `unmarked`. */
 export const lookForMark = (cluster: string): string =>
-  `if ${isMarked(cluster)}; then echo "marked $(head -c 300 ${SECRETS} 2>/dev/null)"; else echo unmarked; fi`
+  `if ${isMarked(cluster)}; then echo "marked $([ ! -f ${SECRETS} ] || head -c 300 ${SECRETS})"; else echo unmarked; fi`
 
 /** A command that marks the server as established. `kept`: its new record of `secrets.age`. */
 export const writeMark = (cluster: string, kept: string | undefined): string =>
@@ -33,7 +33,7 @@ $above
 \${d##*/}
 "*)
   ls "$d/"
-  if [ -e ${SECRETS} ]; then printf 'secrets %s\\n' "$(head -c 300 ${SECRETS})"; fi ;;
+  if [ -f ${SECRETS} ]; then printf 'secrets %s\\n' "$(head -c 300 ${SECRETS})"; fi ;;
 esac
 echo '${END}'`
 

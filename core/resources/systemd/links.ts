@@ -6,7 +6,11 @@
  */
 export const MISSING_LINKS = `
 with_missing_links() {
-  awk -F= '
+  # awk reads only the files that the shell found to be regular, because a FIFO would hang
+  while IFS= read -r line; do
+    case $line in FragmentPath=* | DropInPaths=*) for file in \${line#*=}; do [ ! -f "$file" ] || printf '%s\\n' "$file"; done ;; esac
+    printf '%s\\n' "$line"
+  done | awk -F= '
     function scan(file,   line, section, key) {
       while ((getline line <file) > 0) {
         gsub(/^[ \\t]+|[ \\t\\r]+$/, "", line)
@@ -20,7 +24,7 @@ with_missing_links() {
     }
     function links(   count, at, names, key) {
       count = split(shown["FragmentPath"] " " shown["DropInPaths"], names, " ")
-      for (at = 1; at <= count; at++) scan(names[at])
+      for (at = 1; at <= count; at++) if (names[at] in regular) scan(names[at])
       for (key in by) {
         count = split(by[key], names, " ")
         for (at = 1; at <= count; at++)
@@ -28,6 +32,7 @@ with_missing_links() {
       }
       split("", by); split("", shown)
     }
+    /^\\// { regular[$0] = 1; next }
     $0 == "" { links() }
     { shown[$1] = $2; print }
     END { links() }' | {

@@ -307,6 +307,14 @@ for (const [title, install, dropIn, links, ...missing] of linking)
     t.deepEqual(diff(unit, { more: own }), missing.length === 0 ? [] : [`enabled: not for ${missing.join(', ')} → yes`])
   })
 
+test('service: does not read a FIFO in the place of its unit file', async (t) => {
+  const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
+  t.teardown(() => rmSync(room, { recursive: true }))
+  const shown = `Id=toy.service\nFragmentPath=${room}/unit\nDropInPaths=${room}/unit`
+  const script = `mkfifo ${room}/unit\n${MISSING_LINKS}\necho "$0" | with_missing_links`
+  t.is((await promisify(execFile)('timeout', ['30', 'sh', '-ec', script, shown])).stdout, `${shown}\n`)
+})
+
 test('service: waits for a unit that is still stopping', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'cv-service-'))
   t.teardown(() => rmSync(room, { recursive: true }))
