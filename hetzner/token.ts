@@ -1,6 +1,6 @@
+import { createRequire } from 'node:module'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { parse } from 'smol-toml'
 import { z } from 'zod'
 import { CaravanError } from '../core/errors.ts'
 import { Secret } from '../core/secrets/secret.ts'
@@ -39,6 +39,8 @@ export const requireToken = (env: NodeJS.ProcessEnv = process.env): Secret => {
 
 const readConfig = (file: string): z.infer<typeof configSchema> => {
   const text = readText(file) ?? ''
+  // loaded on demand, because most runs do not need Hetzner
+  const { parse } = createRequire(import.meta.url)('smol-toml') as typeof import('smol-toml')
   try {
     return configSchema.parse(parse(text))
   } catch {

@@ -3,7 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { build, type Plugin } from 'rolldown'
 
 /** The libraries that every run loads. Node needs longer to find their files than to run them. */
-const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'smol-toml', 'unixcrypt', 'yaml', 'zod']
+const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'unixcrypt', 'yaml', 'zod']
 /** These are started as processes. */
 const PROGRAMS = ['core/remote/launcher-main.ts', 'lab/apt-proxy.ts', 'lab/mirror/server.ts']
 

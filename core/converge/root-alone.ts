@@ -74,8 +74,12 @@ const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
 
 // The user may change what its shell prints, so that output is limited and encoded.
 const AS_THEM = `${AS_USER}
+line=0
+while IFS= read -r how; do eval "how_$((line += 1))=\\$how"; done <<CARAVAN_ANSWERS
+$answers
+CARAVAN_ANSWERS
 as_them() {
-  how=$(printf '%s\\n' "$answers" | sed -n "$2p")
+  eval "how=\\$how_$2"
   case $how in user:*) how=\${how%% *} ;; *) return ;; esac
   printf '=%s ' "$1"
   { as_user "\${how#user:}" timeout -k 1 60 ${SHELL_OF_8} 2>/dev/null; printf '%3d' $?; } | head -c 12000000 | base64 -w 0

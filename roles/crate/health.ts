@@ -2,12 +2,14 @@ import { type HealthCheck, type Secrets, withApi } from '../../core/index.ts'
 import { insideTask } from '../../hashicorp/index.ts'
 import { apiOf } from './api.ts'
 import { ROLE } from './resource/statements.ts'
+import { localNodes } from './tls.ts'
 
 /** Source: CrateDB reference, "System information": sys.nodes, sys.health, sys.node_checks, sys.cluster. */
 export const crateHealth = (task: string, nodes: number, secrets: Secrets): readonly HealthCheck[] => [
   {
     name: 'one node runs here',
-    ask: `docker ps -q --filter label=com.hashicorp.nomad.alloc_id --filter name='^/?${task}-[0-9a-f-]{36}$' | wc -l`,
+    ask: localNodes(task),
+    read: (text) => text.replace(/^(TLS\n?|plain\n?)*$/, () => String(text.match(/TLS|plain/g)?.length ?? 0)),
     expect: '1 container',
     problem: 'CrateDB does not run here',
     judge: (answer) => answer === '1',

@@ -13,10 +13,9 @@ import {
   type Resource,
   varsOf,
 } from '../../core/index.ts'
-import { insideTask } from '../../hashicorp/index.ts'
 import { NomadVars } from '../nomad/index.ts'
 import { dataOf, StorageVars } from '../storage/index.ts'
-import { CA, HTTPS, namesOf, POLL, STORE_PASSWORD, STORES, TLS_ARGUMENT, usesTls } from './tls.ts'
+import { CA, HTTPS, localNodes, namesOf, POLL, STORE_PASSWORD, STORES, usesTls } from './tls.ts'
 import { trustStore } from './trust-store.ts'
 import { type CrateSettings, CrateVars } from './vars.ts'
 
@@ -93,9 +92,8 @@ digest >${stamp}`,
 
 const nodesUseTls: HealthCheck = {
   name: 'nodes use TLS',
-  ask: `${insideTask('crate')}
-[ -n "$task" ] || { echo 'no node'; exit; }
-if docker inspect -f '{{json .Args}}' "$task" | grep -qF '"${TLS_ARGUMENT}"'; then echo TLS; else echo plain; fi`,
+  ask: localNodes('crate'),
+  read: (text) => /^plain$/m.exec(text)?.[0] ?? /^TLS$/m.exec(text)?.[0] ?? 'no node',
   expect: 'TLS',
   problem: "CrateDB's nodes do not use TLS, so any container can join them and read all data",
   remedy: ['docs', 'roles/crate'],

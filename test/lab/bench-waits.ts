@@ -1,11 +1,11 @@
 /** npm run bench:waits: the start, `status` and many files, each beside its yardstick. It needs a converged lab. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { words } from '../../core/remote/shell.ts'
 import { labStart, labStop, nodeNamed } from '../../lab/index.ts'
 import { sshOptions } from '../../lab/ssh.ts'
-import { on } from './machines.ts'
+import { labInventory, on } from './machines.ts'
 import { median, secondsOf } from './meter.ts'
 import { run } from './peers/tools.ts'
 
@@ -43,14 +43,24 @@ for (let number = 0; number < 1000; number++) writeFileSync(`${room}/many/${numb
 const ssh = words(['ssh', ...sshOptions(), `root@${nodeNamed('node-1').address}`])
 const many = (vars: string) => () =>
   zx('test/lab/many.mjs', '--lab', '--yes', '--limit', 'node-1', '--vars', `many.${vars}`)
+// in dist/, `caravan` is the package, as in a project of one's own
+copyFileSync('test/lab/many.mjs', 'dist/playbooks/many.mjs')
+const packaged = (vars: string) => () =>
+  zx('dist/playbooks/many.mjs', '--inventory', labInventory(), '--yes', '--limit', 'node-1', '--vars', `many.${vars}`)
+const tree = many(`source=${room}/many`)
 const remove = () => on('node-1', 'rm -rf /srv/many')
 const files = {
   '1,000 files with `tar` over `ssh`': () => run('sh', ['-c', `tar -cC ${room} many | ${ssh} tar -xC /srv`]),
-  'a `tree` of 1,000 files': many(`source=${room}/many`),
+  'a `tree` of 1,000 files': tree,
+  'a `tree` of 1,000 files, package': packaged(`source=${room}/many`),
   '1,000 `file` resources': many('files=1000'),
   '10,000 `file` resources': many('files=10000'),
 }
-await compare(3, files, remove).finally(remove)
+await compare(7, files, remove)
+  .then(remove)
+  .then(tree)
+  .then(() => compare(7, { 'a rerun of the `tree`': tree }))
+  .finally(remove)
 rmSync(room, { recursive: true })
 
 await Promise.all([labStop('node-3'), on('node-2', 'systemctl stop haproxy coredns')])

@@ -4,6 +4,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFi
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
+import { judged } from '../../core/converge/health.ts'
 import { certificate, file } from '../../core/index.ts'
 import { issue } from '../../core/resources/certificate/issue.ts'
 import { makeAuthority } from '../../core/secrets/authority.ts'
@@ -72,7 +73,8 @@ test('rewrites the stores in the run that renews the certificate', (t) => {
 
 test('warns about a node without TLS, unless the inventory turns TLS off', (t) => {
   const [check] = crateKeys.health(inputOf(crateKeys, OLD))
-  t.deepEqual([check?.warns, check?.judge('plain', 0), check?.judge('TLS', 0)], [true, false, true])
+  const isWell = (answer: string) => check && judged(check, answer, 0).well
+  t.deepEqual([check?.warns, ...['plain', 'TLS\nplain', 'TLS', ''].map(isWell)], [true, false, false, true, true])
   t.deepEqual(crateKeys.health(inputOf(crateKeys, { ...OLD, vars: { tls: false } })), [])
 })
 

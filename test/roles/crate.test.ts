@@ -274,7 +274,7 @@ const value = (one: unknown): string => `${JSON.stringify({ cols: ['x'], rows: [
 const running = (count: number): string =>
   JSON.stringify({ Summary: { crate: { Running: count } }, Children: { Running: 9 } })
 const ANSWERS: readonly [check: string, good: string, bad: readonly string[]][] = [
-  ['one node runs here', '1', ['0', '2', '']],
+  ['one node runs here', 'TLS', ['TLS\nplain', 'Cannot connect to the Docker daemon', '']],
   ['all nodes run', running(3), [running(2), running(33), '', 'answers 403: Permission denied']],
   ['answers by the address that others use', '401', ['503', '000', '']],
   ['sees all nodes', value(3), [value(2), '{"error":{}}', 'curl: (7)', '']],

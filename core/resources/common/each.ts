@@ -6,7 +6,7 @@ import { unexpectedOutput } from './observe.ts'
 const ASK = `
 ask() {
   { complaint=$({ { timeout -k 1 60 "$@"; printf '%3d' $?; } | head -c 12000000 | base64 -w 0 >&4; } 2>&1); } 4>&1
-  printf ' %s\\n' "$(printf %s "$complaint" | tail -n 1 | head -c 1000 | base64 -w 0)"
+  printf ' %s\\n' "\${complaint:+$(printf %s "$complaint" | tail -n 1 | head -c 1000 | base64 -w 0)}"
 }`
 
 /**

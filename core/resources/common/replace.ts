@@ -16,7 +16,7 @@ export type Replacement = Ownership & Validation & Readonly<{ path: string; cont
 type Upload = (content: Uint8Array) => Promise<string>
 
 // Above this a script gets slow: 100 MB in a heredoc costs dash 2.3 s.
-const UPLOAD_ABOVE = 1024 * 1024
+export const UPLOAD_ABOVE = 1024 * 1024
 
 /** Ends the fragment. The engine shows the last printed line as the reason, so `message` must stand alone. */
 export const failWith = (message: string): string => `{ printf '%s\\n' ${quote(message)} >&2; exit 1; }`

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { declarationError } from '../common/declared.ts'
 import { sha256Of } from '../common/observe.ts'
@@ -27,9 +27,9 @@ const list = (resource: string, source: string): Entries => {
   const entries = new Map<string, Entry>()
   let bytes = 0
   const walk = (directory: string): void => {
-    for (const found of readdirSync(directory, { withFileTypes: true })) {
-      const path = join(directory, found.name)
-      const name = `./${relative(source, path)}`
+    for (const found of readdirSync(join(source, directory), { withFileTypes: true })) {
+      const name = `${directory}/${found.name}`
+      const path = source + name.slice(1)
       const { size, mode } = found.isFile() ? statSync(path) : { size: 0, mode: 0 }
       bytes += size
       if (entries.size >= MOST.entries || bytes > MOST.bytes) throw new Error('it has over 50,000 files or 1 GiB')
@@ -37,11 +37,11 @@ const list = (resource: string, source: string): Entries => {
       if (kind === undefined) throw new Error(`${path} is not a file, a directory or a link`)
       const content = kind === 'f' ? sha256Of(readFileSync(path)) : kind === 'l' ? readlinkSync(path) : ''
       entries.set(name, { kind, content, runs: kind === 'd' || (mode & 0o111) !== 0 })
-      if (kind === 'd') walk(path)
+      if (kind === 'd') walk(name)
     }
   }
   try {
-    walk(source)
+    walk('.')
   } catch (error) {
     throw declarationError(resource, `its source cannot be read: ${(error as Error).message}`)
   }

@@ -17,6 +17,7 @@ import { count } from '../../text/layout.ts'
 import { onlyGive, ownDirectory } from '../common/actor.ts'
 import { checkMode, checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
+import { UPLOAD_ABOVE } from '../common/replace.ts'
 import { isSystemPath } from '../files/absent.ts'
 import { type Entries, type Entry, entriesOf, nulls, pack } from './source.ts'
 import {
@@ -133,6 +134,9 @@ const apply = async ({ id, want, have: observed, upload }: ApplyInput<Want, Have
   const ownership = { owner: want.owner, group: want.group ?? '', mode: modeOf(want, TOP).toString(8).padStart(4, '0') }
   const directories = wrong.filter(([name, { kind }]) => kind === 'd' && name !== '.' && have.get(name)?.kind === 'd')
   const sent = new Set(wrong.flatMap(([name]) => withParents(name)))
+  const names = [...want.entries.keys()].filter((name) => sent.has(name))
+  const packed = await pack(want.source, names)
+  const isLarge = packed.length > UPLOAD_ABOVE
   const symbolic = ['u', 'g', 'o'].map((who, index) => `${who}=${BITS[(want.mode >> (6 - 3 * index)) & 6]}`).join()
   // a package of the same play may have brought files that no probe saw
   const strangers = `(cd "$new" && find . -print0) >"$stage/kept"
@@ -141,21 +145,14 @@ find . -path ./.caravan-new -prune -o -print0 | { grep -zvxFf "$stage/kept" || :
 ${doomed.length === 0 ? '' : `{\n${printBytes(nulls(doomed))}} | xargs -0 rm -rf --one-file-system --`}
 ${STAGE}
 new=$stage/files
-tar -xzf - -C "$new" --no-same-owner <&7
+${isLarge ? '<&7' : `{\n${printBytes(packed)}} |`} tar -xzf - -C "$new" --no-same-owner
 chmod -R ${symbolic} -- "$new"
 ${MERGE}
 ${want.exclusive && have.size === 0 ? strangers : ''}`
   return `
 ${ownDirectory(id, want.owner, want.group)}
 ${[id, ...directories.map(([name]) => id + name.slice(1))].map((path) => onlyGive(path, ownership, '-d')).join('\n')}
-exec 7<${quote(
-    await upload(
-      await pack(
-        want.source,
-        [...want.entries.keys()].filter((name) => sent.has(name)),
-      ),
-    ),
-  )}
+${isLarge ? `exec 7<${quote(await upload(packed))}` : ''}
 ${inside(id, want, script)}
 ${giveGroup(id, want)}`
 }
