@@ -2,7 +2,8 @@ import test from 'ava'
 import { labReboot, labReset } from '../../lab/index.ts'
 import { playbook } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
-import { converged, differing, NODES, on, site, treeOf } from './machines.ts'
+import { differing, NODES, on, site, treeOf } from './machines.ts'
+import { anyCluster } from './saved.ts'
 
 const NODE = 'node-2'
 const DIRECTORIES = '/etc /usr /srv /root'
@@ -25,7 +26,7 @@ const written: readonly (readonly [path: string, text: string, says: string])[] 
 ]
 
 test('reports foreign changes on a cluster host in the plan, and changes nothing', async (t) => {
-  await converged(t)
+  await anyCluster(t)
   const paths = written.map(([path]) => path).join(' ')
   const files = written.map(([path, text]) => `printf '${text.replaceAll('\n', '\\n')}\\n' >${path}`)
   t.teardown(() => on(NODE, `rm -f ${paths}; systemctl stop office`))

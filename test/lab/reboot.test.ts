@@ -3,6 +3,7 @@ import { labReboot } from '../../lab/index.ts'
 import { eventually } from './cluster.ts'
 import { FULL, HOUR, saySkipped, slow } from './full.ts'
 import { converged, on, planOf, site } from './machines.ts'
+import { anyCluster } from './saved.ts'
 
 saySkipped('a missing link of a unit, and reboots with a late private address')
 
@@ -22,7 +23,7 @@ const comesUp = async (t: ExecutionContext, seconds: number, units: readonly str
 }
 
 if (FULL) {
-  test.before((t) => converged(t))
+  test.before(anyCluster)
   test.after.always((t) => converged(t))
 }
 

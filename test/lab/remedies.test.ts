@@ -4,7 +4,8 @@ import { labStop } from '../../lab/index.ts'
 import { patiently, playbook } from './cluster.ts'
 import { authorityOf, letExpire } from './expiry.ts'
 import { FULL, saySkipped, slow } from './full.ts'
-import { converged, on } from './machines.ts'
+import { on } from './machines.ts'
+import { anyCluster } from './saved.ts'
 import { needTmux, terminal } from './tmux.ts'
 
 saySkipped('broken clusters that are fixed with the command that status prints')
@@ -12,7 +13,7 @@ saySkipped('broken clusters that are fixed with the command that status prints')
 test.before(async (t) => {
   if (!FULL) return
   needTmux()
-  await converged(t)
+  await anyCluster(t)
 })
 
 /** Runs a command in a terminal of 80 columns, answers its question with yes, and returns the screen. */

@@ -15,6 +15,7 @@ import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './clus
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
 import { converged, inventoryText, invocationOf, labInventory, NODES, on, planOf, site } from './machines.ts'
+import { anyCluster } from './saved.ts'
 import { type Tallies, tallied, underTraffic } from './traffic.ts'
 
 saySkipped('releases and settings that change under traffic, and upgrades that are killed')
@@ -143,7 +144,7 @@ slow('restores a backup of the upgraded cluster onto new machines', async (t) =>
 })
 
 test('reboots a host without downtime, and the host comes back healthy', async (t) => {
-  await converged(t)
+  await anyCluster(t)
   const before = await Promise.all(NODES.map((name) => invocationOf(name, 'dbus.service')))
   const { tallies } = await underTraffic('node-1', () => playbook('reboot', 'node-3', '--yes'))
   const after = await Promise.all(NODES.map((name) => invocationOf(name, 'dbus.service')))
