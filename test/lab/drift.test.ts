@@ -164,6 +164,12 @@ systemctl stop docker.service`,
       plan: ['firm service docker.service: enabled'],
       fixed: 'systemctl is-enabled docker.service',
     },
+    {
+      title: 'the file of a running unit removed',
+      byHand: `rm ${CLAMP}; systemctl daemon-reload`,
+      plan: [`firm file ${CLAMP}: state`, 'firm service caravan-mss-clamp.service: enabled, restart'],
+      restarts: ['caravan-mss-clamp'],
+    },
   ],
   [
     {
@@ -171,6 +177,11 @@ systemctl stop docker.service`,
       byHand: 'systemctl mask docker.service',
       plan: ['firm service docker.service: enabled'],
       fixed: 'systemctl is-enabled docker.service',
+    },
+    {
+      title: 'the file of a running unit removed and put back',
+      byHand: `mv ${CLAMP} /root/clamp; systemctl daemon-reload; mv /root/clamp ${CLAMP}`,
+      plan: ['firm service caravan-mss-clamp.service: definition'],
     },
   ],
   [

@@ -30,9 +30,10 @@ export type ServiceWork = Readonly<{
 }>
 
 // systemd caches which directories exist, so NeedDaemonReload misses the first drop-in of a running unit.
-// Source: systemd, src/core/unit.c, unit_need_daemon_reload
+// A unit that runs without a file gets the state `error` when that is back, until a reload.
+// Source: systemd, src/core/unit.c, unit_need_daemon_reload and unit_set_slice
 const LOAD = `is_outdated() {
-  [ "$(show NeedDaemonReload)" != yes ] || return 0
+  case $(show LoadState,NeedDaemonReload) in *error* | *yes*) return 0 ;; esac
   for drop_in in "/etc/systemd/system/$unit.d/"*.conf; do
     [ ! -f "$drop_in" ] || show DropInPaths | grep -qF -- "$drop_in" || return 0
   done

@@ -151,7 +151,9 @@ const refuseOverrides = ({ keep }: ServiceOptions, { overrides }: Have): void =>
 }
 
 // Source: systemctl(1), "LOAD"; org.freedesktop.systemd1(5), LoadState
-const refuseUnloadable = ({ enabled }: ServiceOptions, { loaded }: Have, plan: PlanSoFar): void => {
+const refuseUnloadable = ({ enabled }: ServiceOptions, have: Have, plan: PlanSoFar): void => {
+  const { loaded } = have
+  if (runsUnloaded(have)) return
   need(plan, loaded !== 'not-found', 'there is no such unit')
   need(plan, loaded !== 'bad-setting' && loaded !== 'error', `systemd cannot load the unit (${loaded})`)
   if (loaded === 'masked' && !enabled)
@@ -160,8 +162,13 @@ const refuseUnloadable = ({ enabled }: ServiceOptions, { loaded }: Have, plan: P
 
 const isActive = ({ active }: Have): boolean => ['active', 'activating', 'reloading', 'refreshing'].includes(active)
 
-const daemonReload = ({ needReload }: Have): readonly Change[] =>
-  needReload ? [{ property: 'definition', from: 'older than its unit file', to: 'loaded again' }] : []
+/** Its file was missing at the last reload of systemd, and is back. */
+const runsUnloaded = (have: Have): boolean => have.loaded === 'error' && isActive(have)
+
+const daemonReload = (have: Have): readonly Change[] =>
+  have.needReload || runsUnloaded(have)
+    ? [{ property: 'definition', from: 'older than its unit file', to: 'loaded again' }]
+    : []
 
 const enablement = ({ enabled }: ServiceOptions, { unitFile, loaded, unlinked }: Have): readonly Change[] => {
   if (enabled === undefined) return []
