@@ -1,4 +1,4 @@
-import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { build, type Plugin } from 'rolldown'
 
@@ -7,8 +7,11 @@ const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'unixcryp
 /** These are started as processes. */
 const PROGRAMS = ['core/remote/launcher-main.ts', 'lab/apt-proxy.ts', 'lab/mirror/server.ts']
 
-/** A site run loads these and their imports. They become one file, because Node spends about 1 ms on each. */
-const SITE = /^(index\.ts|playbooks\/plays\.mjs|roles\/([^/]+\/)?index\.ts)$/
+/** A site run loads these and their imports. Each group becomes one file, because Node spends about 1 ms on each. */
+const GROUPS = {
+  engine: /^core\/(index|converge\/run|inventory\/read|secrets\/open|terminal\/ui)\.ts$/,
+  site: /^(index\.ts|playbooks\/plays\.mjs|roles\/([^/]+\/)?index\.ts)$/,
+}
 
 /** The bundler follows only the global `require`, which also keeps the loading lazy. */
 const globalRequire: Plugin = {
@@ -39,7 +42,9 @@ export const bundle = async (
       entryFileNames: '[name]',
       // same depth as core/local/project.ts, which finds the package root relative to itself
       chunkFileNames: 'core/bundle/[name]-[hash].js',
-      codeSplitting: { groups: [{ name: 'site', test: (id) => SITE.test(relative(root, id)) }] },
+      codeSplitting: {
+        groups: Object.entries(GROUPS).map(([name, files]) => ({ name, test: (id) => files.test(relative(root, id)) })),
+      },
       comments: false,
       // errors use the maps to report their source line (core/text/call-site.ts)
       sourcemap: true,
@@ -48,6 +53,8 @@ export const bundle = async (
         relative(dirname(map), join(dist, relative(root, resolve(dirname(map), source)))),
     },
   })
+  // Errors name no line of the engine, and reading its map would delay every plan.
+  for (const map of globSync('core/bundle/engine-*.map', { cwd: dist })) rmSync(join(dist, map))
   const modules = output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))
   writeFileSync(join(dist, 'THIRD-PARTY-LICENSES'), licencesOf(modules))
 }
