@@ -41,18 +41,18 @@ const room = mkdtempSync(join(tmpdir(), 'caravan-bench-'))
 mkdirSync(`${room}/many`)
 for (let number = 0; number < 1000; number++) writeFileSync(`${room}/many/${number}`, `file ${number}\n`)
 const ssh = words(['ssh', ...sshOptions(), `root@${nodeNamed('node-1').address}`])
-const many = (vars: string) => () =>
-  zx('test/lab/many.mjs', '--lab', '--yes', '--limit', 'node-1', '--vars', `many.${vars}`)
 // in dist/, `caravan` is the package, as in a project of one's own
 copyFileSync('test/lab/many.mjs', 'dist/playbooks/many.mjs')
-const packaged = (vars: string) => () =>
-  zx('dist/playbooks/many.mjs', '--inventory', labInventory(), '--yes', '--limit', 'node-1', '--vars', `many.${vars}`)
+const many =
+  (vars: string, playbook = 'test/lab/many.mjs') =>
+  () =>
+    zx(playbook, '--inventory', labInventory(), '--yes', '--limit', 'node-1', '--vars', `many.${vars}`)
 const tree = many(`source=${room}/many`)
 const remove = () => on('node-1', 'rm -rf /srv/many')
 const files = {
   '1,000 files with `tar` over `ssh`': () => run('sh', ['-c', `tar -cC ${room} many | ${ssh} tar -xC /srv`]),
   'a `tree` of 1,000 files': tree,
-  'a `tree` of 1,000 files, package': packaged(`source=${room}/many`),
+  'a `tree` of 1,000 files, package': many(`source=${room}/many`, 'dist/playbooks/many.mjs'),
   '1,000 `file` resources': many('files=1000'),
   '10,000 `file` resources': many('files=10000'),
 }

@@ -9,4 +9,4 @@ const many = defineRole('many', Vars, ({ vars: { files, source } }) => [
   ...Array.from({ length: files }, (_, number) => file(`/srv/many/${number}`, { content: `file ${number}\n` })),
 ])
 
-await site({ playbook: 'many', summary: 'Writes many files.', plays: [play(many)], lab: () => import('caravan/lab') })
+await site({ playbook: 'many', summary: 'Writes many files.', plays: [play(many)] })
