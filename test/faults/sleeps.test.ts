@@ -16,8 +16,8 @@ const ASLEEP = 90_000
 
 type Run = Readonly<{ child: ChildProcess; said: string[]; saw: (pattern: RegExp) => Promise<void> }>
 
-const begin = (hosts: readonly string[], text: string): Run => {
-  const child = spawn(process.execPath, [join(projectRoot, 'test/faults/two-plays.mjs'), ...hosts, text])
+const begin = (hosts: readonly string[], ...words: readonly string[]): Run => {
+  const child = spawn(process.execPath, [join(projectRoot, 'test/faults/two-plays.mjs'), ...hosts, ...words])
   const said: string[] = []
   const lines = createInterface({ input: child.stdout }).on('line', (line) => said.push(line))
   const saw = async (pattern: RegExp): Promise<void> => {
@@ -36,7 +36,8 @@ for (const [phase, when] of Object.entries({
   fault(`a controller that sleeps past its lease, ${phase}`, async (t, random) => {
     const hosts = ['one', 'two'].map(() => mkdtempSync(join(tmpdir(), 'caravan-sleep-')))
     t.teardown(() => hosts.map((dir) => rmSync(dir, { recursive: true, force: true })))
-    const first = begin(hosts, 'sleeper')
+    // a signal from here could come after the second play
+    const first = begin(hosts, 'sleeper', ...(phase === 'between two plays' ? [when.source] : []))
     await first.saw(when)
     await sleep(between(random, 0, 300))
     first.child.kill('SIGSTOP')

@@ -1,8 +1,14 @@
 // A run of two plays over two toy hosts, as a process of its own: their directories, and the text that it writes there.
+// It stops itself at an event that matches a further argument.
 import { command, ready } from '../../core/index.ts'
 import { note, toyHostIn, toyRun } from '../converge/toy.ts'
 
-const [one = '', two = '', text = ''] = process.argv.slice(2)
+const [one = '', two = '', text = '', stopsAt] = process.argv.slice(2)
+const emit = (/** @type {object} */ event) => {
+  const line = JSON.stringify(event)
+  console.log(line)
+  if (stopsAt !== undefined && new RegExp(stopsAt).test(line)) process.kill(process.pid, 'SIGSTOP')
+}
 const { exit } = await toyRun(
   [toyHostIn(one, 'node-1'), toyHostIn(two, 'node-2')],
   {
@@ -16,6 +22,6 @@ const { exit } = await toyRun(
           ],
     second: (dir) => (dir === two ? [note(`${dir}/b`, text)] : []),
   },
-  { id: `run-of-${text}`, lockWait: 120, emit: (event) => console.log(JSON.stringify(event)) },
+  { id: `run-of-${text}`, lockWait: 120, emit },
 )
 process.exitCode = exit
