@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { generateIdentity } from 'age-encryption'
 import test, { type ExecutionContext } from 'ava'
 import { labDir, labReset, labStart, labStop, labUp, nodeNamed } from '../../lab/index.ts'
+import { ensureMirror } from '../../lab/mirror/index.ts'
 import { askConsul, askNomad, bodyOf, eventually, secret } from './cluster.ts'
 import { authorityOf, letExpire } from './expiry.ts'
 import { FULL, saySkipped, slow } from './full.ts'
@@ -185,22 +186,24 @@ slow('expose: management opens exactly the named extra ports', async (t) => {
 })
 
 slow('the version set of the hand-written setup converges, and upgrades by one step', async (t) => {
-  const seed = (inventory: Inventory) => {
-    // Consul 1.16 cannot be built here
-    inventory.versions = { ...inventory.versions, ...{ set: 'seed', nomad: '1.6.1', consul: '1.14.5' } }
+  // the lab has these in place of the set's Nomad 1.6.1 and Consul 1.16
+  const seedWith = (nomad: string, consul: string) => (inventory: Inventory) => {
+    inventory.versions = { set: 'seed', nomad, consul, accept: inventory.versions?.accept }
   }
+  const [seed, next] = [seedWith('1.6.3', '1.14.5'), seedWith('1.7.7', '1.15.4')]
+  await ensureMirror(t.log, { all: true })
   await labReset({ nodes: NODES.length, log: t.log })
   good(t, await siteWith(seed, '--yes'))
   t.regex(
     await on('node-1', 'consul version | head -n 1; nomad version | head -n 1; coredns -version | head -n 1'),
-    /1\.14\.5[\s\S]*1\.6\.1[\s\S]*1\.10\.1/,
+    /1\.14\.5[\s\S]*1\.6\.3[\s\S]*1\.10\.1/,
   )
   changedNothing(t, await siteWith(seed, '--yes'))
-  good(t, await site(['--yes']))
+  good(t, await siteWith(next, '--yes'))
   for (const name of NODES) t.deepEqual(await votersOf(name), [3, 3], name)
   t.regex(
     await eventually('node-1', 'consul version | head -n 1; nomad version | head -n 1', 5),
-    /1\.15\.4[\s\S]*1\.6\.2/,
+    /1\.15\.4[\s\S]*1\.7\.7/,
   )
-  changedNothing(t, await site(['--yes']))
+  changedNothing(t, await siteWith(next, '--yes'))
 })
