@@ -339,7 +339,7 @@ test('changes nothing when the validator rejects the file', async (t) => {
   const directory = await shared(t)
   const before = readFileSync(join(directory, 'haproxy.cfg'), 'utf8')
   const resource = declared(directory, CONTENT.replace('1-10', '1-20'), { validate: '! grep -q \'1-20\' "$1"' })
-  const { code, stderr } = await applyOnce(resource)
+  const { code, stderr } = await applyOnce(resource, { env: { CARAVAN_RUN_DIRECTORY: sandbox(t) } })
   t.is(code, 1)
   t.regex(stderr, /the validator rejects the new content/)
   t.is(readFileSync(join(directory, 'haproxy.cfg'), 'utf8'), before)

@@ -527,11 +527,12 @@ test('stops the play when a change takes a server down', async (t) => {
 
 test('skips and reports a play whose required gate stayed closed', async (t) => {
   const toy = toyCluster(t, 3)
+  const extra = toyHost(t, 'node-4')
+  const dirOf = (name: string) => (name === 'node-4' ? extra.dir : toy.dirOf(name))
   const later = play(
-    defineRole('later', z.strictObject({}), ({ host }) => [note(`${toy.dirOf(host.name)}/later`, '1')]),
+    defineRole('later', z.strictObject({}), ({ host }) => [note(`${dirOf(host.name)}/later`, '1')]),
     { needs: ['toy'] },
   )
-  const extra = toyHost(t, 'node-4')
   const inventory = { ...toy, toys: [...toy.toys, extra] }
   const role = defineRole('toy', z.strictObject({}), ({ host }) => start(toy.dirOf(host.name)))
   const plays = [play(role, { cluster: toy.cluster, on: 'servers' }), later]
@@ -554,7 +555,7 @@ test('skips and reports a play whose required gate stayed closed', async (t) => 
     },
   )
   t.is(result.exit, 1)
-  t.true(result.errors.includes('skipped: the gate of toy is closed'))
+  t.true(result.errors.includes('skipped: the gate of toy is closed'), result.errors.join('\n'))
   t.false(existsSync(join(extra.dir, 'later')))
 })
 

@@ -53,7 +53,8 @@ test('changes nothing if the file is missing or the validator rejects it', async
   const path = join(sandbox(t), 'x')
   t.regex((await applyOnce(line(path, { line: 'a' }))).stderr, /the file does not exist/)
   t.is((await applyOnce(line(path, { line: 'a', create: true }))).code, 0)
-  t.regex((await applyOnce(line(path, { line: 'b', validate: '! grep b "$1"' }))).stderr, /validator rejects/)
+  const env = { CARAVAN_RUN_DIRECTORY: sandbox(t) }
+  t.regex((await applyOnce(line(path, { line: 'b', validate: '! grep b "$1"' }), { env })).stderr, /validator rejects/)
   t.is(readFileSync(path, 'utf8'), 'a\n')
 })
 
