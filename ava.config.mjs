@@ -2,7 +2,20 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 
 // the longest first, so that no core is idle at the end
-const LONGEST = ['packaging/package', 'apt/packages', 'setup/terminal', 'obstacles', 'artifact/artifact', 'rollout']
+const LONGEST = [
+  'certificates-pebble',
+  'nomad/nomad-job',
+  'artifact/artifact',
+  'packaging/package',
+  'roles/certificates',
+  'apt/packages',
+  'http/http',
+  'obstacles',
+  'resources/links',
+  'nomad/outcome',
+  'setup/terminal',
+  'rollout',
+]
 
 const rank = (/** @type {string} */ file) => {
   const index = LONGEST.findIndex((name) => file.endsWith(`${name}.test.ts`))
