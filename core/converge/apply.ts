@@ -134,11 +134,17 @@ const reporter = (fragments: readonly Fragment[], progress: Progress) => {
 
 /** Joins consecutive works into one fragment if their type has `applyAll`. */
 const fragmentsOf = async (works: readonly Work[], transport: Transport): Promise<readonly Fragment[]> => {
-  const upload = (content: Uint8Array) => uploadContent(transport, content)
+  const uploadFor = (work: Work) => (content: Uint8Array) =>
+    uploadContent(transport, content).catch((error) => {
+      throw asCaravanError(error).with(detailsOf({ works: [work], text: '' }))
+    })
   const fragments: Fragment[] = []
   for (const group of groupsOf(works)) {
     const type = group[0]?.resource.type as ResourceType<unknown, unknown>
-    const inputs = group.map(({ resource: { id, want }, have, changes }) => ({ id, want, have, changes, upload }))
+    const inputs = group.map((work) => {
+      const { resource, have, changes } = work
+      return { id: resource.id, want: resource.want, have, changes, upload: uploadFor(work) }
+    })
     try {
       const [first] = inputs
       const many = type.batches?.applyAll !== undefined && inputs.length > 1
