@@ -13,7 +13,7 @@ function end() { if (name != "" && !listed) { print name, "not known: run apt-ge
 /^     [^ ]/ { version = $1 }
 /^        .* Packages$/ {
   listed = 1
-  if (newer && (/-security\\// || version ~ /[+]deb[0-9]+u/)) { print name, version; newer = 0; found = 1 }
+  if (newer && (/-security\\// || version ~ /[+~]deb[0-9]+u/)) { print name, version; newer = 0; found = 1 }
 }
 END { end(); if (!found) print "none" }'`
 

@@ -129,6 +129,12 @@ const held: readonly [title: string, answer: string, well: boolean, ...told: str
     policy('haproxy', ['1.2-1', UPDATES], ['1.1-1', SECURITY], ['1.0-1', OWN]),
   ],
   ['a fix of a point release', 'x 1.0-1+deb12u1+b6', false, policy('x', ['1.0-1+deb12u1+b6', MAIN], ['1.0-1', OWN])],
+  [
+    'a fix that a point release backported',
+    'x 1.1-1~deb12u1',
+    false,
+    policy('x', ['1.1-1~deb12u1', MAIN], ['1.0-1', OWN]),
+  ],
   ['a newer version that is not a fix', 'none', true, policy('consul', ['1.1-1', UPDATES], ['1.0-1', UPDATES, OWN])],
   ['no lists of apt', 'x not known: run apt-get update', false, policy('x', ['1.0-1', OWN])],
   [

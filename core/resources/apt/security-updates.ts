@@ -5,10 +5,14 @@ import { aptFragment } from './apt.ts'
 /** A pending security update: the package, its installed version and the new version. */
 type Fix = Readonly<{ name: string; from: string; to: string }>
 
-/** Simulates an upgrade. apt prints `Inst NAME [OLD] (NEW ARCHIVE:… [ARCHITECTURE])`. Source: apt-get(8), -s */
+/**
+ * Simulates an upgrade. apt prints `Inst NAME [OLD] (NEW ARCHIVE:… [ARCHITECTURE])`. Debian also ships fixes in point
+ * releases, as versions such as `1.2-3+deb12u1`. These replace the versions of its security archive.
+ * Source: apt-get(8), -s; developers-reference, "Special case: uploads to the stable distributions"
+ */
 const LOOK = `
 command -v apt-get >/dev/null || exit 0
-LC_ALL=C timeout 60 apt-get -s -qq --with-new-pkgs upgrade | grep -i -- '-security' |
+LC_ALL=C timeout 60 apt-get -s -qq --with-new-pkgs upgrade | grep -iE -- '-security|\\([^ ]*[+~]deb[0-9]+u' |
   sed -nE 's/^Inst ([^ ]+) \\[([^]]+)\\] \\(([^ ]+) .*/\\1 \\2 \\3/p'`
 
 const type: ResourceType<null, readonly Fix[]> = {
@@ -35,5 +39,5 @@ const type: ResourceType<null, readonly Fix[]> = {
   order: { installs: () => 'package' },
 }
 
-/** Installs all fixes from the distribution's security archive. Held packages stay unchanged. */
+/** Installs all fixes from the distribution's security archive and Debian's point releases. Held packages stay unchanged. */
 export const securityUpdates = (): Resource => declare(type, 'of the distribution', null)
