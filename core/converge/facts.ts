@@ -41,7 +41,7 @@ printf 'ssh %s\\n' "\${SSH_CONNECTION:--}"
 sync=no; [ ! -e /run/systemd/timesync/synchronized ] || sync=yes
 [ $sync = yes ] || ! timeout 20 systemctl is-active -q chrony chronyd ntpsec ntp 2>/dev/null || sync=yes
 printf 'synchronised %s\\n' "$sync"
-printf 'applied '; ${LAST_APPLIED}`
+printf 'applied '; [ ! -f /run/caravan/lease ] || printf leased:; ${LAST_APPLIED}`
 
 /** Facts as read, before they are checked against the inventory. */
 export type ObservedFacts = Readonly<{
@@ -49,7 +49,7 @@ export type ObservedFacts = Readonly<{
   addresses: readonly (readonly [string, string])[]
   clock: number
   timeSynchronised: boolean
-  /** The output of `LAST_APPLIED`. */
+  /** The output of `LAST_APPLIED`. While a run has the lease it matches no later one, because that run may go on. */
   applied: string
   /** The SSH connection as the host sees it. Undefined without SSH. */
   connection: Readonly<{ from: string; to: string; port: number }> | undefined

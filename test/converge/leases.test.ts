@@ -141,6 +141,19 @@ test('probes again after another run, even when the host was rebooted since', as
   t.is(readFileSync(join(host.dir, 'b'), 'utf8'), 'of the other run')
 })
 
+test('observes a host again when another run was under way during the probe', async (t) => {
+  const one = toyHost(t)
+  write(one.dir, 'other', soon())
+  writeFileSync(join(one.dir, 'run/applied'), 'other\n')
+  const approve = async () => {
+    writeFileSync(join(one.dir, 'a'), '1')
+    rmSync(join(one.dir, 'run/lease'))
+    return true
+  }
+  const { exit, events } = await toyRun([one], roles, { approve })
+  t.deepEqual([exit, events.filter(({ event }) => event === 'applied')], [0, []])
+})
+
 /** A run of two plays on two hosts that sleeps in the first one; `meanwhile` it does not renew its leases. */
 const sleeper = async (t: ExecutionContext, meanwhile: (dir: string) => void) => {
   mock.timers.enable({ apis: ['setInterval'] })
