@@ -76,3 +76,10 @@ test('fails the plan when its path is a link, which the apply would refuse', asy
   const { errors } = await run([tree(`${at}/current`, { source: `${at}/source`, owner })], true)
   t.regex(errors.join(), /it is a link, so declare the directory that it leads to/)
 })
+
+test('copies a tree that is too large for a script', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell('mkdir source; head -c 1200000 /dev/urandom >source/a')
+  await converge(tree(`${at}/site`, { source: `${at}/source`, owner }))
+  t.is(await shell('cmp source/a site/a && echo equal'), 'equal')
+})
