@@ -2,7 +2,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import test from 'ava'
 import { openArchive } from '../../commands/backup/archive.ts'
-import { labReset } from '../../lab/index.ts'
+import { labReset, labUp } from '../../lab/index.ts'
 import { OLD, oldIdentity } from '../commands/backup/backups.ts'
 import {
   content,
@@ -21,14 +21,13 @@ import {
 import { askConsul, patiently, playbook, secret } from './cluster.ts'
 import { HOUR, saySkipped, slow } from './full.ts'
 import { converged, NODES, on } from './machines.ts'
-import { anyCluster } from './saved.ts'
 
 saySkipped('a month of backups, restores that are cut off, and all three machines wiped')
 
 let store: Awaited<ReturnType<typeof startStore>>
 
 test.before('sets up a cluster with a backup store', async (t) => {
-  await anyCluster(t)
+  await labUp({ nodes: NODES.length, log: t.log })
   store = await startStore()
   await provideKey(t)
   await holdTimers()

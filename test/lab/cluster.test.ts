@@ -8,14 +8,13 @@ import { saySkipped, slow } from './full.ts'
 import { converged, NODES, on, site } from './machines.ts'
 import { askService, lookUpInside, namesJob, removeJob, runJob } from './names-job.ts'
 import { openPorts } from './ports.ts'
-import { anyCluster } from './saved.ts'
 
 saySkipped('all three rebooted')
 
 let [consul, nomad] = ['', '']
 
 test.before('sets up a converged cluster with a bridge-mode job on every node', async (t) => {
-  await anyCluster(t)
+  await converged(t)
   ;[consul, nomad] = await Promise.all([secret('consul-management-token'), secret('nomad-management-token')])
   await runJob(nomad)
 })

@@ -10,7 +10,6 @@ import { askNomad, bodyOf, eventually, playbook, secret } from './cluster.ts'
 import { CONTAINER, healthy, sql, using } from './crate-clients.ts'
 import { saySkipped, slow } from './full.ts'
 import { changedNothing, converged, labInventory, NODES, on, planOf, site } from './machines.ts'
-import { anyCluster } from './saved.ts'
 
 // Reboots and volumes take minutes.
 saySkipped('images that cannot be pulled, reboots of CrateDB, and its volumes on devices')
@@ -36,7 +35,7 @@ const changesNothing = async (t: ExecutionContext, ...args: readonly string[]) =
   changedNothing(t, await site(['--yes', ...args]))
 
 test('forms one cluster of three nodes on three hosts; a rerun changes nothing in one round trip', async (t) => {
-  await anyCluster(t)
+  await converged(t)
   t.deepEqual(
     (await nodes()).map((line) => line.split(' ')[0]),
     ['0', '1', '2'],

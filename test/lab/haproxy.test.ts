@@ -1,7 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { saySkipped, slow } from './full.ts'
 import { converged, foreignOf, invocationOf, NODES, on, site } from './machines.ts'
-import { anyCluster } from './saved.ts'
 import { tallied, underTraffic } from './traffic.ts'
 
 saySkipped('reloads under traffic')
@@ -122,7 +121,7 @@ test.serial('the next run performs a reload that a killed run left pending', asy
 
 slow('loses no request in 30 reloads, 15 of them while the local Consul is down', async (t) => {
   await begun(t)
-  await anyCluster(t)
+  await converged(t)
   const reloads = (pause: number) =>
     on('node-1', `for _ in $(seq 15); do systemctl reload haproxy || exit; sleep ${pause}; done`)
   const { tallies } = await underTraffic('node-1', async () => {

@@ -5,7 +5,6 @@ import { askConsul, askNomad, patiently, playbook, secret } from './cluster.ts'
 import { FULL, saySkipped, slow } from './full.ts'
 import { NODES, on, site } from './machines.ts'
 import { namesJob } from './names-job.ts'
-import { anyCluster } from './saved.ts'
 
 // Somebody took a worker as a whole. What can be done to the cluster by all that is found there?
 saySkipped('a worker that was taken')
@@ -111,7 +110,6 @@ const allRefused = async (
 }
 
 slow('the secrets of a client cannot write ACLs, keys, jobs or other Consul nodes', async (t) => {
-  await anyCluster(t)
   await labUp({ nodes: 4, log: t.log })
   const first = await site(['--yes', '--lock-wait', '120'])
   t.is(first.exit, 0, [first.stderr, ...first.errors].join('\n'))

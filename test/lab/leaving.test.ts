@@ -7,12 +7,12 @@ import { backupIdentities } from '../../commands/shared/backup-key.ts'
 import { makeIdentity } from '../../core/secrets/identity.ts'
 import type { Store } from '../../core/secrets/store.ts'
 import { labPath } from '../../lab/config.ts'
+import { labUp } from '../../lab/index.ts'
 import { holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
 import { askConsul, askNomad, bodyOf, outputOf, playbook } from './cluster.ts'
 import { HOUR, saySkipped, slow } from './full.ts'
 import { changedNothing, converged, inventoryText, labInventory, NODES, on, site } from './machines.ts'
 import { can, keyOf, NO_RIGHTS, rightsOf, room, sessionOf, tokensOf } from './persons.ts'
-import { anyCluster } from './saved.ts'
 
 saySkipped('an admin who leaves')
 
@@ -72,7 +72,7 @@ const copyEverything = async () => {
 
 slow('ends all access of an admin who leaves by the docs, or lists it', async (t) => {
   t.timeout(HOUR)
-  await anyCluster(t)
+  await labUp({ nodes: NODES.length, log: t.log })
   const [original, bucket] = [inventoryText(), await startStore()]
   const declare = (people: object) => writeFileSync(labInventory(), `${original}people: ${JSON.stringify(people)}\n`)
   t.teardown(async () => {

@@ -2,8 +2,7 @@ import test from 'ava'
 import { labReboot, labReset } from '../../lab/index.ts'
 import { playbook } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
-import { differing, NODES, on, site, treeOf } from './machines.ts'
-import { anyCluster } from './saved.ts'
+import { converged, differing, NODES, on, site, treeOf } from './machines.ts'
 
 const NODE = 'node-2'
 const DIRECTORIES = '/etc /usr /srv /root'
@@ -26,7 +25,7 @@ const written: readonly (readonly [path: string, text: string, says: string])[] 
 ]
 
 test('reports foreign changes on a cluster host in the plan, and changes nothing', async (t) => {
-  await anyCluster(t)
+  await converged(t)
   const paths = written.map(([path]) => path).join(' ')
   const files = written.map(([path, text]) => `printf '${text.replaceAll('\n', '\\n')}\\n' >${path}`)
   t.teardown(() => on(NODE, `rm -f ${paths}; systemctl stop office`))

@@ -7,7 +7,6 @@ import { askConsul, askNomad, bodyOf, patiently, playbook, secret } from './clus
 import { FULL, HOUR, saySkipped, slow } from './full.ts'
 import { appliedIn, converged, NODES, on, type Ran, site } from './machines.ts'
 import { type OwnInventory, ownInventory, siteWith } from './own-inventory.ts'
-import { anyCluster, newCluster } from './saved.ts'
 import { tallied, underTraffic } from './traffic.ts'
 
 saySkipped('hosts that come, go and change their names')
@@ -27,7 +26,7 @@ const calling =
   }
 
 test('rejects changed node names and a changed datacenter before any change', async (t) => {
-  await anyCluster(t)
+  await converged(t)
   const refused: readonly [edit: (inventory: OwnInventory) => void, message: RegExp][] = [
     [calling({ 'node-2': 'beta' }), /knows this host as node-2, and the inventory names it beta/],
     [
@@ -133,7 +132,8 @@ for (const group of ['clients', 'servers'])
 
 slow('a site run rebuilds the cluster after a teardown, with its data unless that was purged', async (t) => {
   // Other tests leave orphans, such as the backup program.
-  await newCluster(t)
+  await labReset({ nodes: NODES.length, log: t.log })
+  await converged(t)
   const put = await askConsul('node-1', await secret('consul-management-token'), '/v1/kv/kept', '-X PUT -d 1')
   t.regex(put, /200$/)
   for (const [purge, status] of [
@@ -196,7 +196,8 @@ slow('a server that becomes a client keeps no server-only secrets', async (t) =>
 
 slow('renames servers one by one, and all still vote ten minutes later', async (t) => {
   t.timeout(HOUR)
-  await newCluster(t)
+  await labReset({ nodes: NODES.length, log: t.log })
+  await converged(t)
   const inventory = await ownInventory(() => {})
   for (const [old, name] of [
     ['node-1', 'alpha'],
@@ -213,7 +214,8 @@ slow('renames servers one by one, and all still vote ten minutes later', async (
 })
 
 slow('the documented commands recover three renamed servers with only one voter left', async (t) => {
-  await newCluster(t)
+  await labReset({ nodes: NODES.length, log: t.log })
+  await converged(t)
   const names = { 'node-1': 'alpha', 'node-2': 'beta', 'node-3': 'gamma' }
   const inventory = await ownInventory(calling(names))
   // what a run did before it compared names

@@ -10,7 +10,6 @@ import { eventually, patiently, playbook } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
 import { changedNothing, converged, inventoryText, labInventory, NODES, on, site } from './machines.ts'
-import { anyCluster } from './saved.ts'
 
 saySkipped('metrics, alerts and forwarded logs, which restart every program twice')
 
@@ -68,7 +67,7 @@ type Line = Readonly<{ time: string; host: string; message: string }>
 const linesIn = (text: string): readonly Line[] => text.match(/^\{.*\}$/gm)?.map((line) => JSON.parse(line)) ?? []
 
 test('logs follows a job on all hosts in the order of time, and loses no line', async (t) => {
-  await anyCluster(t)
+  await converged(t)
   await submit(jobOf('counts', 'for n in $(seq 9999); do echo $n; sleep 0.2; done'))
   t.teardown(() => purge('counts'))
   await Promise.all(NODES.map((name) => eventually(name, 'docker ps | grep talks-', 90)))

@@ -2,8 +2,7 @@ import { deepStrictEqual } from 'node:assert'
 import test from 'ava'
 import { labNodes, PUBLIC, PUBLIC_NAME } from '../../lab/config.ts'
 import { patiently } from './cluster.ts'
-import { changedNothing, invocationOf, NODES, on, planOf, site } from './machines.ts'
-import { anyCluster } from './saved.ts'
+import { changedNothing, converged, invocationOf, NODES, on, planOf, site } from './machines.ts'
 
 const NODE = 'node-2'
 const SELECTED = ['--yes', '--roles', 'coredns,resolved', '--limit', NODE]
@@ -25,7 +24,7 @@ const answer = async (asked: string): Promise<readonly [string, number]> => {
   return [/status: (\w+)/.exec(printed)?.[1] ?? printed, Number(/Query time: (\d+) msec/.exec(printed)?.[1])]
 }
 
-test.before(anyCluster)
+test.before(async (t) => void (await converged(t)))
 test.beforeEach(async (t) => {
   // a restarted agent needs a moment, and resolvers cache a failure
   await patiently(async () => deepStrictEqual(await told(NODE, CLUSTER), addresses), 60)

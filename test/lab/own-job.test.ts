@@ -4,11 +4,10 @@ import { labPath } from '../../lab/config.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { eventually, playbook } from './cluster.ts'
 import { purge } from './jobs.ts'
-import { changedNothing, on, site } from './machines.ts'
-import { anyCluster } from './saved.ts'
+import { changedNothing, converged, on, site } from './machines.ts'
 
 test('runs a local job through the CLI, and takes it into the inventory without a deployment', async (t) => {
-  await anyCluster(t)
+  await converged(t)
   const file = labPath('own.nomad.hcl')
   const hcl = readFileSync('test/lab/shop.nomad.hcl', 'utf8')
     .replace('REGISTRY', REGISTRY)

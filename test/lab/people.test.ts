@@ -8,7 +8,6 @@ import { patiently } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
 import { changedNothing, converged, inventoryText, labInventory, NODES, on, planOf, site } from './machines.ts'
 import { can, keyOf, NO_RIGHTS, rightsOf, room, sessionOf, tokensOf } from './persons.ts'
-import { anyCluster } from './saved.ts'
 
 saySkipped('changes of sshd and of keys that lock Caravan out, and nightly updates')
 
@@ -24,7 +23,7 @@ const opensSecrets = (): boolean =>
   spawnSync('age', ['-d', '-i', join(room, 'age'), labPath('secrets.age')]).status === 0
 
 test.before(async (t) => {
-  await anyCluster(t)
+  await converged(t)
   original = inventoryText()
 })
 

@@ -3,7 +3,6 @@ import { labReboot } from '../../lab/index.ts'
 import { eventually } from './cluster.ts'
 import { FULL, HOUR, saySkipped, slow } from './full.ts'
 import { converged, on, planOf, site } from './machines.ts'
-import { anyCluster } from './saved.ts'
 
 saySkipped('a missing link of a unit, and reboots with a late private address')
 
@@ -23,7 +22,7 @@ const comesUp = async (t: ExecutionContext, seconds: number, units: readonly str
 }
 
 if (FULL) {
-  test.before(anyCluster)
+  test.before((t) => converged(t))
   test.after.always((t) => converged(t))
 }
 

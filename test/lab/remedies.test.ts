@@ -4,8 +4,7 @@ import { labStop } from '../../lab/index.ts'
 import { patiently, playbook } from './cluster.ts'
 import { authorityOf, letExpire } from './expiry.ts'
 import { FULL, saySkipped, slow } from './full.ts'
-import { on } from './machines.ts'
-import { anyCluster } from './saved.ts'
+import { converged, on } from './machines.ts'
 import { needTmux, terminal } from './tmux.ts'
 
 saySkipped('broken clusters that are fixed with the command that status prints')
@@ -13,7 +12,7 @@ saySkipped('broken clusters that are fixed with the command that status prints')
 test.before(async (t) => {
   if (!FULL) return
   needTmux()
-  await anyCluster(t)
+  await converged(t)
 })
 
 /** Runs a command in a terminal of 80 columns, answers its question with yes, and returns the screen. */

@@ -8,12 +8,11 @@ import { between, randomOf, seed } from '../faults/random.ts'
 import { askConsul, askNomad, bodyOf, patiently, playbook, secret } from './cluster.ts'
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { converged, NODES, on } from './machines.ts'
-import { anyCluster } from './saved.ts'
 import { tallied, underTraffic } from './traffic.ts'
 
 saySkipped('the rotation of all secrets under traffic, and rotations that are killed')
 
-test.before(anyCluster)
+test.before(async (t) => void (await converged(t)))
 
 const rotate = (...names: readonly string[]) => playbook('secrets', 'rotate', ...names, '--yes')
 

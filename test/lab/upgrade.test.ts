@@ -15,7 +15,6 @@ import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './clus
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
 import { converged, inventoryText, invocationOf, labInventory, NODES, on, planOf, site } from './machines.ts'
-import { anyCluster } from './saved.ts'
 import { type Tallies, tallied, underTraffic } from './traffic.ts'
 
 saySkipped('releases and settings that change under traffic, and upgrades that are killed')
@@ -144,7 +143,7 @@ slow('restores a backup of the upgraded cluster onto new machines', async (t) =>
 })
 
 test('reboots a host without downtime, and the host comes back healthy', async (t) => {
-  await anyCluster(t)
+  await converged(t)
   const before = await Promise.all(NODES.map((name) => invocationOf(name, 'dbus.service')))
   const { tallies } = await underTraffic('node-1', () => playbook('reboot', 'node-3', '--yes'))
   const after = await Promise.all(NODES.map((name) => invocationOf(name, 'dbus.service')))
