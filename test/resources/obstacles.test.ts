@@ -46,35 +46,23 @@ const TMPFS = 'mount -t tmpfs -o mode=755 tmpfs "$d"'
 /** What stands at `$p`, the path that is written, or at `$d`, its directory; and how a plan that it stops names it. */
 const OBSTACLES: readonly (readonly [name: string, script: string, words: RegExp])[] = [
   ['nothing', ':', /^$/],
-  ['a file', 'echo "{}" >"$p"', /file|not a directory/],
+  ['a file', 'echo "{}" >"$p"', /file/],
   ['a directory', 'mkdir -p "$p/x"', /directory/],
   ['an empty directory', 'mkdir "$p"', /directory/],
-  ['a symlink to a directory', 'mkdir "$p.real"; ln -s "$p.real" "$p"', /link|cannot write/],
-  ['a symlink to nothing', 'ln -s /nowhere "$p"', /link|is not a directory/],
-  ['a FIFO', 'mkfifo "$p"', /FIFO|not a directory/],
-  ['a socket', 'cp -a "$socket" "$p"', /socket|not a directory/],
-  ['a device', 'mknod "$p" c 1 3', /device|not a directory/],
-  [
-    'a busy file',
-    'echo "{}" >"$p"; echo "{}" >/mnt/from; mount --bind /mnt/from "$p"',
-    /mount point|file is in|not a directory/,
-  ],
-  ['a busy directory', 'mkdir "$p"; mount -t tmpfs tmpfs "$p"', /mount|directory|everybody/],
+  ['a symlink to a directory', 'mkdir "$p.real"; ln -s "$p.real" "$p"', /symlink|symbolic link/],
+  ['a symlink to nothing', 'ln -s /nowhere "$p"', /symlink|symbolic link/],
+  ['a FIFO', 'mkfifo "$p"', /FIFO/],
+  ['a socket', 'cp -a "$socket" "$p"', /socket/],
+  ['a device', 'mknod "$p" c 1 3', /device/],
+  ['a busy file', 'echo "{}" >"$p"; echo "{}" >/mnt/from; mount --bind /mnt/from "$p"', /mount point|file is in/],
+  ['a busy directory', 'mkdir "$p"; mount -t tmpfs tmpfs "$p"', /mount|directory/],
   // an overlay takes no such flag, so that a directory of a tmpfs is put there
-  ['an immutable file', `${TMPFS}; echo "{}" >"$p"; chattr +i "$p"`, /immutable|file is in|not a directory/],
+  ['an immutable file', `${TMPFS}; echo "{}" >"$p"; chattr +i "$p"`, /immutable|file is in/],
   ['an immutable directory', `${TMPFS}; mkdir "$p"; chattr +i "$p"`, /immutable|directory/],
   ['an immutable directory above', `${TMPFS}; chattr +i "$d"`, /immutable/],
-  [
-    'a file in an immutable directory',
-    `${TMPFS}; echo "{}" >"$p"; chattr +i "$d"`,
-    /immutable|file is in|not a directory/,
-  ],
+  ['a file in an immutable directory', `${TMPFS}; echo "{}" >"$p"; chattr +i "$d"`, /immutable|file is in/],
   ['a read-only file system', `${TMPFS}; mount -o remount,ro "$d"`, /read-only/],
-  [
-    'a file on a read-only file system',
-    `${TMPFS}; echo "{}" >"$p"; mount -o remount,ro "$d"`,
-    /read-only|file is in|not a directory/,
-  ],
+  ['a file on a read-only file system', `${TMPFS}; echo "{}" >"$p"; mount -o remount,ro "$d"`, /read-only|file is in/],
   ['a file above', 'rm -rf "$d"; echo >"$d"', /is not a directory/],
   ['a symlink to nothing above', 'rm -rf "$d"; ln -s /nowhere "$d"', /is not a directory|symbolic link/],
   ['no directory above', 'rm -rf "$d"', /does not exist/],
@@ -95,10 +83,21 @@ const filling = (owner: string): Readonly<Record<string, Writer>> => ({
   [`git of ${owner}`]: (path) => git(path, { repo: '/mnt/repo', owner }),
 })
 
+/** They name some obstacles in words of their own. */
+const FILLING_SAYS: Readonly<Record<string, RegExp>> = {
+  'a symlink to a directory': /it is a link|daemon cannot write in/,
+  'a symlink to nothing': /it is a link|is not a directory/,
+  'a busy directory': /can be changed by everybody/,
+}
+const NO_DIRECTORY = /^(a file|a FIFO|a socket|a device|a busy file|an immutable file|a file (in|on) .*)$/
+const FILLING = { ...filling('root'), ...filling('daemon') }
+
+const wordsOf = (writer: string, obstacle: string, words: RegExp): RegExp =>
+  writer in FILLING ? (FILLING_SAYS[obstacle] ?? (NO_DIRECTORY.test(obstacle) ? /is not a directory/ : words)) : words
+
 const WRITERS: Readonly<Record<string, Writer>> = {
   ...CHOSEN,
-  ...filling('root'),
-  ...filling('daemon'),
+  ...FILLING,
   mount: (path) => mount(path, { source: 'tmpfs', fsType: 'tmpfs', options: [] }),
   // their paths are their own; the others of that list are here already, or take a network
   ...Object.fromEntries(FIXED.slice(0, 2).map(([resource]) => [describe(resource), () => resource])),
@@ -165,8 +164,10 @@ for (const [name, script, words] of OBSTACLES)
     const made = await sh(`set -e; socket=${quote(socket)}\n${REPO}\n${obstacles.join('\n')}`, world.options)
     t.is(made.code, 0, made.stderr)
     const problems = await problemsOf(t, resources, world)
-    for (const [index, problem] of problems.entries())
-      if (problem !== undefined) t.regex(problem, words, Object.keys(WRITERS)[index])
+    for (const [index, writer] of Object.keys(WRITERS).entries()) {
+      const problem = problems[index]
+      if (problem !== undefined) t.regex(problem, wordsOf(writer, name, words), writer)
+    }
   })
 
 const tmpfs = (path: string) => mount(path, { source: 'tmpfs', fsType: 'tmpfs', options: [] })
