@@ -3,6 +3,7 @@ import type { Written } from '../../declare/resource.ts'
 import { asUser } from '../../remote/as-user.ts'
 import { quote } from '../../remote/shell.ts'
 import { checkAccount } from '../common/declared.ts'
+import { failWith } from '../common/replace.ts'
 
 /** Who owns the files. */
 export type OwnerOptions = Readonly<{
@@ -37,7 +38,7 @@ export const inside = (path: string, { owner }: Owned, script: string): string =
 
 /** For a probe: fails if something other than a directory is at the path. */
 export const noOtherAt = (path: string): string =>
-  `[ ! -e ${quote(path)} ] || [ -d ${quote(path)} ] || { echo 'it is not a directory: move it away by hand' >&2; exit 1; }`
+  `[ ! -e ${quote(path)} ] || [ -d ${quote(path)} ] || ${failWith('it is not a directory: move it away by hand')}`
 
 /** Fails if the owner cannot write in the working directory. A probe runs it before it reports a change. */
 export const WRITABLE = `[ -w . ] || { echo "$(id -un) cannot write in $PWD: give it that owner, or use a new directory" >&2; exit 1; }`
