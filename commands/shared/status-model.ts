@@ -1,4 +1,4 @@
-import type { Health } from '../../core/converge/health.ts'
+import { type Health, timeoutOf } from '../../core/converge/health.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
 import type { ErrorEvent, PlannedEvent } from '../../core/events/schema.ts'
 
@@ -168,7 +168,7 @@ const refusals = (seen: Seen, host: string): readonly Found[] => {
   if (isolated !== undefined) return [{ ...complaint(seen, [isolated]), reach: 'all' }]
   return errorsOf(seen, host).flatMap(({ role, resource, message, hint }) => {
     if (resource !== undefined && !resource.startsWith('precondition ')) return []
-    const check = own.find((one) => one.role === role && !one.well && one.check.remedy !== undefined)
+    const check = own.find((one) => one.role === role && !one.well && remedyOf(one) !== undefined)
     const problem = check === undefined ? message : problemOf(check)
     return [{ host, role, problem, reach: 'host', remedy: check?.check.remedy, hint }]
   })
@@ -223,10 +223,17 @@ const complaint = ({ commands }: Seen, bad: readonly Health[]): Found => {
   const [first] = bad as readonly [Health]
   const { host, role, check } = first
   const reach = check.ofOthers ? 'none' : 'role'
-  return { host, role, problem: problemOf(first), reach, remedy: check.remedy, command: commands.details(host, role) }
+  return { host, role, problem: problemOf(first), reach, remedy: remedyOf(first), command: commands.details(host, role) }
 }
 
-const problemOf = ({ role, check, answer }: Health): string => {
+/** A check that timed out without output has not found its problem. */
+const isUnanswered = ({ status, answer }: Health): boolean => status === 124 && answer === ''
+
+const remedyOf = (health: Health): HealthCheck['remedy'] => (isUnanswered(health) ? undefined : health.check.remedy)
+
+const problemOf = (health: Health): string => {
+  const { role, check, answer } = health
+  if (isUnanswered(health)) return `${role}: ${check.name}: no answer within ${timeoutOf(check)} s`
   const { problem = `${role}: ${check.name}: ${answer.split('\n')[0] || 'no answer'}` } = check
   return typeof problem === 'string' ? problem : problem(answer)
 }

@@ -119,6 +119,17 @@ test('groups the same failure on several hosts into one cause with one command',
   ])
 })
 
+test('reports a timeout, and not the problem or remedy of a check that returned nothing', (t) => {
+  const more = { remedy: ['reboot'], within: 7 } as const
+  const late = { ...health({ host: 'node-1', role: 'base', problem: 'updates wait for a reboot', more }), status: 124 }
+  t.deepEqual(told(overviewOf(seen([], { found: [{ ...late, answer: '' }] }))), [
+    ['node-1', 'base: is well: no answer within 7 s', '', 'npx caravan status --limit node-1 --roles base'],
+  ])
+  t.deepEqual(told(overviewOf(seen([], { found: [late] }))), [
+    ['node-1', 'updates wait for a reboot', '', 'npx caravan reboot'],
+  ])
+})
+
 test('detects an expired certificate from the renewal in the plan', (t) => {
   const due = change(
     'consul',
