@@ -4,7 +4,7 @@ import { file, type Resource } from '../../core/index.ts'
 export const AFTER_BOOT = '/usr/local/lib/caravan/nomad-after-boot'
 
 /**
- * Works around two Nomad bugs, once per boot:
+ * Works around three Nomad bugs, once per boot:
  * - Nomad reattaches to its plugins by their old PIDs and kills any process with such a PID, even its own container or
  *   itself. The script moves new PIDs far above the range that a boot uses, so the next boot does not reuse them.
  *   Source: hashicorp/go-plugin, reattach, before 1.7.0, which came with Nomad 1.10
@@ -13,6 +13,9 @@ export const AFTER_BOOT = '/usr/local/lib/caravan/nomad-after-boot'
  *   their address reservations, and Nomad recreates both. Source: hashicorp/nomad, drivers/docker/network.go,
  *   CreateNetwork; client/allocrunner/network_hook.go, Prerun; containernetworking/plugins,
  *   plugins/ipam/host-local/backend/disk
+ * - An allocation fails if its identities expired while the servers were off. Nomad then tries for six minutes to send
+ *   the task's `kill_signal` to its stopped container, before it replaces the allocation. The script removes such
+ *   containers, as Nomad would. Source: hashicorp/nomad, drivers/docker/handle.go, Kill; task_runner.go, killTask
  */
 export const afterBoot = (): Resource => file(AFTER_BOOT, { content: SCRIPT, mode: '0755' })
 
@@ -43,6 +46,8 @@ for id in $holders; do
   timeout 60 docker rm -f "$id" >/dev/null
   echo "removed the container \${1#/}, which has lost its network"
 done
+stopped=$(timeout 60 docker ps -aq --filter status=exited --filter label=com.hashicorp.nomad.alloc_id)
+[ -z "$stopped" ] || timeout 60 docker rm -v $stopped >/dev/null
 for lease in /var/lib/cni/networks/nomad/*.*.*.*; do
   [ -f "$lease" ] || continue
   owner=$(head -n 1 "$lease" | tr -d '\\r')

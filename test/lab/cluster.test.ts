@@ -1,15 +1,18 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import test from 'ava'
 import { PUBLIC_NAME } from '../../lab/config.ts'
 import { labDir, labReboot, labStart, labStop, nodeNamed } from '../../lab/index.ts'
+import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { askConsul, askNomad, bodyOf, eventually, patiently, playbook, secret, secretLines } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
+import { purge, submit } from './jobs.ts'
 import { converged, NODES, on, site } from './machines.ts'
 import { askService, lookUpInside, namesJob, removeJob, runJob } from './names-job.ts'
 import { openPorts } from './ports.ts'
 
-saySkipped('all three rebooted')
+saySkipped('all three rebooted, and off until an identity expired')
 
 let [consul, nomad] = ['', '']
 
@@ -122,6 +125,47 @@ slow('all three hosts recover from a simultaneous reboot, and the next run chang
   const run = await site(['--yes'])
   t.is(run.exit, 0, run.errors.join('\n'))
   for (const name of NODES) t.like(run.summary?.hosts[name], { changed: 0, failed: 0 }, name)
+})
+
+slow('a job whose identity expired while the servers were off runs again after their boot', async (t) => {
+  t.teardown(() => purge('expires'))
+  await submit(`job "expires" {
+  group "expires" {
+    constraint {
+      attribute = "\${node.unique.name}"
+      value     = "node-1"
+    }
+    reschedule {
+      delay = "5s"
+    }
+    task "expires" {
+      driver      = "docker"
+      kill_signal = "SIGINT"
+      identity {
+        name = "short"
+        aud  = ["nobody"]
+        ttl  = "10s"
+      }
+      config {
+        image = "${REGISTRY}/busybox:lab"
+        args  = ["sleep", "3600"]
+      }
+      resources {
+        cpu    = 20
+        memory = 32
+      }
+    }
+  }
+}`)
+  const runs = 'docker ps -q --filter name=expires- | grep .'
+  const before = await eventually('node-1', runs, 60)
+  for (const name of NODES.toReversed()) await labStop(name)
+  await sleep(10_000)
+  // alone, so that its request for a new identity fails
+  await labStart('node-1')
+  await eventually('node-1', `journalctl -b -u nomad | grep 'task=expires type="Setup Failure"'`, 120)
+  for (const name of NODES) await labStart(name)
+  t.not(await eventually('node-1', runs, 120), before)
 })
 
 test('status reports a healthy cluster, including the checks inside containers', async (t) => {

@@ -32,6 +32,7 @@ const boot = async (t: ExecutionContext, { docker = true, marked = false, number
 case "$*" in
   *nomad_init_*) printf '%s\\n' ${CONTAINERS.map(({ id }) => id).join(' ')} ;;
   "ps -q") printf '%s\\n' task-of-whole task-of-lost ;;
+  *status=exited*) echo ended-task ;;
   ${cases.join('\n  ')}
   *NetworkMode*task-of-*) echo "container:\${4#task-of-}" ;;
   *) echo "$*" >>${at('did')} ;;
@@ -63,10 +64,10 @@ esac`,
   }
 }
 
-test('removes only containers that lost their network, with their tasks and addresses', async (t) => {
+test('removes only stopped tasks, and containers that lost their network with their tasks and addresses', async (t) => {
   const { code, did, leases, marked, stdout } = await boot(t)
   t.is(code, 0)
-  t.deepEqual(did, ['stop -t 30 task-of-lost', 'rm -f lost', 'rm -f off'])
+  t.deepEqual(did, ['stop -t 30 task-of-lost', 'rm -f lost', 'rm -f off', 'rm -v ended-task'])
   t.deepEqual(leases, ['172.26.64.2', 'last_reserved_ip.0'])
   t.true(marked)
   t.regex(stdout, /^removed the container nomad_init_lost, which has lost its network$/m)
@@ -81,7 +82,7 @@ test('moves process IDs far from those of a boot, to a different range each time
 test('still fixes the networks when process IDs cannot be moved', async (t) => {
   const { code, did, stdout } = await boot(t, { numbers: false })
   t.is(code, 0)
-  t.is(did.length, 3)
+  t.is(did.length, 4)
   t.regex(stdout, /process numbers could not be moved on/)
 })
 
