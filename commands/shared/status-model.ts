@@ -223,7 +223,14 @@ const complaint = ({ commands }: Seen, bad: readonly Health[]): Found => {
   const [first] = bad as readonly [Health]
   const { host, role, check } = first
   const reach = check.ofOthers ? 'none' : 'role'
-  return { host, role, problem: problemOf(first), reach, remedy: remedyOf(first), command: commands.details(host, role) }
+  return {
+    host,
+    role,
+    problem: problemOf(first),
+    reach,
+    remedy: remedyOf(first),
+    command: commands.details(host, role),
+  }
 }
 
 /** A check that timed out without output has not found its problem. */
