@@ -40,6 +40,7 @@ const run = (program: string, ...words: readonly string[]): string =>
 
 slow('runs from an Ansible inventory with the password of its vault, and Ansible still runs', async (t) => {
   await labReset({ nodes: NODES.length, log: t.log })
+  t.teardown(() => labReset({ nodes: NODES.length, log: t.log }))
   await prepareExample()
   for (const [path, text] of Object.entries({ ...files(), '../pass': 'open' })) {
     mkdirSync(dirname(join(inventory, path)), { recursive: true })

@@ -53,10 +53,8 @@ const inventory = async (): Promise<string> => {
 const run = async (file: string, ...args: readonly string[]): Promise<{ ran: Ran; usage: Usage; seconds: number }> => {
   const usage = join(room, 'usage')
   const began = performance.now()
-  const ran = await site(['--inventory', file, '--roles', 'base,docker', '--yes', ...args], () => {}, [
-    'env',
-    `NODE_OPTIONS=${metered(usage)}`,
-  ])
+  const meter = ['env', `NODE_OPTIONS=${metered(usage)}`]
+  const ran = await site(['--inventory', file, '--yes', ...args], undefined, meter, '../test/lab/fifty')
   return { ran, usage: usageIn(usage), seconds: (performance.now() - began) / 1000 }
 }
 

@@ -177,6 +177,7 @@ test('removes ports, certificates and keys when the domain is removed', async (t
 /** A server and a worker, each with a domain of its own. */
 const PAIR = ['node-1', 'node-2'] as const
 const PAIR_INVENTORY = `groups: { servers: [node-1] }
+vars: { crate: { nodes: 1 } }
 hosts:
 ${PAIR.map((name) => `  ${name}: { vars: { haproxy: { publish: { ${name}.lab: { service: shop } } } } }\n`).join('')}`
 

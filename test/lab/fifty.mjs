@@ -1,0 +1,10 @@
+// For fifty.test.ts: base and docker. Its names share three machines, so they leave out the one file that holds a host's address.
+import 'caravan/start'
+
+const { play, site } = await import('caravan')
+const { base, docker } = await import('caravan/roles')
+
+const [{ role }] = base.system
+const resources = (input) => role.resources(input).filter(({ id }) => !id.includes('caravan-private-address'))
+
+await site({ playbook: 'fifty', summary: 'Converges fifty names.', plays: [play({ ...role, resources }), ...docker] })
