@@ -15,6 +15,7 @@ import { FirewallVars, guarded } from '../firewall/index.ts'
 import { cliOf } from '../shared/cli.ts'
 import acl from './acl.ts'
 import { consulCluster } from './cluster.ts'
+import { notCutOff } from './cut-off.ts'
 import { noServerOfConsul } from './departure.ts'
 import { agentFiles, CERTIFICATE, peersOf } from './files.ts'
 import { consulHealth } from './health.ts'
@@ -31,6 +32,7 @@ const consul = defineRole(
   ConsulVars,
   (input) => {
     const { host, hosts, cluster } = input
+    const https = `${host.privateIp}:${httpsPort(cluster)}`
     const installed = install(input)
     const files = agentFiles(input, installed)
     const unit = file('/etc/systemd/system/consul.service', {
@@ -61,8 +63,9 @@ const consul = defineRole(
         restartOn: [...installed.restartOn, unit, ...files.restartOn],
         reloadOn: [...files.reloadOn, dropIn],
       }),
+      notCutOff(https, input.secrets.ca('consul-ca').trusted),
       ready('consul shows its certificate', {
-        check: servesCertificate(`${host.privateIp}:${httpsPort(cluster)}`, CERTIFICATE),
+        check: servesCertificate(https, CERTIFICATE),
         within: '60s',
         unit: 'consul.service',
       }),

@@ -38,6 +38,7 @@ const agent = [
   'directory /etc/systemd/system/consul.service.d',
   'file /etc/systemd/system/consul.service.d/caravan.conf',
   'service consul.service',
+  'command its certificate does not cut consul off',
   'ready consul shows its certificate',
 ]
 const tools = ['package curl', 'package openssl', 'package bind9-dnsutils', 'user consul']
