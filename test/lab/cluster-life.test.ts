@@ -1,3 +1,4 @@
+import { deepEqual } from 'node:assert/strict'
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +7,7 @@ import { generateIdentity } from 'age-encryption'
 import test, { type ExecutionContext } from 'ava'
 import { labDir, labReset, labStart, labStop, labUp, nodeNamed } from '../../lab/index.ts'
 import { ensureMirror } from '../../lab/mirror/index.ts'
-import { askConsul, askNomad, bodyOf, eventually, secret } from './cluster.ts'
+import { askConsul, askNomad, bodyOf, eventually, patiently, secret } from './cluster.ts'
 import { authorityOf, letExpire } from './expiry.ts'
 import { FULL, saySkipped, slow } from './full.ts'
 import { changedNothing, invocationOf, NODES, on, type Ran, site } from './machines.ts'
@@ -108,11 +109,12 @@ slow('changes the live servers while one is dead, except for changes that would 
     const level = (inventory: Inventory) => {
       inventory.vars.nomad = { ...inventory.vars.nomad, logLevel: 'WARN' }
     }
+    await patiently(async () => deepEqual(await votersOf('node-1'), [2, 2]), 180)
     const refused = await siteWith(level, '--yes', ...limit)
     t.is(refused.exit, 1)
     t.regex(
       refused.errors.join('\n'),
-      /cannot be disrupted: the cluster misses node-3, and 1 of 3 voters are not a quorum/,
+      /cannot be disrupted: the cluster misses node-3, and 1 of 2 voters are not a quorum/,
     )
     await labStart('node-3')
     good(t, await siteWith(level, '--yes', '--lock-wait', '60'))
@@ -128,7 +130,6 @@ slow('with two of three servers stopped a run fixes the cluster', async (t) => {
   for (const name of NODES) t.deepEqual(await votersOf(name), [3, 3], name)
 })
 
-/** The CA of the lab's Consul or Nomad, as `secrets.mjs show` tells it. */
 slow('with all certificates expired a run fixes the cluster', async (t) => {
   for (const unit of ['consul', 'nomad'] as const) {
     const ca = await authorityOf(`${unit}-ca`)

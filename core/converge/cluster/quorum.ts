@@ -46,7 +46,9 @@ export const hasQuorum = (health: ClusterHealth): boolean => votingIn(health) >=
 export const canDisrupt = (host: string, health: ClusterHealth): true | string => {
   const { servers, unlisted, voters } = health
   const left = votingIn(health) - 1
-  if (voters < 3 || !hasQuorum(health) || !isVoting(servers.get(host)) || left >= quorumOf(health)) return true
+  // within a minute, a cluster of three drops a dead server from its voters
+  const hasNoChoice = voters === 1 || Math.max(voters, servers.size) < 3
+  if (hasNoChoice || !hasQuorum(health) || !isVoting(servers.get(host)) || left >= quorumOf(health)) return true
   const missing = [...[...servers].flatMap(([name, server]) => (isVoting(server) ? [] : [name])), ...unlisted]
   return `${host} cannot be disrupted: the cluster misses ${missing.join(', ')}, and ${left} of ${voters} voters are not a quorum`
 }

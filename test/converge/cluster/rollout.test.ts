@@ -56,6 +56,13 @@ const questions: [title: string, now: ReturnType<typeof health>, host: string, a
   ['five with two out', health(leads, up, up, out, out), 'n2', /misses n4, n5, and 2 of 5/],
   ['two servers have no choice', health(leads, up), 'n1', true],
   ['one server has no choice', health(leads), 'n1', true],
+  ['the first of three has no choice until others join', health(counting(leads, 1), out, out), 'n1', true],
+  [
+    'a dead server still counts after the cluster has dropped it',
+    health(counting(leads, 1, 2), up, undefined),
+    'n2',
+    /^n2 cannot be disrupted: the cluster misses n3, and 1 of 2 voters/,
+  ],
   [
     'two voters that are in no inventory count as missing',
     health(counting(leads, 1, 2, 3, 8, 9), up, up),
