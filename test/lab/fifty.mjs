@@ -2,9 +2,10 @@
 import 'caravan/start'
 
 const { play, site } = await import('caravan')
-const { base, docker } = await import('caravan/roles')
+const { docker } = await import('caravan/roles')
+const { default: base } = await import('caravan/roles/base')
 
-const [{ role }] = base.system
-const resources = (input) => role.resources(input).filter(({ id }) => !id.includes('caravan-private-address'))
+/** @type {typeof base.resources} */
+const resources = (input) => base.resources(input).filter(({ id }) => !id.includes('caravan-private-address'))
 
-await site({ playbook: 'fifty', summary: 'Converges fifty names.', plays: [play({ ...role, resources }), ...docker] })
+await site({ playbook: 'fifty', summary: 'Converges fifty names.', plays: [play({ ...base, resources }), ...docker] })
