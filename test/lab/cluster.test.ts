@@ -159,12 +159,15 @@ slow('a job whose identity expired while the servers were off runs again after t
 }`)
   const runs = 'docker ps -q --filter name=expires- | grep .'
   const before = await eventually('node-1', runs, 60)
-  for (const name of NODES.toReversed()) await labStop(name)
+  // the other servers' Consul stays up, because an agent without a peer would hold the boot
+  const others = (verb: string) =>
+    Promise.all([on('node-2', `systemctl ${verb} nomad`), on('node-3', `systemctl ${verb} nomad`)])
+  await labStop('node-1')
+  await others('stop')
   await sleep(10_000)
-  // alone, so that its request for a new identity fails
   await labStart('node-1')
   await eventually('node-1', `journalctl -b -u nomad | grep 'task=expires type="Setup Failure"'`, 120)
-  for (const name of NODES) await labStart(name)
+  await others('start')
   t.not(await eventually('node-1', runs, 120), before)
 })
 
