@@ -114,7 +114,8 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
       return [ROLL, ...have.changes]
     const isMinor = (property: string) =>
       notWorthRestart.some((name) => property === name || property.startsWith(`${name}.`))
-    if (!have.inPlace && have.changes.every(({ property }) => isMinor(property))) return []
+    // even where the plan says in place: Nomad 1.11.3 says so of a new `disconnect`, and then replaces the allocations
+    if (have.changes.every(({ property }) => isMinor(property))) return []
     if (release !== undefined && have.changes.length > 0) checkStep(release, have.from)
     return have.mustStop ? [OUTAGE, ...have.changes] : have.changes
   },

@@ -45,10 +45,10 @@ diffTable(nomadJobType, [
     [],
   ],
   [
-    'a minor change in place',
+    'a minor change that Nomad says is in place',
     patient,
     { kind: 'planned', changes: disconnect, index: 7, inPlace: true },
-    ['g.Disconnect.Replace: (none) → false'],
+    [],
   ],
 ])
 const unexplained = { reason: '', lines: [] }
@@ -181,7 +181,7 @@ needs('curl')('defers a change that is not worth a restart until something else 
   t.is(await found('new', ['g.Raw']), 0)
   t.is(await found('new', ['g']), 0)
   t.is(await found('new', ['g.R', 'Raw']), 1)
-  t.is(await found('new, in place', ['g.Raw']), 1)
+  t.is(await found('new, in place', ['g.Raw']), 0)
 })
 
 needs('curl')('sends the token', async (t) => {
