@@ -124,7 +124,8 @@ test('rolls out a heap change node by node, with no lost data, RED status or fai
 slow('reports why an image cannot be pulled, and does not resubmit the job', async (t) => {
   await converged(t)
   const { image } = parse(readFileSync(labInventory(), 'utf8')).vars.crate
-  const vars = ['--vars', `crate.image=${image.replace('@', '-nowhere@')}`, '--vars', 'crate.healthyDeadline=20']
+  const missing = image.replace(/@.*/, `@sha256:${'0'.repeat(64)}`)
+  const vars = ['--vars', `crate.image=${missing}`, '--vars', 'crate.healthyDeadline=20']
   const ran = await site(['--yes', ...vars])
   t.is(ran.exit, 1)
   t.regex(ran.errors.join(), /the deployment of crate failed: .*crate\.crate\[\d\] on node-\d: Failed to pull/)
