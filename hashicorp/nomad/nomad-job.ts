@@ -114,7 +114,7 @@ export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
       return [ROLL, ...have.changes]
     const isMinor = (property: string) =>
       notWorthRestart.some((name) => property === name || property.startsWith(`${name}.`))
-    // even where the plan says in place: Nomad 1.11.3 says so of a new `disconnect`, and then replaces the allocations
+    // even if planned in place: just after a restart, Nomad 1.11.3 plans that for changes that replace allocations
     if (have.changes.every(({ property }) => isMinor(property))) return []
     if (release !== undefined && have.changes.length > 0) checkStep(release, have.from)
     return have.mustStop ? [OUTAGE, ...have.changes] : have.changes
