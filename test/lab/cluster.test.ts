@@ -162,11 +162,13 @@ slow('a job whose identity expired while the servers were off runs again after t
   // the other servers' Consul stays up, because an agent without a peer would hold the boot
   const others = (verb: string) =>
     Promise.all([on('node-2', `systemctl ${verb} nomad`), on('node-3', `systemctl ${verb} nomad`)])
+  t.teardown(() => others('start'))
   await labStop('node-1')
   await others('stop')
   await sleep(10_000)
   await labStart('node-1')
-  await eventually('node-1', `journalctl -b -u nomad | grep 'task=expires type="Setup Failure"'`, 120)
+  // its stopped container is gone, so the task waits for a server
+  await eventually('node-1', `journalctl -b -u nomad | grep 'task=expires type="Failed Restoring Task"'`, 120)
   await others('start')
   t.not(await eventually('node-1', runs, 120), before)
 })
