@@ -5,7 +5,7 @@ import { apiOf } from './api.ts'
 import { mayLeave, mayReplace } from './copies.ts'
 import { handOver } from './entrypoint.ts'
 import { crateHealth } from './health.ts'
-import { crateJob, isOurJob, sparesCopies, versionOf } from './job.ts'
+import { crateJob, isOurJob, KILL_TIMEOUT, sparesCopies, versionOf } from './job.ts'
 import { crateKeys } from './keys.ts'
 import { crateUser } from './resource/crate-user.ts'
 import { crateSizing, memoryFindings, sizesFor } from './sizes.ts'
@@ -31,7 +31,8 @@ const crate = defineRole(
       hcl: crateJob({ ...vars, tls }, { datacenter: cluster.datacenter, nomad, program }),
       tasks: [TASK],
       // nodes are replaced one at a time, and an apply is limited to an hour
-      within: `${Math.min(vars.nodes * vars.healthyDeadline + 300, 3540)}s`,
+      // outlasts the job's progress deadline, so that a run reports Nomad's verdict
+      within: `${Math.min(vars.nodes * vars.healthyDeadline + KILL_TIMEOUT + 120, 3540)}s`,
       again: 'raise crate.attempt, as in --vars crate.attempt=1',
       isOurs: isOurJob,
       release: { ...program, of: versionOf },

@@ -9,7 +9,7 @@ import type { CrateSettings } from './vars.ts'
 export type Around = Readonly<{ datacenter: string; nomad: string; program: Image }>
 
 /** Seconds that CrateDB may take to stop. The nomad role allows jobs 10 minutes. */
-const KILL_TIMEOUT = 300
+export const KILL_TIMEOUT = 300
 
 export const crateJob = (vars: CrateSettings, { datacenter, nomad, program }: Around): string => {
   const { nodes, heap, memory, cpu, volume, ulimits } = vars
