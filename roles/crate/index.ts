@@ -30,8 +30,7 @@ const crate = defineRole(
       ...apiOf(secrets),
       hcl: crateJob({ ...vars, tls }, { datacenter: cluster.datacenter, nomad, program }),
       tasks: [TASK],
-      // nodes are replaced one at a time, and an apply is limited to an hour
-      // outlasts the job's progress deadline, so that a run reports Nomad's verdict
+      // nodes are replaced one at a time; this outlasts the job's progress deadline, but an apply is limited to an hour
       within: `${Math.min(vars.nodes * vars.healthyDeadline + KILL_TIMEOUT + 120, 3540)}s`,
       again: 'raise crate.attempt, as in --vars crate.attempt=1',
       isOurs: isOurJob,

@@ -53,7 +53,14 @@ test('declares one job, its deployment and one user for the whole cluster', (t) 
   t.deepEqual(names(resources), ['nomadJob crate', 'nomadDeployment crate is deployed', 'crateUser admin'])
   t.true(resources.every(({ one }) => one))
   t.deepEqual(names(declared({ authentication: 'none' })), ['nomadJob crate', 'nomadDeployment crate is deployed'])
-  t.is(resources[1]?.want.within, 3000)
+  t.is(resources[1]?.want.within, 3120)
+})
+
+test("waits for the deployment longer than Nomad's progress deadline", (t) => {
+  for (const vars of [{ healthyDeadline: 20 }, { healthyDeadline: 20, nodes: 1 }, { nodes: 1 }]) {
+    const deadline = Number(/progress_deadline\s+= "(\d+)s"/.exec(hcl(vars))?.[1])
+    t.true(Number(declared(vars)[1]?.want.within) > deadline, JSON.stringify(vars))
+  }
 })
 
 test('mounts the snapshot directory on all nodes', (t) => {
