@@ -91,7 +91,7 @@ test('limits each agent to its own node, and migrates a cluster with a shared to
   resolver.setServers([`127.0.0.1:${consul.dns}`])
   const { unless } = byId(own, 'consul has read its tokens').want
   await eventually(t, async () => unless.includes(` ${(await resolver.resolveSoa('consul')).retry} `))
-  t.is((await needed()).code, 1)
+  // the catalog learns of it at a random time within two minutes, or at a restart
   await consul.restart()
   await eventually(t, async () => (await needed()).code === 0)
 
