@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, type Server } from 'node:net'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -38,18 +38,22 @@ export const newKey = (path: string, type = 'ed25519'): string => {
   return readFileSync(`${path}.pub`, 'utf8').trim()
 }
 
+const listenOn = (port: number): Promise<Server | undefined> =>
+  new Promise((resolve) => {
+    const server = createServer().listen(port, '127.0.0.1')
+    server.once('listening', () => resolve(server)).once('error', () => resolve(undefined))
+  })
+
 /**
- * A port of the loopback that nothing listens on. It is below those that the kernel gives to every program that takes any
- * port, so that none gets it before it is used. Source: ip(7), ip_local_port_range
+ * An even port of the loopback that nothing listens on. This process holds the next port until it ends, so no other call
+ * returns the same one, in any process. It is below the ports that the kernel hands out. Source: ip(7), ip_local_port_range
  */
 export const freePort = async (): Promise<number> => {
   for (;;) {
-    const port = randomInt(10_000, 32_768)
-    const server = createServer().listen(port, '127.0.0.1')
-    const free = await new Promise((resolve) => {
-      server.once('listening', () => resolve(true)).once('error', () => resolve(false))
-    })
-    if (!free) continue
+    const port = 2 * randomInt(5000, 16_384)
+    const held = (await listenOn(port + 1))?.unref()
+    const server = held && (await listenOn(port))
+    if (server === undefined) continue
     await new Promise((closed) => server.close(closed))
     return port
   }
