@@ -5,6 +5,7 @@ import { openArchive } from '../../commands/backup/archive.ts'
 import { labReset, labUp } from '../../lab/index.ts'
 import { OLD, oldIdentity } from '../commands/backup/backups.ts'
 import {
+  clientsAreKnown,
   content,
   cutOff,
   fill,
@@ -179,6 +180,7 @@ slow('`site` and `restore` recover keys, jobs and variables after all machines a
   const told = await playbook('restore', name, '--over', 'lab')
   t.log(told)
   t.regex(told, /restored in .*: 1 key in Consul, 1 job in Nomad besides CrateDB/)
+  await clientsAreKnown()
   t.is(await content(), there)
   const again = await converged(t, '--vars', PLACE)
   for (const [name, { changed }] of Object.entries(again.summary?.hosts ?? {})) t.is(changed, 0, name)

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import type { ExecutionContext } from 'ava'
 import { projectRoot } from '../../core/local/project.ts'
 import { PUBLIC, STORE_PORT } from '../../lab/config.ts'
-import { askConsul, askNomad, bodyOf, playbook, secret } from './cluster.ts'
+import { askConsul, askNomad, bodyOf, patiently, playbook, secret } from './cluster.ts'
 import { converged, NODES, on } from './machines.ts'
 
 export const PROGRAM = '/usr/local/lib/caravan/backup'
@@ -154,4 +154,22 @@ export const provideKey = async (t: ExecutionContext): Promise<void> => {
   await playbook('secrets', 'show').catch(() => converged(t))
   process.env.VISUAL = `sed -i -e '/backup-secret-key/d' -e 's/^secrets:$/&\\n  backup-secret-key: ${KEY}/'`
   await playbook('secrets', 'edit')
+}
+
+/** Waits until each of Nomad's clients is ready, with an identity whose key the cluster has. Others go down minutes later. */
+export const clientsAreKnown = async (): Promise<void> => {
+  const token = await secret('nomad-management-token')
+  const get = async <T>(path: string) => bodyOf(await askNomad('node-1', token, path)) as T
+  await patiently(async () => {
+    const keys = (await get<readonly { KeyID: string }[]>('/v1/operator/keyring/keys')).map(({ KeyID }) => KeyID)
+    const nodes = await get<readonly { ID: string }[]>('/v1/nodes')
+    if (nodes.length !== NODES.length) throw new Error(`Nomad has ${nodes.length} clients`)
+    for (const { ID } of nodes) {
+      const node = await get<{ Name: string; Status: string; IdentitySigningKeyID?: string }>(`/v1/node/${ID}`)
+      // before Nomad 1.11, clients have no identity
+      const key = node.IdentitySigningKeyID
+      if (node.Status !== 'ready' || (key !== undefined && !keys.includes(key)))
+        throw new Error(`${node.Name} is ${node.Status}, with the key '${key}'; Nomad has ${keys.join(', ')}`)
+    }
+  }, 90)
 }

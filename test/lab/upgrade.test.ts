@@ -10,7 +10,7 @@ import { labReset, labUp } from '../../lab/index.ts'
 import { ensureMirror } from '../../lab/mirror/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { between, randomOf, seed } from '../faults/random.ts'
-import { content, fill, holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
+import { clientsAreKnown, content, fill, holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
 import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './cluster.ts'
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
@@ -137,6 +137,7 @@ slow('restores a backup of the upgraded cluster onto new machines', async (t) =>
   await labReset({ nodes: NODES.length, log: t.log })
   await converged(t, '--vars', PLACE)
   t.log(await playbook('restore', name))
+  await clientsAreKnown()
   t.is(await content(), 'of 1.6, of 1.6, kept')
   t.is(await eventually('node-1', readBy, 180), 'node-1 node-2 node-3')
   await purge('reader')
