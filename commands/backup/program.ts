@@ -1,5 +1,5 @@
 import type { Host } from '../../core/declare/host.ts'
-import { isServer, serversOf } from '../../core/declare/servers.ts'
+import { isServer } from '../../core/declare/servers.ts'
 import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import { quote } from '../../core/remote/shell.ts'
@@ -77,8 +77,13 @@ const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
   }
 }
 
-/** Restarts a unit on the servers one at a time, then on the clients. @throws AggregateError */
-export const restartAll = async (unit: string, input: Input, settle: () => Promise<unknown>): Promise<void> => {
+/** Restarts a unit on these servers one at a time, then on the clients. @throws AggregateError */
+export const restartAll = async (
+  unit: string,
+  servers: readonly Host[],
+  input: Input,
+  settle: () => Promise<unknown>,
+): Promise<void> => {
   const { fleet, inventory } = input
   const errors: CaravanError[] = []
   const failed = ({ name }: Host, error: unknown) => errors.push(asCaravanError(error).with({ host: name }))
@@ -86,7 +91,7 @@ export const restartAll = async (unit: string, input: Input, settle: () => Promi
     const { code, stderr } = await fleet.transport(host).run(`systemctl restart ${quote(unit)}`)
     if (code !== 0) throw new CaravanError(`${unit} does not start: ${stderr.trim()}`)
   }
-  for (const server of serversOf(inventory.hosts)) {
+  for (const server of servers) {
     await openHosts([server], { ...fleet, forks: 1, failed }, restart)
     await settle()
   }

@@ -1,3 +1,4 @@
+import { serversOf } from '../../core/declare/servers.ts'
 import { CaravanError, UsageError } from '../../core/errors.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
 import { count, duration } from '../../core/text/layout.ts'
@@ -136,10 +137,11 @@ const CONSUL = 'consul.service'
 /** Restores Consul and Nomad. Returns why CrateDB does not run afterwards, or nothing. */
 const restoreAgents = async ({ input, keeper: { call }, archive, seconds }: Run): Promise<string> => {
   const restore = async () => (await call('restore', archive.content)).toString().trim()
+  const servers = serversOf(input.inventory.hosts)
   let unit = await restore()
   if (unit === CONSUL) {
     input.ui.print(`${CONSUL} starts again on each host, to read its current management token (${seconds()})`)
-    await restartAll(CONSUL, input, () => call('settle-consul'))
+    await restartAll(CONSUL, servers, input, () => call('settle-consul'))
     unit = await restore()
   }
   if (unit === CONSUL)
@@ -147,7 +149,9 @@ const restoreAgents = async ({ input, keeper: { call }, archive, seconds }: Run)
       hint: 'journalctl -u consul on the servers shows the reason',
     })
   input.ui.print(`keys and jobs are back (${seconds()}); now ${unit} starts again on each host`)
-  await restartAll(unit, input, () => call('settle'))
+  // A server accepts keys from before the restore until it restarts. A client that registers meanwhile keeps its old
+  // identity, and is locked out afterwards until its next start. Source: hashicorp/nomad, client/client.go, `retryRegisterNode`
+  await restartAll(unit, [...servers, ...servers.slice(0, -1)], input, () => call('settle'))
   input.ui.print(`waits for CrateDB (${seconds()})`)
   const whyDown = (await call('await-crate')).toString().trim()
   if (whyDown !== '') input.ui.print(`CrateDB needs a run of the site: ${whyDown}`)
