@@ -47,6 +47,13 @@ const refusalOf = (context, body) => {
   return fault() === 'full' && context.method === 'PUT' ? [403, 'QuotaExceeded'] : undefined
 }
 
+// one request at a time: s3rver deletes a folder that it saw empty, with any file that has arrived since
+let turn = Promise.resolve()
+const inTurn = (/** @type {() => Promise<void>} */ next) => {
+  turn = turn.then(next, next)
+  return turn
+}
+
 store.middleware.unshift(
   /** @type {(context: Context, next: () => Promise<void>) => Promise<void>} */
   async (context, next) => {
@@ -54,7 +61,7 @@ store.middleware.unshift(
     const body = await buffer(context.req)
     const [status, code] = refusalOf(context, body) ?? []
     context.req = Readable.from([body])
-    if (status === undefined) await next()
+    if (status === undefined) await inTurn(next)
     else Object.assign(context, { status, body: `<Error><Code>${code}</Code></Error>` })
   },
 )

@@ -51,3 +51,36 @@ test('the store rejects what S3 rejects, and accepts the requests of the backup 
   const name = 'caravan-20261101-000000.age'
   t.deepEqual(await call(`try_place; put "$work/tried" ${name}; list; names`), { code: 0, err: '', out: [name] })
 })
+
+test('the store keeps a file while another one in its folder is deleted', async (t) => {
+  const url = await start(t)
+  const signed = [
+    '--aws-sigv4',
+    'aws:amz:us-east-1:s3',
+    '-u',
+    `CARAVAN:${KEY}`,
+    '-H',
+    'x-amz-content-sha256: UNSIGNED-PAYLOAD',
+  ]
+  const statuses = async (name: string): Promise<string> => {
+    const round = [['PUT', '-d', 'text'], ['GET'], ['DELETE']].flatMap((request) => [
+      ...[
+        '--next',
+        '-s',
+        '-o',
+        '/dev/null',
+        '-w',
+        '%{http_code} ',
+        ...signed,
+        '-X',
+        ...request,
+        `${url}/folder/${name}`,
+      ],
+    ])
+    const words = Array.from({ length: 60 }, () => round)
+      .flat()
+      .slice(1)
+    return (await promisify(execFile)('curl', ['-q', ...words])).stdout
+  }
+  for (const seen of await Promise.all(['a', 'b', 'c'].map(statuses))) t.is(seen, '200 200 204 '.repeat(60))
+})
