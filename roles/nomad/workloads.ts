@@ -52,7 +52,6 @@ export const workloads = (secrets: Secrets, keys: readonly string[]): readonly R
       BindName: 'nomad-tasks-${value.nomad_namespace}',
       Selector: '"nomad_service" not in value',
     }),
-    signsByNewest(secrets),
   ]
 }
 
@@ -94,22 +93,5 @@ const signsByRsa = (secrets: Secrets): Resource =>
     ...asManager(secrets),
     observe: '/.well-known/jwks.json',
     want: { keys: (keys: readonly { kty: string }[]) => keys?.some(({ kty }) => kty === 'RSA') },
-    apply: { method: 'PUT', path: '/v1/operator/keyring/rotate' },
-  })
-
-type Key = Readonly<{ State: string; CreateIndex: number }>
-
-/**
- * Nomad moves a key from before 1.9 into Raft within ten minutes, with the state that its file has. If that comes after
- * the rotation above, the old key is active again. Source: hashicorp/nomad, nomad/core_sched.go, `rootKeyMigrate`
- */
-const signsByNewest = (secrets: Secrets): Resource =>
-  http('nomad signs identities by its newest key', {
-    ...asManager(secrets),
-    observe: '/v1/operator/keyring/keys',
-    want: (all: unknown) => {
-      const keys = (all as readonly Key[]).filter(({ State }) => State !== 'prepublished')
-      return keys.toSorted((a, b) => b.CreateIndex - a.CreateIndex)[0]?.State === 'active'
-    },
     apply: { method: 'PUT', path: '/v1/operator/keyring/rotate' },
   })

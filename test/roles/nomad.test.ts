@@ -460,7 +460,6 @@ test('sets up ACLs once per cluster, workload identities from 1.10 on, then wait
     'http consul role nomad-tasks-default',
     'http consul binding rule nomad-workloads, service',
     'http consul binding rule nomad-workloads, role',
-    'http nomad signs identities by its newest key',
     READY,
   ])
   t.deepEqual(names(declared(inConsul, server, facts.debian12, {}, given())), [
@@ -480,20 +479,6 @@ test('plans the ACL bootstrap when Nomad rejects the token', (t) => {
   t.deepEqual(answer(403, 'Permission denied'), [{ property: 'state', from: 'absent', to: 'present' }])
   t.deepEqual(answer(200, '{"Name":"Bootstrap Token","Type":"management"}'), [])
   t.is(answer(500, 'No cluster leader'), 'its API answers 500 No cluster leader')
-})
-
-test('plans a rotation when Nomad has made an old key active again', (t) => {
-  const resources = declared(acl, server, facts.debian12, {}, given({}, '1.10.5'))
-  const resource: Resource = byId(resources, 'nomad signs identities by its newest key')
-  const changes = (states: Readonly<Record<number, string>>) => {
-    const keys = Object.entries(states).map(([index, State]) => ({ CreateIndex: Number(index), State }))
-    const [have] = resource.type.parse(`GET /v1/operator/keyring/keys 200 ${JSON.stringify(keys)}\0`, [resource])
-    return resource.type.diff(resource.want, have, { triggersRestart: () => false }).length
-  }
-  // as Nomad 1.11.3 answered on the data of 1.6.3: after a rotation, after its migration, and after two more rotations
-  t.is(changes({ 7: 'inactive', 10: 'active' }), 0)
-  t.is(changes({ 7: 'active', 10: 'inactive' }), 1)
-  t.is(changes({ 7: 'inactive', 10: 'inactive', 12: 'active', 13: 'prepublished' }), 0)
 })
 
 const driver = (healthy: boolean) => ({ Attributes: null, Detected: true, Healthy: healthy, UpdateTime: '' })
