@@ -177,12 +177,12 @@ slow('`site` and `restore` recover keys, jobs and variables after all machines a
   await converged(t, '--vars', PLACE)
   // a new cluster takes no backup in the place of the good one
   await t.throwsAsync(on('node-1', `${PROGRAM} now`), { message: /this cluster was made anew/ })
-  // the first client then registers while the other servers still know the keys from before the restore
+  // the other servers stop slowly, so they still have the old keys when the first client registers
   const dropIn = '/run/systemd/system/nomad.service.d'
-  const later = (script: string) =>
+  const onOthers = (script: string) =>
     Promise.all(NODES.slice(1).map((name) => on(name, `${script}; systemctl daemon-reload`)))
-  await later(`mkdir -p ${dropIn}; printf '[Service]\\nExecStop=/bin/sleep 20\\n' >${dropIn}/slow.conf`)
-  const told = await playbook('restore', name, '--over', 'lab').finally(() => later(`rm ${dropIn}/slow.conf`))
+  await onOthers(`mkdir -p ${dropIn}; printf '[Service]\\nExecStop=/bin/sleep 20\\n' >${dropIn}/slow.conf`)
+  const told = await playbook('restore', name, '--over', 'lab').finally(() => onOthers(`rm ${dropIn}/slow.conf`))
   t.log(told)
   t.regex(told, /restored in .*: 1 key in Consul, 1 job in Nomad besides CrateDB/)
   await clientsAreKnown()

@@ -156,7 +156,7 @@ export const provideKey = async (t: ExecutionContext): Promise<void> => {
   await playbook('secrets', 'edit')
 }
 
-/** Waits until each of Nomad's clients is ready, with an identity whose key the cluster has. Others go down minutes later. */
+/** Waits until each of Nomad's clients is ready, with an identity whose key the cluster has. */
 export const clientsAreKnown = async (): Promise<void> => {
   const token = await secret('nomad-management-token')
   const get = async <T>(path: string) => bodyOf(await askNomad('node-1', token, path)) as T
@@ -166,7 +166,7 @@ export const clientsAreKnown = async (): Promise<void> => {
     if (nodes.length !== NODES.length) throw new Error(`Nomad has ${nodes.length} clients`)
     for (const { ID } of nodes) {
       const node = await get<{ Name: string; Status: string; IdentitySigningKeyID?: string }>(`/v1/node/${ID}`)
-      // before Nomad 1.11, clients have no identity
+      // Nomad has this field since 1.11
       const key = node.IdentitySigningKeyID
       if (node.Status !== 'ready' || (key !== undefined && !keys.includes(key)))
         throw new Error(`${node.Name} is ${node.Status}, with the key '${key}'; Nomad has ${keys.join(', ')}`)

@@ -26,16 +26,17 @@ const start = async (t: ExecutionContext): Promise<string> => {
   return `http://127.0.0.1:${port}/backups`
 }
 
+const signed = ({ scope = 'us-east-1:s3', key = KEY, body = 'text' }) => [
+  ...['--aws-sigv4', `aws:amz:${scope}`, '-u', `CARAVAN:${key}`],
+  ...['-H', `x-amz-content-sha256: ${createHash('sha256').update(body).digest('hex')}`],
+]
+
 test('the store rejects what S3 rejects, and accepts the requests of the backup program', async (t) => {
   const url = await start(t)
   const put = async (...words: readonly string[]) => {
     const { stdout } = await promisify(execFile)('curl', ['-qs', '-X', 'PUT', '-d', 'text', ...words, `${url}/file`])
     return /<Code>(\w+)/.exec(stdout)?.[1]
   }
-  const signed = ({ scope = 'us-east-1:s3', key = KEY, body = 'text' }) => [
-    ...['--aws-sigv4', `aws:amz:${scope}`, '-u', `CARAVAN:${key}`],
-    ...['-H', `x-amz-content-sha256: ${createHash('sha256').update(body).digest('hex')}`],
-  ]
   t.is(await put(), 'AccessDenied')
   t.is(await put(...signed({ key: 'other' })), 'SignatureDoesNotMatch')
   t.is(await put(...signed({ scope: 'fsn1:s3' })), 'AuthorizationHeaderMalformed')
@@ -54,32 +55,11 @@ test('the store rejects what S3 rejects, and accepts the requests of the backup 
 
 test('the store keeps a file while another one in its folder is deleted', async (t) => {
   const url = await start(t)
-  const signed = [
-    '--aws-sigv4',
-    'aws:amz:us-east-1:s3',
-    '-u',
-    `CARAVAN:${KEY}`,
-    '-H',
-    'x-amz-content-sha256: UNSIGNED-PAYLOAD',
-  ]
   const statuses = async (name: string): Promise<string> => {
-    const round = [['PUT', '-d', 'text'], ['GET'], ['DELETE']].flatMap((request) => [
-      ...[
-        '--next',
-        '-s',
-        '-o',
-        '/dev/null',
-        '-w',
-        '%{http_code} ',
-        ...signed,
-        '-X',
-        ...request,
-        `${url}/folder/${name}`,
-      ],
-    ])
-    const words = Array.from({ length: 60 }, () => round)
-      .flat()
-      .slice(1)
+    const common = ['-s', '-o', '/dev/null', '-w', '%{http_code} ', `${url}/folder/${name}`]
+    const request = (method: string, body = '') => ['--next', ...common, ...signed({ body }), '-X', method]
+    const round = [...request('PUT', 'text'), '-d', 'text', ...request('GET'), ...request('DELETE')]
+    const [, ...words] = Array.from({ length: 60 }, () => round).flat()
     return (await promisify(execFile)('curl', ['-q', ...words])).stdout
   }
   for (const seen of await Promise.all(['a', 'b', 'c'].map(statuses))) t.is(seen, '200 200 204 '.repeat(60))
