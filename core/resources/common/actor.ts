@@ -15,12 +15,3 @@ export const give = (path: string, { owner = '', group, mode = '' }: Partial<Own
 export const onlyGive = (path: string, ownership: Partial<Ownership>, test = '-e'): string =>
   `${asActor(path, `[ ! -L ${quote(path)} ] && [ ${test} ${quote(path)} ] || { echo 'it is missing or a link now: run again' >&2; exit 1; }`)}
 ${give(path, ownership)}`
-
-/** Creates a missing directory with its parents, and fails unless only `owner` and root can change it. */
-export const ownDirectory = (path: string, owner: string, group = ''): string => `
-if [ ! -d ${quote(path)} ]; then
-  ${asActor(path, `(umask 022; mkdir -p -- ${quote(path)})`)}
-  ${give(path, { owner, group })}
-fi
-actor_in ${quote(path)}
-[ "$how" = - ] || [ "$actor" = ${quote(owner)} ] || refuse_path "\${how#* }, and the declared owner is "${quote(owner)}`

@@ -3,8 +3,8 @@ import { unseenShell } from '../../remote/shell.ts'
 import { unexpectedOutput } from './observe.ts'
 
 // One line a script: its output with its status, and its last complaint.
-const ASK = `
-ask() {
+const OBSERVE = `
+observe() {
   { complaint=$({ { timeout -k 1 60 "$@"; printf '%3d' $?; } | head -c 12000000 | base64 -w 0 >&4; } 2>&1); } 4>&1
   printf ' %s\\n' "\${complaint:+$(printf %s "$complaint" | tail -n 1 | head -c 1000 | base64 -w 0)}"
 }`
@@ -18,7 +18,7 @@ export const eachProbe = <Want, Have>(
   scriptOf: (id: string, want: Want) => string,
   haveOf: (output: string, resource: Resource<Want>) => Have | Unknown,
 ): Pick<ResourceType<Want, Have>, 'probe' | 'parse'> => ({
-  probe: (all) => `${ASK}\n${all.map(({ id, want }) => `ask ${unseenShell(scriptOf(id, want))}`).join('')}`,
+  probe: (all) => `${OBSERVE}\n${all.map(({ id, want }) => `observe ${unseenShell(scriptOf(id, want))}`).join('')}`,
   parse: (output, all) => {
     const lines = output.split('\n')
     if (lines.length !== all.length + 1) unexpectedOutput(type, output)

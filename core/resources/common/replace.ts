@@ -32,6 +32,7 @@ export const replaceFile = async (
     beginReplace(want.path),
     // noclobber: an existing link is an error and is not followed
     `set -C\n{\n${isLarge ? 'cat <&7\n' : printBytes(want.content)}} >"$tmp"\nset +C`,
+    `${INHERITS}\nif [ -n "$room" ] && inherits "$path"; then ${COPY_ATTRIBUTES} -- "$path" "$tmp"; fi`,
     setOwnership(want, '"$tmp"'),
     validating(want.path, want),
     endReplace,
@@ -57,42 +58,42 @@ export const judgeContent = ({
 ${printBytes(content)}} >"$tmp"
 ${validateCandidate(path, validate, siblings)}`
 
-/** Checks that a file can be written there, and sets `path` and `tmp`. `tmp` is always removed on exit. */
-export const beginReplace = (path: string): string => `
-path=${quote(path)} tmp=${quote(temporaryOf(path))} check= room=
-[ -d ${quote(parentOf(path))} ] || ${failWith(`the directory ${parentOf(path)} does not exist`)}
-if [ -L "$path" ] || [ -p "$path" ] || [ -f "$path" ] || [ ! -e "$path" ]; then :
-else ${failWith('the existing path is not a file, and is not replaced: move it away by hand')}
-fi
+/**
+ * Clears `tmp`, and removes it on exit. Where others could link or open it, `tmp` moves into the private directory
+ * `room`: in a sticky directory, and beside a file whose permissions it gets.
+ */
+export const STAGING = `
+check= room=
 clear() { for one do if [ -e "$one" ] || [ -L "$one" ]; then rm -rf -- "$one"; fi; done; }
 clear "$tmp"
 trap 'clear "\${room:-$tmp}" "$check"' EXIT
 umask 077
-# everybody can put a link beside it, but not into a directory of ours
-[ ! -k ${quote(parentOf(path))} ] || { mkdir -- "$tmp"; room=$tmp tmp=$tmp/new; }`
+if [ -k "\${path%/*}/" ] || [ -f "$path" ]; then mkdir -m 0700 -- "$tmp"; room=$tmp tmp=$tmp/new; fi`
+
+/** Checks that a file can be written there, and sets `path` and `tmp`. `tmp` is always removed on exit. */
+export const beginReplace = (path: string): string => `
+path=${quote(path)} tmp=${quote(temporaryOf(path))}
+[ -d ${quote(parentOf(path))} ] || ${failWith(`the directory ${parentOf(path)} does not exist`)}
+if [ -L "$path" ] || [ -p "$path" ] || [ -f "$path" ] || [ ! -e "$path" ]; then :
+else ${failWith('the existing path is not a file, and is not replaced: move it away by hand')}
+fi${STAGING}`
 
 /** Renames `tmp` to `path`. A symbolic link is replaced, not followed. */
-export const endReplace = 'mv -f -T -- "$tmp" "$path"'
+export const endReplace = 'mv -f -T -- "$tmp" "$path"\nclear "$room"'
 
-/** Like `beginReplace`, for a file of which only a part is ours. `there` is not empty if it exists. */
-export const beginEdit = (path: string): string => `${beginReplace(path)}
-there=$(LC_ALL=C stat -c '%u %F' -- "$path" 2>/dev/null) || :
-case $there in '' | *' regular '*) ;; *) ${failWith('it is not a regular file any more: run again')} ;; esac
-[ -z "$there" ] || [ "\${how-}" = - ] || [ "\${there%% *}" = "$(id -u)" ] ||
-  ${failWith('its owner is not the user who can change its directory, so it is not edited')}`
+/** Copies owner, group, mode, ACL and extended attributes, as far as the user may. Source: cp(1), --preserve=all */
+export const COPY_ATTRIBUTES = 'cp --attributes-only --preserve=all --no-preserve=timestamps,links'
 
-/** Gives `tmp` the file's owner and mode, validates it and renames it. */
-export const endEdit = (path: string, validation: Validation = {}): string => `
-[ -z "$there" ] || cp --attributes-only --preserve=mode,ownership -- "$path" "$tmp"
-${validating(path, validation)}
-${endReplace}`
+/** `inherits FILE` succeeds if its successor gets its ACL and attributes. A file that others have planted does not count. */
+export const INHERITS = `inherits() { [ ! -L "$1" ] && [ -f "$1" ] && [ -r "$1" ] && { [ "\${how:--}" = - ] || [ -O "$1" ]; }; }`
 
 const openUpload = (content: Uint8Array, source: string): string => `
 sum=$(sha256sum <${quote(source)})
 [ "\${sum%% *}" = ${sha256Of(content)} ] || ${failWith('the upload is incomplete: run again')}
 exec 7<${quote(source)}`
 
-const validating = (path: string, { validate, siblings = [] }: Validation): string =>
+/** Runs the validator on `tmp`. */
+export const validating = (path: string, { validate, siblings = [] }: Validation): string =>
   validate === undefined ? '' : validateCandidate(path, validate, siblings)
 
 // CARAVAN_RUN_DIRECTORY is for tests that do not run as root
@@ -102,7 +103,7 @@ if [ "\${how-}" = theirs ]; then check=$(mktemp -d); else rm -rf -- "$check"; mk
 cp -p -- "$tmp" "$check"/${quote(nameOf(path))}
 ${siblings.length === 0 ? '' : `for sibling in ${words(siblings)}; do [ ! -f "$sibling" ] || cp -p -- "$sibling" "$check"; done`}
 status=0
-said=$(cd -- "$check" && timeout 60 sh -c ${quote(validate)} validate "$check"/${quote(nameOf(path))} 2>&1) || status=$?
+said=$(cd -- "$check" && timeout 60 sh -ec ${quote(validate)} validate "$check"/${quote(nameOf(path))} 2>&1) || status=$?
 [ $status = 0 ] || {
   printf '%s\\n' "$said"
   # the cause stands somewhere among versions, notices and sums

@@ -1,60 +1,104 @@
-import { execFile } from 'node:child_process'
-import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
+/** The controller's side of `tree` and `archive`. No file is ever held in memory as a whole. */
+import { spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { closeSync, openSync, readdirSync, readlinkSync, readSync, statSync } from 'node:fs'
+import { buffer, text } from 'node:stream/consumers'
+import type { ApplyInput } from '../../declare/resource.ts'
+import { ApplyError } from '../../errors.ts'
+import { sourcePath } from '../../local/project.ts'
 import { declarationError } from '../common/declared.ts'
-import { sha256Of } from '../common/observe.ts'
+import { encodeNames } from './names.ts'
 
 /** `content`: the sha256 of a file, the target of a link, or ''. */
-export type Entry = Readonly<{ kind: 'f' | 'd' | 'l'; content: string; runs: boolean }>
+export type Entry = Readonly<{ kind: 'f' | 'd' | 'l'; content: string; isExecutable: boolean; bytes: number }>
 
 /** By path, as `./a/b`, with each directory before its content. */
 export type Entries = ReadonlyMap<string, Entry>
 
-const MOST = { entries: 50_000, bytes: 1024 ** 3 }
+const LIMITS = { entries: 50_000, bytes: 1024 ** 3 }
 
-// All hosts declare the same directory, some of them twice.
-const known = new Map<string, Entries>()
-
-/** Lists a directory of the controller. Links are not followed. @throws DeclarationError */
-export const entriesOf = (resource: string, source: string): Entries => {
-  const entries = known.get(source) ?? list(resource, source)
-  known.set(source, entries)
-  return entries
+/** The whole path of a `source` option. @throws DeclarationError */
+export const checkSource = (resource: string, source: string): string => {
+  if (source.trim() === '') throw declarationError(resource, 'source is empty', "name a path, such as 'files/site'")
+  return sourcePath(source)
 }
 
-const list = (resource: string, source: string): Entries => {
+/** Reads each source once, because all hosts declare the same one. */
+const readOnce = <Result>(read: (source: string) => Result) => {
+  const results = new Map<string, Result>()
+  return (resource: string, source: string): Result => {
+    try {
+      const result = results.get(source) ?? read(source)
+      results.set(source, result)
+      return result
+    } catch (error) {
+      throw declarationError(resource, `its source cannot be read: ${(error as Error).message}`)
+    }
+  }
+}
+
+const piece = Buffer.allocUnsafe(64 * 1024)
+
+const hashFile = (path: string): string => {
+  const hash = createHash('sha256')
+  const descriptor = openSync(path, 'r')
+  try {
+    for (let length = readSync(descriptor, piece); length > 0; length = readSync(descriptor, piece))
+      hash.update(piece.subarray(0, length))
+  } finally {
+    closeSync(descriptor)
+  }
+  return hash.digest('hex')
+}
+
+const listDirectory = (source: string): Entries => {
   const entries = new Map<string, Entry>()
-  let bytes = 0
+  let total = 0
   const walk = (directory: string): void => {
-    for (const found of readdirSync(join(source, directory), { withFileTypes: true })) {
+    for (const found of readdirSync(source + directory.slice(1), { withFileTypes: true })) {
       const name = `${directory}/${found.name}`
       const path = source + name.slice(1)
-      const { size, mode } = found.isFile() ? statSync(path) : { size: 0, mode: 0 }
-      bytes += size
-      if (entries.size >= MOST.entries || bytes > MOST.bytes) throw new Error('it has over 50,000 files or 1 GiB')
+      const { size: bytes, mode } = found.isFile() ? statSync(path) : { size: 0, mode: 0 }
+      total += bytes
+      if (entries.size >= LIMITS.entries || total > LIMITS.bytes) throw new Error('it has over 50,000 files or 1 GiB')
       const kind = found.isFile() ? 'f' : found.isDirectory() ? 'd' : found.isSymbolicLink() ? 'l' : undefined
       if (kind === undefined) throw new Error(`${path} is not a file, a directory or a link`)
-      const content = kind === 'f' ? sha256Of(readFileSync(path)) : kind === 'l' ? readlinkSync(path) : ''
-      entries.set(name, { kind, content, runs: kind === 'd' || (mode & 0o111) !== 0 })
+      const content = kind === 'f' ? hashFile(path) : kind === 'l' ? readlinkSync(path) : ''
+      entries.set(name, { kind, content, isExecutable: kind === 'd' || (mode & 0o111) !== 0, bytes })
       if (kind === 'd') walk(name)
     }
   }
-  try {
-    walk('.')
-  } catch (error) {
-    throw declarationError(resource, `its source cannot be read: ${(error as Error).message}`)
-  }
+  walk('.')
   return entries
 }
 
-/** A gzipped tar of exactly these entries. The flags are those that GNU tar and bsdtar share. */
-export const pack = async (cwd: string, names: readonly string[]): Promise<Uint8Array> => {
+/** The sha256 of a file of the controller. @throws DeclarationError */
+export const sumOf = readOnce(hashFile)
+
+/** Lists a directory of the controller. Links are not followed. @throws DeclarationError */
+export const entriesOf = readOnce(listDirectory)
+
+/** A gzipped tar of exactly these entries. The flags are those that GNU tar and bsdtar share. @throws ApplyError */
+export async function* pack(cwd: string, names: readonly string[]): AsyncGenerator<Uint8Array> {
   const env = { ...process.env, COPYFILE_DISABLE: '1', TAR_OPTIONS: '' }
-  const flags = ['-czf', '-', '--no-recursion', '--no-xattrs', '--null', '-T', '-']
-  const packing = promisify(execFile)('tar', flags, { cwd, env, encoding: 'buffer', maxBuffer: 2 * MOST.bytes })
-  packing.child.stdin?.end(nulls(names))
-  return (await packing).stdout
+  const tar = spawn('tar', ['-czf', '-', '--no-recursion', '--no-xattrs', '--null', '-T', '-'], { cwd, env })
+  const complaint = text(tar.stderr).catch(() => '')
+  const ended = new Promise<number | null | Error>((resolve) => tar.once('close', resolve).once('error', resolve))
+  // If tar ends before it has read all names, its exit status reports that.
+  tar.stdin.on('error', () => undefined).end(encodeNames(names))
+  try {
+    yield* tar.stdout
+    const ending = await ended
+    if (ending === 0) return
+    const reason = ending instanceof Error ? ending.message : (await complaint).split('\n')[0]
+    throw new ApplyError(`its source cannot be packed: ${reason}`)
+  } finally {
+    tar.kill()
+  }
 }
 
-export const nulls = (names: readonly string[]): Buffer => Buffer.from(names.map((name) => `${name}\0`).join(''))
+/** Uploads the content, and returns its path on the host. */
+export const send = async (
+  content: AsyncIterable<Uint8Array>,
+  { upload, uploadStream }: Pick<ApplyInput<unknown, unknown>, 'upload' | 'uploadStream'>,
+): Promise<string> => (uploadStream === undefined ? upload(await buffer(content)) : uploadStream(content))

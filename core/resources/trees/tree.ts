@@ -1,191 +1,189 @@
-import { dirname } from 'node:path/posix'
+import { buffer } from 'node:stream/consumers'
 import { checkOptions } from '../../declare/options.ts'
 import {
   type ApplyInput,
-  type Change,
   declare,
+  describe,
   pathIdentity,
   type Resource,
   type ResourceType,
   stamped,
   Unknown,
+  writtenBy,
 } from '../../declare/resource.ts'
-import { ProbeError } from '../../errors.ts'
-import { sourcePath } from '../../local/project.ts'
+import { ConflictError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
-import { count } from '../../text/layout.ts'
-import { onlyGive, ownDirectory } from '../common/actor.ts'
-import { checkMode, checkPath, declarationError } from '../common/declared.ts'
+import { onlyGive } from '../common/actor.ts'
+import { checkFilePath, checkMode, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { UPLOAD_ABOVE } from '../common/replace.ts'
 import { isSystemPath } from '../files/absent.ts'
-import { type Entries, type Entry, entriesOf, nulls, pack } from './source.ts'
+import { pathIn, printNames, withParents } from './names.ts'
+import { checkSource, type Entry, entriesOf, pack, send } from './source.ts'
 import {
-  giveGroup,
+  CHECK_TARGETS,
+  DELETE,
+  EXCEPT,
+  groupStaged,
   inside,
   MERGE,
-  noOtherAt,
   OWNER,
-  type Owned,
   type OwnerOptions,
+  openStage,
+  ownDirectory,
   ownedOf,
-  STAGE,
+  pinned,
+  REFUSE_UNLISTED,
+  STAGED,
   writesInto,
 } from './staging.ts'
+import { diffTree, modeOf, octal, ownershipOf, TOP, workOf } from './tree-diff.ts'
+import { findUnspared, parseTree, probeTree, type TreeHave, type TreeWant } from './tree-probe.ts'
 
 /** Options of `tree`. */
 export type TreeOptions = OwnerOptions &
   Readonly<{
-    /** A directory on the controller, with at most 50,000 files and 1 GiB. */
+    /** A directory of the project, with at most 50,000 files and 1 GiB. */
     source: string
     /** The mode of files. Directories and executable files also get `x` with each `r`. Default `'0644'`. */
     mode?: string
-    /** True: deletes everything else in the directory. Default false. */
+    /** True: deletes everything else in the directory, except mounts and what other resources declare. Default false. */
     exclusive?: boolean
   }>
 
-type Want = Owned & Readonly<{ source: string; entries: Entries; mode: number; exclusive: boolean }>
-type Found = Readonly<{ kind: string; mode: number; owner: string; group: string; content: string }>
-/** Empty if the directory is missing. Otherwise `.` is the directory itself. */
-type Have = ReadonlyMap<string, Found>
+type Input = ApplyInput<TreeWant, TreeHave>
 
-const FORMAT = `-printf '%y %m %u %g %p\\0%l\\0'`
+/** Bytes that tar needs for an entry besides its content, after compression. */
+const ENTRY_BYTES = 64
 
-const list = (id: string, want: Want): string => `
-[ ! -L ${quote(id)} ] || { echo 'it is a link, so declare the directory that it leads to' >&2; exit 1; }
-${noOtherAt(id)}
-[ -e ${quote(id)} ] || exit 0
-${inside(
-  id,
-  want,
-  `wanted() {\n${printBytes(nulls(['.', ...want.entries.keys()]))}}
-each() { wanted | xargs -0 sh -c "find \\"\\$@\\" -maxdepth 0 $1 2>/dev/null; :" sh; }
-${want.exclusive ? `find . ${FORMAT}` : `each "${FORMAT}"`}
-printf '\\0\\0'
-each '-type f -exec sha256sum -z -- {} +'`,
-)}`
-
-const parse = (output: string): Have => {
-  const fields = output.split('\0')
-  const end = fields.findIndex((field, index) => index % 2 === 0 && field === '')
-  const sums = new Map(fields.slice(end + 2).map((line) => [line.slice(66), line.slice(0, 64)]))
-  const have = new Map<string, Found>()
-  for (let at = 0; at < end; at += 2) {
-    const [, kind = '', mode = '', owner = '', group = '', name = ''] =
-      /^(.) (\d+) (\S+) (\S+) (.*)$/s.exec(fields[at] ?? '') ?? []
-    // what lies behind a link is not in the tree
-    if (name !== '.' && have.get(dirname(name))?.kind !== 'd') continue
-    have.set(name, {
-      kind,
-      mode: Number.parseInt(mode, 8),
-      owner,
-      group,
-      content: sums.get(name) ?? fields[at + 1] ?? '',
-    })
-  }
-  return have
+// mkdir sets the mode of directories, because a chmod by a user outside of the group would drop set-group-ID.
+const stageFiles = async (input: Input, names: ReadonlySet<string>): Promise<string> => {
+  const { id, want } = input
+  const entries = [...want.entries].filter(([name]) => names.has(name))
+  const directories = entries.filter(([, { kind }]) => kind === 'd').map(([name]) => name)
+  const files = entries.filter(([, { kind }]) => kind !== 'd').map(([name]) => name)
+  const makeDirectories = `cd ${STAGED}
+umask ${octal(0o777 & ~modeOf(want, TOP))}
+${printNames(directories)} | xargs -0r mkdir --`
+  if (files.length === 0) return inside(id, want, makeDirectories)
+  const script = `${makeDirectories}
+tar -xpzf - --no-same-owner
+find . -type f -perm /111 -exec chmod ${octal(modeOf(want, { isExecutable: true }))} -- {} +
+find . -type f ! -perm /111 -exec chmod ${octal(modeOf(want, { isExecutable: false }))} -- {} +`
+  const packed = pack(want.source, files)
+  return entries.reduce((sum, [, { bytes }]) => sum + bytes + ENTRY_BYTES, 0) > UPLOAD_ABOVE
+    ? `${inside(id, want, script)} <${quote(await send(packed, input))}`
+    : `{\n${printBytes(await buffer(packed))}} | ${inside(id, want, script)}`
 }
 
-const modeOf = ({ mode }: Want, { runs }: Pick<Entry, 'runs'>): number => (runs ? mode | ((mode & 0o444) >> 2) : mode)
-
-const isRight = (want: Want, entry: Entry, found: Found | undefined): boolean =>
-  found?.kind === entry.kind &&
-  found.content === entry.content &&
-  found.owner === want.owner &&
-  found.group === (want.group ?? found.group) &&
-  (entry.kind === 'l' || (found.mode & 0o777) === modeOf(want, entry))
-
-const TOP: Entry = { kind: 'd', content: '', runs: true }
-
-const differences = (want: Want, have: Have) => ({
-  wrong: [['.', TOP] as const, ...want.entries].filter(([name, entry]) => !isRight(want, entry, have.get(name))),
-  others: [...have.keys()].filter((name) => name !== '.' && !want.entries.has(name)),
-})
-
-const diff = (want: Want, have: Have): readonly Change[] => {
-  const { wrong, others } = differences(want, have)
-  const [blocked] = wrong.find(([name, { kind }]) => kind !== 'd' && have.get(name)?.kind === 'd') ?? []
-  if (blocked !== undefined && !want.exclusive)
-    throw new ProbeError(`${blocked} is a directory on the host`, { hint: 'move it away by hand' })
-  const some = (names: readonly string[]) =>
-    `${count(names.length, 'path')} (${[...names.slice(0, 3).map((name) => name.replace('./', '')), ...(names.length > 3 ? ['…'] : [])].join(', ')})`
-  const row = (name: string, { mode, owner, content }: Omit<Found, 'kind' | 'group'>) =>
-    `${name} ${mode.toString(8)} ${owner} ${content.slice(0, 12)}\n`
-  const from = [...wrong.map(([name]) => name), ...others].flatMap((name) =>
-    have.has(name) ? row(name, have.get(name) as Found) : [],
-  )
-  const to = wrong.map(([name, entry]) => row(name, { ...want, ...entry, mode: modeOf(want, entry) }))
-  const changes: Change[] = [
-    ...(wrong.length === 0
-      ? []
-      : [{ property: 'content', from: some(wrong.map(([name]) => name)), to: 'as in its source' }]),
-    ...(others.length === 0 ? [] : [{ property: 'others', from: some(others), to: 'deleted' }]),
-  ]
-  const [first, ...rest] =
-    have.size === 0 ? [{ property: 'state', from: 'absent', to: count(want.entries.size, 'path') }] : changes
-  return first === undefined ? [] : [{ ...first, diff: { from: from.join(''), to: to.join('') } }, ...rest]
+const giveDirectory = (want: TreeWant, have: TreeHave, name: string, entry: Entry): string => {
+  const { owner, group, mode } = ownershipOf(want, have, name, entry)
+  const path = pathIn(have.path, name)
+  // The probe did not see a new directory, which may have inherited its group.
+  if (!have.found.has(name))
+    return `if [ -g ${quote(path)} ]; then ${onlyGive(path, { owner, ...(want.group && { group: want.group }), mode: octal(mode | 0o2000) }, '-d')}
+else ${onlyGive(path, { owner, group: want.group ?? '', mode: octal(mode) }, '-d')}
+fi`
+  return onlyGive(path, { owner, ...(group !== undefined && { group }), mode: octal(mode) }, '-d')
 }
 
-const apply = async ({ id, want, have: observed, upload }: ApplyInput<Want, Have>): Promise<string> => {
-  const have: Have = Unknown.is(observed) ? new Map() : observed
-  const { wrong, others } = differences(want, have)
-  const kinds = wrong.filter(([name, { kind }]) => have.has(name) && (kind === 'd') !== (have.get(name)?.kind === 'd'))
-  const doomed = [...others, ...kinds.map(([name]) => name)].filter((name) => name !== '.')
-  const ownership = { owner: want.owner, group: want.group ?? '', mode: modeOf(want, TOP).toString(8).padStart(4, '0') }
-  const directories = wrong.filter(([name, { kind }]) => kind === 'd' && name !== '.' && have.get(name)?.kind === 'd')
-  const sent = new Set(wrong.flatMap(([name]) => withParents(name)))
-  const names = [...want.entries.keys()].filter((name) => sent.has(name))
-  const packed = await pack(want.source, names)
-  const isLarge = packed.length > UPLOAD_ABOVE
-  const symbolic = ['u', 'g', 'o'].map((who, index) => `${who}=${BITS[(want.mode >> (6 - 3 * index)) & 6]}`).join()
-  // a package of the same play may have brought files that no probe saw
-  const strangers = `(cd "$new" && find . -print0) >"$stage/kept"
-find . -path ./.caravan-new -prune -o -print0 | { grep -zvxFf "$stage/kept" || :; } | xargs -0r rm -rf --`
-  const script = `
-${doomed.length === 0 ? '' : `{\n${printBytes(nulls(doomed))}} | xargs -0 rm -rf --one-file-system --`}
-${STAGE}
-new=$stage/files
-${isLarge ? '<&7' : `{\n${printBytes(packed)}} |`} tar -xzf - -C "$new" --no-same-owner
-chmod -R ${symbolic} -- "$new"
-${MERGE}
-${want.exclusive && have.size === 0 ? strangers : ''}`
+// A parent of a mount point is not empty, so it is never reported.
+const refuseUnlisted = (want: TreeWant): string => `
+list() { ${findUnspared(want, '', '\\( ! -type d -o -empty \\) -print0')}; }
+known() ${printNames([...want.entries.keys(), ...want.declaredByOthers.flatMap(withParents)])}
+${EXCEPT}
+${REFUSE_UNLISTED}
+list | except <(known) | refuse_unlisted deleted`
+
+/** The new files are whole before anything is replaced, and in place before other files are deleted. */
+const apply = async (input: Input): Promise<string> => {
+  const { id, want } = input
+  const have = Unknown.is(input.have) ? parseTree('', id) : input.have
+  const { wrong, others, inTheWay } = workOf(want, have)
+  const isDirectory = (name: string) => (name === '.' ? !want.isSystem : have.found.get(name)?.kind === 'd')
+  const directories = [...wrong].filter(([name, { kind }]) => kind === 'd' && isDirectory(name))
+  const blocking = new Set(inTheWay)
+  const first = [...inTheWay, ...others.filter((name) => withParents(name).some((parent) => blocking.has(parent)))]
+  const last = others.filter((name) => !withParents(name).some((parent) => blocking.has(parent)))
+  // Root deletes, because the owner cannot empty a directory of another user.
+  const remove = (names: readonly string[]) =>
+    names.length === 0 ? '' : pinned(id, `${printNames(names.toReversed())} | ${DELETE}`)
   return `
-${ownDirectory(id, want.owner, want.group)}
-${[id, ...directories.map(([name]) => id + name.slice(1))].map((path) => onlyGive(path, ownership, '-d')).join('\n')}
-${isLarge ? `exec 7<${quote(await upload(packed))}` : ''}
-${inside(id, want, script)}
-${giveGroup(id, want)}`
+${ownDirectory(id, want)}
+${directories.map(([name, entry]) => giveDirectory(want, have, name, entry)).join('\n')}
+${openStage(id, want)}
+${await stageFiles(input, new Set([...wrong.keys()].flatMap(withParents)))}
+${groupStaged(id, want)}
+${inside(id, want, CHECK_TARGETS)}
+${remove(first)}
+${inside(id, want, MERGE)}
+${remove(last)}
+${want.exclusive ? inside(id, want, refuseUnlisted(want)) : ''}`
 }
 
-const BITS: Readonly<Record<number, string>> = { 0: '', 2: 'w', 4: 'rX', 6: 'rwX' }
+/** Leaves to other resources what they declare in the tree. */
+const among = (tree: Resource<TreeWant>, resources: readonly Resource[]): TreeWant => {
+  const { id, want } = tree
+  const declaredByOthers: string[] = []
+  let ignoresGroup = false
+  for (const other of resources.filter((resource) => resource !== tree))
+    for (const { path, becomes, ownership } of writtenBy(other)) {
+      const isInside = path.startsWith(`${id}/`)
+      ignoresGroup ||=
+        becomes === 'as it is' && ownership?.group !== undefined && (isInside || id.startsWith(`${path}/`))
+      if (!isInside) continue
+      const name = `.${path.slice(id.length).replace(/\/$/, '')}`
+      const kind = want.entries.get(name)?.kind
+      const fits = kind === undefined || becomes === 'as it is' || (kind === 'd' && /directory|mount/.test(becomes))
+      if (!fits || (name === '.' && want.exclusive))
+        throw new ConflictError(
+          `${describe(tree)} (${tree.at}) and ${describe(other)} (${other.at}) both declare ${path}`,
+          {
+            resource: describe(other),
+            hint: fits ? 'leave out exclusive' : 'take it out of the source, or leave out the other resource',
+          },
+        )
+      if (name !== '.' && becomes !== 'nothing') declaredByOthers.push(name)
+    }
+  return { ...want, declaredByOthers, ignoresGroup }
+}
 
-const withParents = (name: string): readonly string[] => (name === '.' ? [] : [name, ...withParents(dirname(name))])
-
-export const treeType: ResourceType<Want, Have> = {
+export const treeType: ResourceType<TreeWant, TreeHave> = {
   name: 'tree',
-  ...eachProbe('tree', list, parse),
-  diff,
+  ...eachProbe<TreeWant, TreeHave>('tree', probeTree, (output, { id }) => parseTree(output, id)),
+  diff: diffTree,
   apply,
   owners: { identity: pathIdentity },
-  paths: { writes: writesInto },
+  paths: { writes: writesInto, among },
   restarts: { nonDisruptive: () => true, inputs: stamped },
 }
 
 /** A directory of the controller on the host. Only files that differ travel. @throws DeclarationError */
-export const tree = (path: string, options: TreeOptions): Resource<Want> => {
+export const tree = (path: string, options: TreeOptions): Resource<TreeWant> => {
   const resource = `tree ${path}`
   checkOptions(resource, options, { ...OWNER, source: 'text!', mode: 'mode', exclusive: 'flag' })
   const { exclusive = false } = options
   const owned = ownedOf(resource, options)
-  if (
-    checkPath('tree', path) === '/' ||
-    (isSystemPath(path) && (exclusive || (options.owner ?? options.group ?? options.mode)))
-  )
+  const isSystem = isSystemPath(path)
+  if (path === '/' || (isSystem && (exclusive || (options.owner ?? options.group ?? options.mode))))
     throw declarationError(resource, 'this is a part of the system', 'use a directory below it')
-  const mode = checkMode(resource, options.mode ?? '0644')
-  if (!/^06[0246][04]$/.test(mode))
-    throw declarationError(resource, `mode ${mode} does not fit a tree`, "use one without x, such as '0644' or '0640'")
-  const source = sourcePath(options.source)
+  checkFilePath('tree', path)
+  const digits = options.mode === undefined ? undefined : checkMode(resource, options.mode)
+  if (digits !== undefined && !/^06[0246][04]$/.test(digits))
+    throw declarationError(
+      resource,
+      `mode ${digits} does not fit a tree`,
+      "use one without x, such as '0644' or '0640'",
+    )
+  const mode = digits === undefined ? undefined : Number.parseInt(digits, 8)
+  const source = checkSource(resource, options.source)
   const entries = entriesOf(resource, source)
-  return declare(treeType, path, { ...owned, source, entries, mode: Number.parseInt(mode, 8), exclusive })
+  if (exclusive && [...entries.values()].every(({ kind }) => kind === 'd'))
+    throw declarationError(
+      resource,
+      `its source ${source} has no files, so exclusive would delete everything`,
+      'build the source first, or use absent with recursive',
+    )
+  const want = { ...owned, source, entries, mode, exclusive, isSystem, declaredByOthers: [], ignoresGroup: false }
+  return declare(treeType, path, want)
 }

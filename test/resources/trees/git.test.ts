@@ -1,9 +1,14 @@
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import type { ExecutionContext } from 'ava'
 import { git } from '../../../core/index.ts'
 import { fileNeeds } from '../../programs/needs.ts'
 import { myName as owner } from '../law.ts'
 import { wrongTable } from '../tables.ts'
-import { wholeRuns } from '../whole-run.ts'
+import { changesIn, wholeRuns } from '../whole-run.ts'
+import { lossesIn } from './losses.ts'
 
 const test = fileNeeds('git')
 const GIT = 'git -c user.name=a -c user.email=a@example.com'
@@ -28,11 +33,89 @@ test('checks out a tag, a branch that moves, and a commit', async (t) => {
   t.is(await version(), 'two')
 })
 
-test('needs no repository for a tag that is checked out', async (t) => {
-  const { shell, converge, app } = await place(t)
+test('warns when the repository cannot confirm a tag that is checked out', async (t) => {
+  const { shell, converge, run, app } = await place(t)
   await converge(app({ ref: 'v1' }))
   await shell('rm -rf repo')
-  t.deepEqual(await converge(app({ ref: 'v1' })), [])
+  const { exit, events } = await run([app({ ref: 'v1' })], true)
+  t.is(exit, 0)
+  t.regex(events.flatMap((event) => (event.event === 'warning' ? event.message : [])).join(), /v1 may have moved/)
+})
+
+test('follows a tag that has moved', async (t) => {
+  const { shell, converge, app, version } = await place(t)
+  await converge(app({ ref: 'refs/tags/v1' }))
+  await shell(`${GIT} -C repo tag -fam v1 v1`)
+  await converge(app({ ref: 'v1' }))
+  t.is(await version(), 'two')
+})
+
+test('overwrites an untracked or ignored file only with force, and after a plan has listed it', async (t) => {
+  const { at, shell, converge, errors, run, app } = await place(t)
+  await shell(`cd repo; echo .env >.gitignore; ${commit('ignores')}`)
+  await converge(app())
+  await shell(`cd repo; mkdir docs; echo sample | tee .env docs/a; git add -f .env; ${commit('samples')}
+cd ../srv/app; echo mine | tee .env docs unrelated`)
+  t.regex(await errors(app({ force: true })), /the plan could not list \.env/)
+  t.is(await errors(app()), 'local changes would be lost: .env docs')
+  t.is(await shell('cat srv/app/.env'), 'mine')
+  const forced = await run([app({ force: true })])
+  t.deepEqual([forced.errors, lossesIn(forced)], [[], [`${at}/srv/app/.env`, `${at}/srv/app/docs`]])
+  t.is(await shell('cd srv/app; cat .env docs/a unrelated'), 'sample\nsample\nmine')
+})
+
+test('lists all changes that force discards', async (t) => {
+  const { shell, converge, run, app } = await place(t)
+  await shell(`cd repo; touch $(seq 100 159); ${commit('many')}`)
+  await converge(app())
+  await shell('cd srv/app; echo mine | tee 1??')
+  const plan = await run([app({ ref: 'v1', force: true })], true)
+  t.is(lossesIn(plan).length, 60)
+  t.regex(changesIn(plan).join(), /100 101 .* 149 and 10 more → discarded/)
+})
+
+/** Serves the repositories in a directory with git's dumb protocol. `login` is the only one that it accepts. */
+const serveRepositories = async (t: ExecutionContext, directory: string, login?: string): Promise<string> => {
+  const server = createServer(({ url = '', headers }, response) => {
+    if (login !== undefined && headers.authorization !== `Basic ${btoa(login)}`)
+      return void response.writeHead(401, { 'WWW-Authenticate': 'Basic realm="git"' }).end()
+    readFile(directory + url.replace(/\?.*/, '')).then(
+      (content) => response.end(content),
+      () => response.writeHead(404).end(),
+    )
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.teardown(() => void server.close())
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+const WITH_SUBMODULES = `for name in one two; do
+  git init -qb main $name; (cd $name; ${commit('library')}; git update-server-info)
+  git -C repo -c protocol.file.allow=always submodule -q add "$PWD/$name/.git" $name
+  git -C repo config -f .gitmodules submodule.$name.url ../../$name/.git
+done
+cd repo; ${commit('three')}; git update-server-info`
+
+test('finishes the submodules of a checkout whose fetch failed', async (t) => {
+  const { at, shell, converge, errors, app } = await place(t)
+  const repo = `http://${await serveRepositories(t, at)}/repo/.git`
+  await shell(`${WITH_SUBMODULES}; mv ../two ../away`)
+  t.regex(await errors(app({ repo })), /apply failed/)
+  await shell('mv away two')
+  t.regex((await converge(app({ repo }))).join(), /^git: incomplete → HEAD/)
+  t.is(await shell('cd srv/app; cat one/version two/version; echo mine >one/version'), 'library\nlibrary')
+  t.is(await errors(app({ repo, ref: 'v1' })), 'local changes would be lost: one/version')
+})
+
+test('keeps a token in the URL out of arguments, errors and files', async (t) => {
+  const { at, shell, converge, run, app } = await place(t)
+  const server = await serveRepositories(t, at, 'sesame/1:')
+  await shell(WITH_SUBMODULES)
+  const wrong = await run([app({ repo: `http://sesame2@${server}/repo/.git` })])
+  t.regex(wrong.errors.join(), /Authentication failed/)
+  t.notRegex(JSON.stringify(wrong.events), /sesame/)
+  await converge(app({ repo: `http://sesame%2F1@${server}/repo/.git` }))
+  t.is(await shell('cat srv/app/two/version; grep -rl sesame srv || :'), 'library')
 })
 
 test('keeps local changes and commits, unless the plan lists them as discarded', async (t) => {

@@ -1,9 +1,15 @@
 import test from 'ava'
-import { command, tree } from '../../../core/index.ts'
+import { command, directory, file, tree } from '../../../core/index.ts'
+import { caravanRoot } from '../../../core/local/project.ts'
 import { quote } from '../../../core/remote/shell.ts'
-import { HOSTILE, myName as owner } from '../law.ts'
+import { toyRun } from '../../converge/toy.ts'
+import { needs } from '../../programs/needs.ts'
+import { differences, HOSTILE, law, me, myName as owner } from '../law.ts'
+import { privateHost } from '../private-host.ts'
+import { sh } from '../sh.ts'
 import { wrongTable } from '../tables.ts'
-import { isRoot, wholeRuns } from '../whole-run.ts'
+import { wholeRuns } from '../whole-run.ts'
+import { lossesIn } from './losses.ts'
 
 const SOURCE = `mkdir -p v1/css v1/empty; cd v1; echo a >index.html; echo b >css/a.css; echo : >run; chmod 0700 run; ln -s css link`
 const list = (directory: string) => `cd ${directory}; find . -printf '%p %y %m %l\\n' | sort`
@@ -46,8 +52,7 @@ test('runs a command when the tree has changed', async (t) => {
   t.is(await shell('cat counts'), '5\n6')
 })
 
-test("works as its owner, so the owner's links lead nowhere else", async (t) => {
-  if (!isRoot(t)) return
+needs('root')("works as its owner, so the owner's links lead nowhere else", async (t) => {
   const { at, shell, converge, errors } = wholeRuns(t)
   await shell(
     `(${SOURCE}); mkdir home victim site; echo x >site/index.html; ln -s ../victim home/site; chown -h daemon: home home/site`,
@@ -65,6 +70,7 @@ test("works as its owner, so the owner's links lead nowhere else", async (t) => 
 })
 
 wrongTable([
+  [() => tree('/srv/a', { source: '' }), /source is empty/],
   [() => tree('/srv/a', { source: '/nowhere' }), /its source cannot be read/],
   [() => tree('/etc', { source: '.', exclusive: true }), /part of the system/],
   [() => tree('/srv/a', { source: '.', mode: '0755' }), /does not fit a tree/],
@@ -82,4 +88,140 @@ test('copies a tree that is too large for a script', async (t) => {
   await shell('mkdir source; head -c 1200000 /dev/urandom >source/a')
   await converge(tree(`${at}/site`, { source: `${at}/source`, owner }))
   t.is(await shell('cmp source/a site/a && echo equal'), 'equal')
+})
+
+const FILES = 'find . -mindepth 1 | sort | paste -sd " "'
+
+test('keeps all that it copied when an exclusive tree is new', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell(`${SOURCE}; echo x >'two\nlines'`)
+  await converge(tree(`${at}/www/site`, { source: `${at}/v1`, owner, exclusive: true }))
+  t.is(await shell('diff -r --no-dereference v1 www/site; ls -A www'), 'site')
+})
+
+test('lists every path that it deletes, whatever its name', async (t) => {
+  const { at, shell, run } = wholeRuns(t)
+  await shell(`mkdir -p source/d site/old; echo a >source/d/a; cd site; touch d old/x $(seq 30) "$(printf 'k\\366ln')"`)
+  const ran = await run([tree(`${at}/site`, { source: `${at}/source`, owner, exclusive: true })])
+  const numbers = Array.from({ length: 30 }, (_, index) => `${index + 1}`)
+  const lost = ['d', 'old', 'old/x', 'k\udcf6ln', ...numbers].map((name) => `${at}/site/${name}`)
+  t.deepEqual([ran.errors, lossesIn(ran).toSorted()], [[], lost.toSorted()])
+  t.true(ran.events.some((event) => event.event === 'warning' && event.message.includes('23 more paths of tree')))
+  t.is(await shell(`cd site; ${FILES}`), './d ./d/a')
+})
+
+for (const isLaterPlay of [false, true])
+  test(`deletes a file that ${isLaterPlay ? 'an earlier play' : 'its play'} brings only in the next run`, async (t) => {
+    const { at, host, shell, converge } = wholeRuns(t)
+    await shell('mkdir source; echo a >source/a')
+    const site = tree(`${at}/site`, { source: `${at}/source`, owner, exclusive: true })
+    const moved = command('move', { run: `mkdir site; echo x >site/report`, unless: 'test -d site', cwd: at })
+    const roles = isLaterPlay ? { first: () => [moved], second: () => [site] } : { first: () => [moved, site] }
+    t.regex(
+      (await toyRun([host], roles)).errors.join(),
+      isLaterPlay ? /changed after the plan/ : /could not list .*report/,
+    )
+    t.is(await shell('cat site/report'), 'x')
+    t.regex((await converge(site)).join(), /1 path \(report\) → deleted/)
+  })
+
+test('leaves to other resources what they declare in it', async (t) => {
+  const { at, shell, converge, errors } = wholeRuns(t)
+  await shell('mkdir -p source/cache site/var/up* ; echo a >source/a; touch site/var/up*/photo site/var/old')
+  const site = tree(`${at}/site`, { source: `${at}/source`, owner, exclusive: true })
+  const uploads = directory(`${at}/site/var/up*`, me)
+  await converge(site, uploads, directory(`${at}/site/cache`, { ...me, mode: '0700' }))
+  t.is(await shell(`cd site; ${FILES}; stat -c %a cache`), './a ./cache ./var ./var/up* ./var/up*/photo\n700')
+  t.regex(await errors(site, file(`${at}/site/a`, { content: 'b' })), /both declare .*site\/a/)
+})
+
+test('replaces and deletes nothing when the new files do not arrive whole', async (t) => {
+  const { at, shell, errors } = wholeRuns(t)
+  await shell(
+    `mkdir source site; echo new >source/a; echo old | tee site/a >site/b; printf 'exit 2' >bin/tar; chmod +x bin/tar`,
+  )
+  t.regex(await errors(tree(`${at}/site`, { source: `${at}/source`, owner, exclusive: true })), /apply failed/)
+  t.is(await shell(`cd site; ${FILES}; cat a`), './a ./b\nold')
+})
+
+test('rejects a source without files when it is exclusive', async (t) => {
+  const { at, shell } = wholeRuns(t)
+  await shell('mkdir -p source/css')
+  t.throws(() => tree('/srv/a', { source: `${at}/source`, exclusive: true }), { message: /has no files/ })
+})
+
+test('prefers the project to the working directory', async (t) => {
+  const { at, shell } = wholeRuns(t)
+  await shell('mkdir -p project/files elsewhere/files; touch project/inventory.yaml')
+  const script = `import { sourcePath } from '${caravanRoot}core/local/project.ts'; console.log(sourcePath('files'))`
+  const found = await shell(`echo ${quote(script)} >project/a.mjs; cd elsewhere; ${process.execPath} ../project/a.mjs`)
+  t.is(found, `${at}/project/files`)
+})
+
+needs('root')('keeps the mode and group of a shared directory, and returns to the default group', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell('mkdir -p source/d; echo a >source/d/a; install -d -o daemon -g www-data -m 2775 web')
+  const options = { source: `${at}/source`, owner: 'daemon' }
+  await converge(tree(`${at}/web`, options), tree(`${at}/site`, { ...options, group: 'bin' }))
+  await converge(tree(`${at}/site`, options))
+  t.is(
+    await shell("stat -c '%G %a' web web/d web/d/a site site/d site/d/a | paste -sd ,"),
+    'www-data 2775,www-data 2755,www-data 644,daemon 755,daemon 755,daemon 644',
+  )
+})
+
+needs('private-host')(
+  'lists deletions for a new owner, spares mounts, and keeps directories of the system',
+  async (t) => {
+    const { at, shell } = wholeRuns(t)
+    const world = await privateHost(t)
+    const onHost = async (script: string) => (await sh(`set -e; ${script}`, world.options)).stdout.trim()
+    await shell('mkdir -p source/private; echo a | tee source/a >source/private/b')
+    await onHost(`mkdir -p /mnt/nas '/mnt/site/d/a b'; touch /mnt/nas/photo /mnt/site/old; mount --bind /mnt/nas '/mnt/site/d/a b'
+mkdir -m 0700 /var/opt/private; chmod 0711 /var/opt`)
+    const source = `${at}/source`
+    const site = tree('/mnt/site', { source, owner: 'newcomer', exclusive: true })
+    t.deepEqual(
+      (await differences(site, world.options)).flatMap(({ loses = [] }) => loses),
+      ['/mnt/site/old'],
+    )
+    await onHost('useradd newcomer')
+    await law(t, world, site)
+    await law(t, world, tree('/var/opt', { source }))
+    t.is(await onHost(`cd /mnt/site; ${FILES}`), './a ./d ./d/a b ./d/a b/photo ./private ./private/b')
+    t.is(await onHost('stat -c %a /var/opt /var/opt/private'), '711\n700')
+  },
+)
+
+needs('root')("changes its owner, and deletes root's directories", async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell('mkdir -p v1/old v2; echo a | tee v1/a v1/old/b >v2/a')
+  await converge(tree(`${at}/site`, { source: `${at}/v1`, mode: '0600' }))
+  await converge(tree(`${at}/site`, { source: `${at}/v2`, owner: 'daemon', exclusive: true }))
+  t.is(await shell("find site -printf '%p %u:%g %m\\n'"), 'site daemon:daemon 755\nsite/a daemon:daemon 644')
+})
+
+test('shows no checksum of a file that only its owner can read', async (t) => {
+  const { at, shell, run } = wholeRuns(t)
+  await shell('mkdir source site; echo 1234 >source/pin; echo 4321 >site/pin; chmod 0600 site/pin')
+  const { events } = await run([tree(`${at}/site`, { source: `${at}/source`, owner, mode: '0600' })], true)
+  const sums = await shell('sha256sum source/pin site/pin | cut -c -12 | paste -sd "|"')
+  t.regex(JSON.stringify(events), /pin 600 \S+ secret, mark/)
+  t.notRegex(JSON.stringify(events), new RegExp(sums))
+})
+
+test('makes nothing world-writable when every local mode is 0777', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell('mkdir -p source/d; echo a >source/d/a; chmod -R 0777 source')
+  await converge(tree(`${at}/site`, { source: `${at}/source`, owner }))
+  t.is(await shell('find site -perm /022'), '')
+})
+
+test('fails before it changes anything when a large source disappears', async (t) => {
+  const { at, shell, errors } = wholeRuns(t)
+  await shell('mkdir source; head -c 1200000 /dev/zero >source/a')
+  const site = tree(`${at}/site`, { source: `${at}/source`, owner })
+  await shell('rm source/a')
+  t.regex(await errors(site), /its source cannot be packed/)
+  t.is(await shell('find . -name site'), '')
 })

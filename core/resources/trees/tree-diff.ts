@@ -1,0 +1,106 @@
+import type { Change } from '../../declare/resource.ts'
+import { ProbeError } from '../../errors.ts'
+import { hidden } from '../../secrets/secret.ts'
+import { count } from '../../text/layout.ts'
+import { pathIn, rowsLost, summaryOf, withParents } from './names.ts'
+import type { Entry } from './source.ts'
+import { STAGE } from './staging.ts'
+import type { Found, TreeHave, TreeWant } from './tree-probe.ts'
+
+export const TOP: Entry = { kind: 'd', content: '', isExecutable: true, bytes: 0 }
+
+const SET_GROUP_ID = 0o2000
+/** A directory that its owner shares with a group, such as a web root. */
+const SHARED = SET_GROUP_ID | 0o020
+
+export const modeOf = ({ mode = 0o644 }: TreeWant, { isExecutable }: Pick<Entry, 'isExecutable'>): number =>
+  isExecutable ? mode | ((mode & 0o444) >> 2) : mode
+
+export const octal = (mode: number): string => mode.toString(8).padStart(4, '0')
+
+/** The owner, group and mode that a path needs. An undefined group: any. */
+export const ownershipOf = (want: TreeWant, have: TreeHave, name: string, entry: Entry) => {
+  const top = have.found.get('.')
+  const inherited = top !== undefined && top.mode & SET_GROUP_ID ? top.group[0] : have.primaryGroup
+  const foundMode = have.found.get(name)?.mode ?? 0
+  const keepsMode = name === '.' && want.mode === undefined && (foundMode & SHARED) === SHARED
+  return {
+    owner: want.owner,
+    group: want.group ?? (want.ignoresGroup || want.isSystem ? undefined : inherited),
+    mode: keepsMode ? foundMode : modeOf(want, entry) | (entry.kind === 'd' ? foundMode & ~0o777 : 0),
+  }
+}
+
+const isRight = (want: TreeWant, have: TreeHave, name: string, entry: Entry): boolean => {
+  const found = have.found.get(name)
+  if (found?.kind !== entry.kind || found.content !== entry.content) return false
+  if (entry.kind === 'd' && (want.isSystem || want.declaredByOthers.includes(name))) return true
+  const { owner, group, mode } = ownershipOf(want, have, name, entry)
+  return (
+    found.owner.includes(owner) &&
+    (group === undefined || found.group.includes(group)) &&
+    (entry.kind === 'l' || found.mode === mode)
+  )
+}
+
+/** What the apply does, by name. */
+export const workOf = (want: TreeWant, have: TreeHave) => {
+  const wrong = new Map(
+    [['.', TOP] as const, ...want.entries].filter(([name, entry]) => !isRight(want, have, name, entry)),
+  )
+  const spared = new Set([...want.declaredByOthers, ...have.mounts].flatMap(withParents))
+  const others = have.listed.filter((name) => !want.entries.has(name) && !spared.has(name))
+  // A rename cannot put a directory in the place of a file, or the reverse.
+  const inTheWay = [...wrong]
+    .filter(([name, { kind }]) => have.found.has(name) && (kind === 'd') !== (have.found.get(name)?.kind === 'd'))
+    .map(([name]) => name)
+  return { wrong, others, inTheWay, spared }
+}
+
+const refuseBlocked = (want: TreeWant, have: TreeHave, { inTheWay, spared }: ReturnType<typeof workOf>): void => {
+  const directory = inTheWay.find((name) => have.found.get(name)?.kind === 'd' && (!want.exclusive || spared.has(name)))
+  if (directory !== undefined)
+    throw new ProbeError(`${directory} is a directory on the host`, { hint: 'move it away by hand' })
+}
+
+/** The sum of a short secret would reveal it, so only that of a world-readable file is shown. */
+const rowOf = (name: string, mode: number, ownership: string, content: string): string =>
+  `${name} ${mode.toString(8)} ${ownership} ${mode & 0o004 || content === '' ? content.slice(0, 12) : hidden(content)}\n`
+
+const topChanges = (want: TreeWant, have: TreeHave, top: Found): readonly Change[] => {
+  const { owner, group = top.group[0], mode } = ownershipOf(want, have, '.', TOP)
+  const groupName = want.group ?? `that of ${owner}`
+  return [
+    ...(top.owner.includes(owner) ? [] : [{ property: 'owner', from: top.owner[0], to: owner }]),
+    ...(top.group.includes(group) ? [] : [{ property: 'group', from: top.group[0], to: groupName }]),
+    ...(top.mode === mode ? [] : [{ property: 'mode', from: octal(top.mode), to: octal(mode) }]),
+  ]
+}
+
+export const diffTree = (want: TreeWant, have: TreeHave): readonly Change[] => {
+  const work = workOf(want, have)
+  refuseBlocked(want, have, work)
+  const { wrong, others, inTheWay } = work
+  const below = [...wrong].filter(([name]) => name !== '.')
+  const ownership = want.group === undefined ? want.owner : `${want.owner}:${want.group}`
+  const wantedRows = below.map(([name, entry]) => rowOf(name, modeOf(want, entry), ownership, entry.content))
+  const foundRows = below.flatMap(([name]) => {
+    const found = have.found.get(name)
+    return found === undefined ? [] : rowOf(name, found.mode, `${found.owner[0]}:${found.group[0]}`, found.content)
+  })
+  const diff = { from: foundRows.join(''), to: wantedRows.join('') }
+  const top = have.found.get('.')
+  if (top === undefined) return [{ property: 'state', from: 'absent', to: count(want.entries.size, 'path'), diff }]
+  const pathsOf = (names: readonly string[]) => names.map((name) => pathIn(have.path, name))
+  const changes = wrong.has('.') ? [...topChanges(want, have, top)] : []
+  if (below.length > 0) {
+    const from = summaryOf(below.map(([name]) => name))
+    changes.push({ property: 'content', from, to: 'as in its source', diff, loses: pathsOf(inTheWay) })
+  }
+  if (others.length > 0) {
+    const loses = pathsOf(others)
+    changes.push({ property: 'others', from: summaryOf(others), to: 'deleted', diff: rowsLost(others), loses })
+  }
+  if (have.found.has(STAGE)) changes.push({ property: 'interrupted copy', from: STAGE, to: 'deleted' })
+  return changes
+}
