@@ -22,6 +22,7 @@ import { describe, type ResourceType } from '../../core/declare/resource.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { absent } from '../../core/resources/files/absent.ts'
 import { serve } from '../artifacts/server.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce, sandbox, snapshot } from './law.ts'
 import { ATTACKER, CHOSEN, DOWNLOAD, ELSEWHERE, FIXED, NOWHERE } from './writers.ts'
 
@@ -54,13 +55,6 @@ const attack = async (t: ExecutionContext, path: (name: string) => string, secon
   await once(child.stdout, 'data')
 }
 
-const isRoot = (t: ExecutionContext): boolean => {
-  if (process.getuid?.() === 0) return true
-  t.log('skipped: it takes root to be another user')
-  t.pass()
-  return false
-}
-
 /** Whether this is a file of the attacker's that holds something of root's. Opened once, since he goes on swapping. */
 const leaked = (path: string): boolean => {
   try {
@@ -74,8 +68,7 @@ const leaked = (path: string): boolean => {
 }
 
 for (const [name, make] of Object.entries(CHOSEN))
-  test.serial(`law: root follows no link of a user: ${name}`, async (t) => {
-    if (!isRoot(t)) return
+  needs('root').serial(`law: root follows no link of a user: ${name}`, async (t) => {
     const path = place(t)
     const { url } = await serve(t, new Map([['/x', DOWNLOAD]]))
     const env = { CARAVAN_STATE_DIRECTORY: path('state'), CARAVAN_RUN_DIRECTORY: path('run') }
@@ -104,8 +97,7 @@ for (const [name, make] of Object.entries(CHOSEN))
     }
   })
 
-test.serial("removes a user's files, but not the targets of their links", async (t) => {
-  if (!isRoot(t)) return
+needs('root').serial("removes a user's files, but not the targets of their links", async (t) => {
   for (let tries = 0; tries < 5; tries++) {
     const path = place(t)
     const before = snapshot(path('victim'))

@@ -22,6 +22,7 @@ import { sysctl } from '../../core/resources/kernel/sysctl.ts'
 import { mount } from '../../core/resources/mount/mount.ts'
 import type { CertificateAuthority } from '../../core/secrets/authority.ts'
 import { serve } from '../artifacts/server.ts'
+import { needs } from '../programs/needs.ts'
 import { host } from '../remote/hosts.ts'
 import { sandbox, type World } from './law.ts'
 import { privateHost } from './private-host.ts'
@@ -148,9 +149,13 @@ const applyOf = async (
 }
 
 for (const [name, script, words] of OBSTACLES)
-  test(`law: the plan fails when apply would refuse: ${name}`, async (t) => {
+  needs(
+    'private-host',
+    'systemctl',
+    'git',
+    'curl',
+  )(`law: the plan fails when apply would refuse: ${name}`, async (t) => {
     const world = await privateHost(t)
-    if (world === undefined) return
     const { url } = await serve(t, new Map([['/x', DOWNLOAD]]))
     const socket = join(sandbox(t), 'socket')
     const server = createServer().listen(socket)
@@ -199,11 +204,13 @@ const LACKING: readonly (readonly [resource: Resource, script: string, words: Re
 ]
 
 for (const [resource, script, words] of LACKING)
-  test(`law: the plan fails when apply would lack something: ${describe(resource)}, ${words.source}`, async (t) => {
-    const world = await privateHost(t)
-    if (world === undefined) return
-    const made = await sh(`set -e\n${script}`, world.options)
-    t.is(made.code, 0, made.stderr)
-    const [problem = 'no problem'] = await problemsOf(t, [resource], world)
-    t.regex(problem, words)
-  })
+  needs('private-host', 'systemctl')(
+    `law: the plan fails when apply would lack something: ${describe(resource)}, ${words.source}`,
+    async (t) => {
+      const world = await privateHost(t)
+      const made = await sh(`set -e\n${script}`, world.options)
+      t.is(made.code, 0, made.stderr)
+      const [problem = 'no problem'] = await problemsOf(t, [resource], world)
+      t.regex(problem, words)
+    },
+  )

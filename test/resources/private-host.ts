@@ -8,30 +8,30 @@ import { sh } from './sh.ts'
 const SETUP = `
 set -e
 mount -t tmpfs -o mode=755 tmpfs /mnt
-for part in etc var usr; do
-  mkdir -p /mnt/new/$part /mnt/work/$part
-  mount -t overlay overlay -o "lowerdir=/$part,upperdir=/mnt/new/$part,workdir=/mnt/work/$part" /$part
+# An overlay hides the mounts below it, and .ci/declared-only guards the programs with such mounts.
+guarded=$(for part in usr/bin usr/sbin usr/local/bin usr/local/sbin; do ! mountpoint -q /$part || echo $part; done)
+for part in etc var usr $guarded; do
+  name=$(echo $part | tr / -)
+  mkdir -p /mnt/new/$name /mnt/work/$name /mnt/merged/$part
+  mount -t overlay overlay -o "lowerdir=/$part,upperdir=/mnt/new/$name,workdir=/mnt/work/$name" /mnt/merged/$part
 done
+for part in etc var usr; do mount --move /mnt/merged/$part /$part; done
 mount -t tmpfs -o mode=755 tmpfs /run
 echo ready
 exec sleep 600`
 
 /**
  * This computer with mounts and a network of its own, so that users, packages and kernel settings can be changed for
- * real and are gone afterwards. Undefined, and said so, where that cannot be: it takes root and overlayfs.
+ * real and are gone afterwards. The test declares `needs('private-host')`.
  */
-export const privateHost = async (t: ExecutionContext): Promise<World | undefined> => {
-  const skip = (why: string): undefined => {
-    t.log(`skipped: ${why}`)
-    t.pass()
-  }
-  if (process.getuid?.() !== 0) return skip('a private host takes root')
+export const privateHost = async (t: ExecutionContext): Promise<World> => {
   const child = spawn('/bin/sh', ['-c', 'exec unshare --mount --net --propagation private sh -c "$0"', SETUP])
   t.teardown(() => void child.kill('SIGKILL'))
   const complaints: Buffer[] = []
   child.stderr.on('data', (piece: Buffer) => complaints.push(piece))
   await Promise.race([once(child.stdout, 'data'), once(child, 'error'), once(child, 'exit')])
-  if (child.exitCode !== null || child.pid === undefined) return skip(`no private host: ${Buffer.concat(complaints)}`)
+  if (child.exitCode !== null || child.pid === undefined)
+    throw new Error(`cannot start a private host, so declare needs('private-host'): ${Buffer.concat(complaints)}`)
   const options = { inside: child.pid }
   const snapshot = async (times: boolean) => (await sh(times ? TOUCHED : CONTENT, options)).stdout.split('\n')
   return { options, snapshot }

@@ -43,10 +43,3 @@ export const wholeRuns = (t: ExecutionContext) => {
     errors: async (...resources: readonly Resource[]) => (await run(resources)).errors.join('\n'),
   }
 }
-
-export const isRoot = (t: ExecutionContext): boolean => {
-  if (process.getuid?.() === 0) return true
-  t.log('skipped: it takes root to be another user')
-  t.pass()
-  return false
-}

@@ -73,6 +73,9 @@ export const ELSEWHERE = ['archive', 'git', 'permissions', 'tree']
 /** Types that run programs which know where they write, and are given no path. */
 export const NOWHERE = [
   'name of agent',
+  'crateAllocation',
+  'crateNodes',
+  'crateShards',
   ...'agent authorizedKey command crateUser group http nftTable nomadDeployment nomadJob package precondition ready service user'.split(
     ' ',
   ),

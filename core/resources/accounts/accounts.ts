@@ -1,3 +1,4 @@
+import { ACCOUNT_NAME } from '../../declare/account.ts'
 import { ProbeError } from '../../errors.ts'
 import { words } from '../../remote/shell.ts'
 import { checkPath, declarationError } from '../common/declared.ts'
@@ -30,13 +31,13 @@ export const refuseTaken = (what: 'uid' | 'gid', number: number | undefined, own
   throw new ProbeError(`the ${what} ${number} is ${owner}'s already`, { hint: 'choose another one, or none' })
 }
 
-/** Source: adduser.conf(5), NAME_REGEX; useradd(8), at most 32 characters. @throws DeclarationError */
+/** Requires a name, which is then a safe shell word. @throws DeclarationError */
 export const checkName = (resource: string, name: string): void => {
-  if (!/^[a-z_][a-z0-9_-]{0,31}$/.test(name))
+  if (typeof name !== 'string' || !ACCOUNT_NAME.test(name) || /^\d/.test(name))
     throw declarationError(
       resource,
       `${JSON.stringify(name)} is not a name of a user or group`,
-      'use a-z, 0-9, "_" and "-"',
+      'use up to 32 letters, digits, ".", "_" and "-", and start with a letter or "_"',
     )
 }
 

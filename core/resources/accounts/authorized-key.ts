@@ -1,48 +1,135 @@
 import { readKey } from '../../declare/login-key.ts'
 import { checkOptions } from '../../declare/options.ts'
 import { fingerprintOf } from '../../declare/people.ts'
-import { declare, type Resource, type ResourceType, stamped } from '../../declare/resource.ts'
-import { asUser } from '../../remote/as-user.ts'
+import {
+  type Change,
+  declare,
+  type PlanSoFar,
+  type Resource,
+  type ResourceType,
+  stamped,
+  Unknown,
+  writtenBy,
+} from '../../declare/resource.ts'
+import { ProbeError } from '../../errors.ts'
+import { quote } from '../../remote/shell.ts'
 import { declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
-import {
-  editLines,
-  findLines,
-  type LineHave,
-  type LineWant,
-  lineChanges,
-  literally,
-  parseLines,
-} from '../files/line-script.ts'
+import { need } from '../common/need.ts'
+import { unexpectedOutput } from '../common/observe.ts'
 import { checkName } from './accounts.ts'
+import { blobOf, editKeys, type KeyWant, readKeys } from './key-script.ts'
 
-type Want = LineWant & Readonly<{ user: string }>
+/** `use` is explained at `KEY_FILES`. `unfit`: it is not a file that the user can read. */
+type KeyFile = { use: string; path: string; state: 'absent' | 'file' | 'unfit'; lines: string[] }
 
-// Source: sshd(8), "AUTHORIZED_KEYS FILE FORMAT"
-const FILE = '.ssh/authorized_keys'
-
-export const authorizedKeyType: ResourceType<Want, LineHave> = {
-  name: 'authorizedKey',
-  ...eachProbe<Want, LineHave>(
-    'authorizedKey',
-    (_, want) => asUser(want.user, `cd || exit\n${findLines(FILE, want)}`),
-    parseLines,
-  ),
-  diff: (want, have) => lineChanges(want, typeof have === 'string' ? have : { ...have, isPrivate: false }),
-  apply: ({ want }) =>
-    asUser(
-      want.user,
-      `set -e; cd\n${want.line === undefined ? '' : 'mkdir -p -m 0700 .ssh'}\n${editLines(FILE, want)}`,
-    ),
-  restarts: { nonDisruptive: () => true, inputs: stamped },
+/** A user who does not exist has no files. */
+type Have = {
+  files: KeyFile[]
+  /** The program that sshd also asks for keys. */
+  command?: string
+  /** The home directory, if it is missing. */
+  homeless?: string
+  /** A path whose owner or mode makes sshd ignore the file for new keys. */
+  unsafe?: string
 }
 
-/** A public key, with its options, in a user's `~/.ssh/authorized_keys`. Other keys stay. @throws DeclarationError */
+const parseHave = (output: string): Have => {
+  const have: Have = { files: [] }
+  for (const line of output.split(/\r?\n/).filter((text) => text !== '')) {
+    const [, word = '', text = ''] = /^(\w+) (.*)$/s.exec(line) ?? []
+    const file = have.files.at(-1)
+    if (['target', 'read', 'other'].includes(word))
+      have.files.push({ use: word, path: text, state: 'absent', lines: [] })
+    else if (word === 'command' || word === 'homeless' || word === 'unsafe') have[word] = text
+    else if (file && (word === 'file' || word === 'unfit')) file.state = word
+    else if (file && word === 'line') file.lines.push(text)
+    else if (word !== 'strict') unexpectedOutput('authorizedKey', line)
+  }
+  return have
+}
+
+const byUser = eachProbe<readonly string[], Have>('authorizedKey', readKeys, parseHave)
+
+/** One question for each user, because each takes a start of sshd. */
+const usersOf = (keys: readonly Resource<KeyWant>[]) =>
+  [...Map.groupBy(keys, ({ want }) => want.user)].map(
+    ([user, theirs]) => ({ id: user, want: theirs.map(({ want }) => want.blob) }) as unknown as Resource,
+  )
+
+const changeOf = ({ use, path, state, lines }: KeyFile, { blob, line }: KeyWant): readonly Change[] => {
+  if (line !== undefined && use === 'other') return []
+  const found = lines.filter((text) => blobOf(text) === blob)
+  // a copy with other options would lift the declared restrictions
+  const wanted = line !== undefined && (use === 'target' || found.includes(line)) ? [line] : []
+  if (found.join('\n') === wanted.join('\n')) return []
+  const isUsual = use === 'target' && path.endsWith('/.ssh/authorized_keys')
+  const property = isUsual ? (state === 'absent' ? 'state' : 'line') : path
+  return [{ property, from: found.join(' ⏎ ') || 'absent', to: wanted[0] ?? 'absent' }]
+}
+
+/** @throws ProbeError if the key cannot be put where sshd reads it. */
+const checkTarget = (user: string, { files, homeless }: Have, plan: PlanSoFar): void => {
+  const target = files.find(({ use }) => use === 'target')
+  if (target === undefined && !plan.follows?.(configuresSshd))
+    throw new ProbeError(
+      `sshd reads no key file of ${user} alone, so the key would not work, or work for other users too`,
+      {
+        hint: 'add a path with %u to AuthorizedKeysFile in sshd_config, or use line() for a shared file',
+      },
+    )
+  need(plan, !target?.path.startsWith(`${homeless}/`), `there is no home directory ${homeless}`)
+  if (target?.state === 'unfit' && plan.nothingBefore)
+    throw new ProbeError(`${target.path} is not a file that ${user} can read, so sshd ignores it`, {
+      hint: `ls -l ${quote(target.path)} on the host`,
+    })
+}
+
+const configuresSshd = (resource: Resource): boolean =>
+  writtenBy(resource).some(({ path }) => path.startsWith('/etc/ssh/sshd_config') || path === '/etc/default/ssh')
+
+export const authorizedKeyType: ResourceType<KeyWant, Have> = {
+  name: 'authorizedKey',
+  probe: (keys) => byUser.probe(usersOf(keys)),
+  parse: (output, keys) => {
+    const users = usersOf(keys)
+    const haves = byUser.parse(output, users)
+    return keys.map(({ want: { user, line } }) => {
+      const have = haves[users.findIndex(({ id }) => id === user)] as Have | Unknown
+      const isMissing = !Unknown.is(have) && have.files.length === 0
+      return isMissing && line !== undefined ? new Unknown(`there is no user ${user}`) : have
+    })
+  },
+  diff: (want, have, plan) => {
+    if (want.line !== undefined) checkTarget(want.user, have, plan)
+    return have.files.flatMap((file) => changeOf(file, want))
+  },
+  apply: ({ want }) => editKeys(want),
+  warnings: ({ user, line }, { command, unsafe }) => {
+    if (line === undefined && command !== undefined) {
+      const message = `sshd also asks ${command} for the keys of ${user}, so a removed key may still log in`
+      return [{ name: 'keys-command', message, hint: 'remove the key from the source of that program too' }]
+    }
+    if (line === undefined || unsafe === undefined) return []
+    const message = `sshd ignores the keys of ${user}, because other users can change ${unsafe}`
+    return [{ name: 'key-modes', message, hint: `give it to ${user} or root, and run chmod go-w on it` }]
+  },
+  restarts: { nonDisruptive: () => true, inputs: stamped },
+  order: {
+    outdatedBy: ({ user }, earlier) =>
+      configuresSshd(earlier) || (earlier.type.name === 'user' && earlier.id === user && 'home' in earlier.want),
+  },
+}
+
+/**
+ * A public key, with its options, in the file where sshd looks for a user's keys. Other keys stay. `absent` removes it
+ * from every such file. @throws DeclarationError
+ */
 export const authorizedKey = (
   user: string,
   key: string,
   options: Readonly<{ absent?: boolean }> = {},
-): Resource<Want> => {
+): Resource<KeyWant> => {
   const resource = `authorizedKey ${user}`
   checkOptions(resource, options, { absent: 'flag' })
   checkName(resource, user)
@@ -50,7 +137,8 @@ export const authorizedKey = (
   if (typeof read === 'string') throw declarationError(resource, `the key ${read}`)
   const comment = key.split(read.key)[1]?.trim() ?? ''
   return declare(authorizedKeyType, `${user} ${fingerprintOf(read.key)}`, {
-    ...{ user, pattern: `^(?!\\s*#).*${literally(read.key.split(' ')[1] ?? '')}`, create: '0600', alone: true },
+    user,
+    blob: read.key.split(' ')[1] ?? '',
     line: options.absent ? undefined : [read.options, read.key, comment.split(/[\r\n]/)[0]].filter(Boolean).join(' '),
   })
 }

@@ -1,5 +1,6 @@
 import { checkOptions } from '../../declare/options.ts'
-import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { type Change, declare, type PlanSoFar, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ProbeError } from '../../errors.ts'
 import { checkName, checkNumber, type Entry, getent, ownerOf, parseGetent, refuseTaken } from './accounts.ts'
 
 /** Options of `group`. */
@@ -8,41 +9,65 @@ export type GroupOptions = Readonly<{
   system?: boolean
   /** Default: not checked, and groupadd chooses the gid. */
   gid?: number
+  /** True: removes the group. Its files keep its gid. Default false. */
+  absent?: boolean
 }>
 
 export type GroupWant = GroupOptions & Readonly<{ system: boolean }>
-/** `owner`: the other group that has the wanted gid. */
+
 export type GroupHave = (Readonly<{ state: 'absent' }> | Readonly<{ state: 'present'; gid: number }>) &
-  Readonly<{ owner?: string }>
+  Readonly<{
+    /** The other group that has the wanted gid. */
+    owner?: string
+    /** Set only for a group that is removed, like `primaryOf`. */
+    members?: readonly string[]
+    /** The users whose primary group it is. */
+    primaryOf?: readonly string[]
+  }>
 
 export const groupType: ResourceType<GroupWant, GroupHave> = {
   name: 'group',
-  probe: (all) =>
-    getent(
-      'group',
-      all.flatMap(({ id, want: { gid } }) => [id, ...(gid === undefined ? [] : [`${gid}`])]),
-    ),
-  parse: (output, all) => {
-    const entries = parseGetent('group', output, 4)
-    return all.map(({ id, want: { gid } }) => ({
-      ...haveOf(entries.find(([name]) => name === id)),
-      ...ownerOf(entries, id, gid),
-    }))
+  probe: (all) => {
+    const keys = all.flatMap(({ id, want: { gid } }) => [id, ...(gid === undefined ? [] : [`${gid}`])])
+    const users = all.some(({ want }) => want.absent) ? " && echo -- && grep -v '^[#+-]' /etc/passwd" : ''
+    return `${getent('group', keys)}${users}`
   },
-  diff: (want, have) => {
+  parse: (output, all) => {
+    const [groups = '', users = ''] = output.split(/^--\n/m)
+    const entries = parseGetent('group', groups, 4)
+    const passwd = parseGetent('group', users, 7)
+    return all.map(({ id, want: { gid, absent } }) => {
+      const entry = entries.find(([name]) => name === id)
+      return { ...haveOf(entry), ...ownerOf(entries, id, gid), ...(absent && entry && usersOf(entry, passwd)) }
+    })
+  },
+  diff: (want, have, plan) => {
+    if (want.absent) return removal(have, plan)
     refuseTaken('gid', want.gid, have.owner)
     if (have.state === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }]
     if (want.gid === undefined || want.gid === have.gid) return []
     return [{ property: 'gid', from: `${have.gid}`, to: `${want.gid}` }]
   },
-  apply: ({ id, want: { system, gid } }) => {
+  apply: ({ id, want: { system, gid, absent } }) => {
+    // Source: groupdel(8), status 6: the group does not exist
+    if (absent) return `groupdel ${id} || [ $? = 6 ]`
     const number = gid === undefined ? '' : `--gid ${gid}`
     return `
 if getent group ${id} >/dev/null; then ${gid === undefined ? ':' : `groupmod ${number} ${id}`}
 else groupadd ${system ? '--system' : ''} ${number} ${id}; fi`
   },
+  warnings: ({ absent }, have) =>
+    absent && have.state === 'present'
+      ? [
+          {
+            message: `this would be lost: the group with gid ${have.gid} and its list of members`,
+            hint: 'a later group with this gid would get its files',
+          },
+        ]
+      : [],
   owners: {
     merge: (one, other) => {
+      if (one.absent || other.absent) return one.absent === other.absent ? one : undefined
       if (one.system !== other.system) return undefined
       const contradicts = one.gid !== undefined && other.gid !== undefined && one.gid !== other.gid
       return contradicts ? undefined : { ...one, ...other }
@@ -50,13 +75,33 @@ else groupadd ${system ? '--system' : ''} ${number} ${id}; fi`
   },
 }
 
-/** A group on the host. It is never removed. `user(name, { groups })` adds members. @throws DeclarationError */
+/** A group on the host. `user(name, { groups })` adds members. @throws DeclarationError */
 export const group = (name: string, options: GroupOptions = {}): Resource<GroupWant> => {
   const resource = `group ${name}`
-  checkOptions(resource, options, { system: 'flag', gid: 'number' })
+  checkOptions(resource, options, { system: 'flag', gid: 'number', absent: 'flag' })
   checkName(resource, name)
   checkNumber(resource, 'gid', options.gid)
   return declare(groupType, name, { ...options, system: options.system ?? false })
+}
+
+const usersOf = ([, , gid, members = '']: Entry, passwd: readonly Entry[]) => ({
+  members: members.split(',').filter((name) => name !== ''),
+  primaryOf: passwd.flatMap(([name = '', , , primary]) => (primary === gid ? [name] : [])),
+})
+
+/** @throws ProbeError for a primary group, which groupdel refuses. */
+const removal = (have: GroupHave, plan: PlanSoFar): readonly Change[] => {
+  if (have.state === 'absent') return []
+  const { gid, members = [], primaryOf = [] } = have
+  const staying = primaryOf.filter((name) => !plan.follows?.(({ type, id }) => type.name === 'user' && id === name))
+  if (staying.length > 0)
+    throw new ProbeError(`it is the primary group of ${staying.join(', ')}`, {
+      hint: 'before this group, declare that user absent or with another group',
+    })
+  return [
+    { property: 'state', from: `present with gid ${gid}`, to: 'absent' },
+    ...(members.length === 0 ? [] : [{ property: 'members', from: members.join(', '), to: 'none' }]),
+  ]
 }
 
 const haveOf = ([, , gid]: Entry = []): GroupHave =>

@@ -1,27 +1,26 @@
-import { randomBytes } from 'node:crypto'
 import { checkOptions } from '../../declare/options.ts'
-import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
-import { words } from '../../remote/shell.ts'
+import {
+  type ApplyInput,
+  type Change,
+  declare,
+  type Resource,
+  type ResourceType,
+  Unknown,
+} from '../../declare/resource.ts'
+import { ProbeError } from '../../errors.ts'
 import { passwordHash } from '../../secrets/password-hash.ts'
 import { Secret } from '../../secrets/secret.ts'
 import { need } from '../common/need.ts'
-import {
-  checkName,
-  checkNumber,
-  checkPasswdPath,
-  type Entry,
-  getent,
-  ownerOf,
-  parseGetent,
-  refuseTaken,
-} from './accounts.ts'
+import { checkName, checkNumber, checkPasswdPath, refuseTaken } from './accounts.ts'
+import { type ExistingUser, parseUsers, probeUsers, type UserHave, type UserWant } from './observe-users.ts'
+import { FIRST_UID, failIfBusy, makeHome, putUser, removeUser, setPassword } from './user-script.ts'
 
 /** Options of `user`. An omitted property is not checked, and a new user gets useradd's default. */
 export type UserOptions = Readonly<{
   /** True: a new user is a system user, with a low uid and no ageing, home directory or login shell. Default false. */
   system?: boolean
   uid?: number
-  /** An absolute path. Existing files are not moved there. */
+  /** An absolute path. It is created if it is missing, unless `system`. Existing files are not moved there. */
   home?: string
   /** An absolute path. */
   shell?: string
@@ -33,56 +32,20 @@ export type UserOptions = Readonly<{
   groups?: readonly string[]
   /** The password in plain text. Only its hash reaches the host. */
   password?: Secret
+  /** True: removes the account, its memberships and its own group. Its home and other files stay. Default false. */
+  absent?: boolean
 }>
-
-export type UserWant = UserOptions & Readonly<{ system: boolean; groups: readonly string[] }>
-
-export type UserHave = (
-  | Readonly<{ state: 'absent' }>
-  | Readonly<{ state: 'present'; uid: number; group: string; home: string; shell: string; groups: readonly string[] }>
-) &
-  Readonly<{
-    /** The other user that has the wanted uid. */
-    owner?: string
-    /** Its hash in /etc/shadow, if a password is declared. */
-    hash?: string
-    /** Wanted groups that do not exist. */
-    noGroups?: readonly string[]
-  }>
 
 const PROPERTIES = ['uid', 'group', 'home', 'shell'] as const
 
+type Existing = UserHave & ExistingUser
+
 export const userType: ResourceType<UserWant, UserHave> = {
   name: 'user',
-  probe: (all) => {
-    const groups = all.flatMap(({ want }) => groupsOf(want))
-    const uids = all.flatMap(({ want: { uid } }) => (uid === undefined ? [] : [`${uid}`]))
-    const secret = ids(all.filter(({ want }) => want.password !== undefined))
-    return `
-set -e
-users=$(${getent('passwd', [...ids(all), ...uids])})
-printf '%s\\n--\\n' "$users"
-${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4)')}${secret.length === 0 ? '' : `\necho ==\n${getent('shadow', secret)}`}`
-  },
-  parse: (output, all) => {
-    const [accounts = '', shadow = ''] = output.split(/^==\n/m)
-    const hashes = new Map(shadow.split('\n').map((line) => line.split(':', 2) as [string, string]))
-    const [users = '', groups = '?', ...more] = accounts.split(/^--\n/m)
-    const passwd = parseGetent('user', users, 7)
-    const group = parseGetent('user', more.length === 0 ? groups : '?', 4)
-    const exists = (name: string) => group.some(([other]) => other === name)
-    return all.map(({ id, want }) => {
-      const noGroups = groupsOf(want).filter((name) => !exists(name))
-      const lacks = noGroups.length === 0 ? {} : { noGroups }
-      return {
-        ...haveOf(id, passwd, group),
-        ...ownerOf(passwd, id, want.uid),
-        ...lacks,
-        ...(hashes.has(id) && { hash: hashes.get(id) ?? '' }),
-      }
-    })
-  },
+  probe: probeUsers,
+  parse: parseUsers,
   diff: (want, have, plan) => {
+    if (want.absent) return have.state === 'absent' ? [] : removal(have)
     refuseTaken('uid', want.uid, have.owner)
     need(plan, have.noGroups === undefined, `there is no group ${have.noGroups?.join(', ')}`)
     if (have.state === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }]
@@ -91,15 +54,26 @@ ${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4
     return [
       ...changed.map((property) => ({ property, from: String(have[property]), to: String(want[property]) })),
       ...missing.map((group) => ({ property: 'groups', from: `not in ${group}`, to: `in ${group}` })),
+      ...homeChanges(want, have, changed),
       ...(want.password === undefined || isHashOf(want.password, have.hash)
         ? []
-        : [{ property: 'password', from: 'another', to: 'as declared' }]),
+        : [{ property: 'password', from: have.hash?.startsWith('!$') ? 'locked' : 'another', to: 'as declared' }]),
     ]
   },
-  apply: ({ id, want }) => applyUser(id, want) + setPassword(id, want),
+  apply: (input) => (input.want.absent ? removeUser(input.id) : applyUser(input)),
+  warnings: ({ absent }, have) =>
+    absent && have.state === 'present'
+      ? [
+          {
+            message: `this would be lost: the account with uid ${have.uid}, its password and its memberships`,
+            hint: `a later user with this uid would own its files: absent() removes a home that you do not need`,
+          },
+        ]
+      : [],
   sensitive: ({ password }) => password !== undefined,
   owners: {
     merge: (one, other) => {
+      if (one.absent || other.absent) return one.absent === other.absent ? one : undefined
       const contradicts = PROPERTIES.some(
         (property) => one[property] !== undefined && other[property] !== undefined && one[property] !== other[property],
       )
@@ -112,9 +86,19 @@ ${getent('group', [...new Set(groups)], '$(printf "%s\\n" "$users" | cut -d: -f4
     // Source: useradd(8), --create-home; HOME in /etc/default/useradd
     opens: (name, { system, home }) => (system ? undefined : (home ?? `/home/${name}`)),
   },
+  guards: {
+    rehearse: ({ id, have, changes }, { others }) => {
+      const needsIdle = changes.some(({ property }) => ['state', 'uid', 'home'].includes(property))
+      const mayStop = others.some(
+        ({ kind, resource }) =>
+          kind === 'provisional' || ['service', 'command', 'package'].includes(resource.type.name),
+      )
+      return Unknown.is(have) || have.state === 'absent' || !needsIdle || mayStop ? undefined : failIfBusy(id, have.uid)
+    },
+  },
 }
 
-/** A user on the host. It is never removed. @throws DeclarationError */
+/** A user on the host. @throws DeclarationError */
 export const user = (name: string, options: UserOptions = {}): Resource<UserWant> => {
   const resource = `user ${name}`
   checkOptions(resource, options, {
@@ -125,58 +109,53 @@ export const user = (name: string, options: UserOptions = {}): Resource<UserWant
     group: 'text',
     groups: 'list',
     password: 'secret',
+    absent: 'flag',
   })
-  for (const one of [name, options.group ?? [], options.groups ?? []].flat()) checkName(resource, one)
+  for (const account of [name, options.group ?? [], options.groups ?? []].flat()) checkName(resource, account)
   checkNumber(resource, 'uid', options.uid)
   checkPasswdPath(resource, options.home)
   checkPasswdPath(resource, options.shell)
+  if (options.absent) return declare(userType, name, { system: true, groups: [], absent: true })
   return declare(userType, name, { ...options, system: options.system ?? false, groups: options.groups ?? [] })
 }
 
-const groupsOf = ({ group, groups }: UserWant): readonly string[] => [group ?? [], groups].flat()
-
-const ids = (all: readonly Resource<UserWant>[]): readonly string[] => all.map(({ id }) => id)
-
-const haveOf = (id: string, passwd: readonly Entry[], groups: readonly Entry[]): UserHave => {
-  const [, , uid, gid = '', , home = '', shell = ''] = passwd.find(([name]) => name === id) ?? []
-  if (uid === undefined) return { state: 'absent' }
-  const group = groups.find(([, , number]) => number === gid)?.[0] ?? gid
-  const memberOf = groups.filter(([, , , members = '']) => members.split(',').includes(id)).map(([name = '']) => name)
-  return { state: 'present', uid: Number(uid), group, home, shell, groups: memberOf }
+/** @throws ProbeError for a user with the uid of root. */
+const removal = ({ uid, group, groups, home, hasOwnGroup }: Existing): readonly Change[] => {
+  if (uid === 0) throw new ProbeError('it has the uid of root, and is never removed')
+  return [
+    { property: 'state', from: `present with uid ${uid}`, to: `absent, but its files stay, also in ${home}` },
+    ...groups.map((name) => ({ property: 'groups', from: `in ${name}`, to: `not in ${name}` })),
+    ...(hasOwnGroup ? [{ property: `group ${group}`, from: 'present', to: 'absent' }] : []),
+  ]
 }
 
-// printf is built into the shell, so no process list shows the hash. Source: chpasswd(8), crypt(5)
-const setPassword = (name: string, { password }: UserWant): string => {
-  if (password === undefined) return ''
-  const hash = passwordHash(password, Secret.of('salt', randomBytes(8).toString('hex')))
-  return `\nprintf '%s\\n' ${words([`${name}:${hash.reveal()}`])} | chpasswd -e`
+const HOME = 'home directory'
+
+// Only a person gets an undeclared home, because accounts such as `nobody` and `syslog` have none on purpose.
+// usermod gives the user's files in the home a new uid or gid.
+const homeChanges = (want: UserWant, have: Existing, changed: readonly string[]): readonly Change[] => {
+  const home = want.home ?? have.home
+  const isPerson = have.uid >= FIRST_UID && home.startsWith('/home/')
+  if (have.noHomes?.includes(home))
+    return want.home !== undefined || isPerson ? [{ property: HOME, from: 'absent', to: home }] : []
+  if (!changed.includes('uid') && !changed.includes('group')) return []
+  const to = `${want.uid ?? have.uid}:${want.group ?? have.group}`
+  return [{ property: `its files in ${home}`, from: `${have.uid}:${have.group}`, to }]
+}
+
+// Only what differs is set. usermod refuses a uid or home while the user has a process, and a hash has a new salt each time.
+const applyUser = ({ id, want, have, changes }: ApplyInput<UserWant, UserHave>): string => {
+  const isNew = Unknown.is(have) || have.state === 'absent'
+  const differs = (name: string) => isNew || changes.some(({ property }) => property === name)
+  const changed = Object.fromEntries(PROPERTIES.filter(differs).map((property) => [property, want[property]]))
+  return [
+    putUser(id, want, { ...changed, system: want.system, groups: want.groups }),
+    !want.system && differs(HOME) ? makeHome(id, want.home !== undefined) : '',
+    want.password !== undefined && differs('password') ? setPassword(id, want.password) : '',
+  ].join('')
 }
 
 const isHashOf = (password: Secret, hash = ''): boolean => {
   const [, salt] = /^\$6\$([\w./]{1,16})\$/.exec(hash) ?? []
   return salt !== undefined && !salt.includes('_') && passwordHash(password, Secret.of('salt', salt)).reveal() === hash
-}
-
-// usermod skips unchanged values.
-const applyUser = (name: string, { system, uid, home, shell, group, groups }: UserWant): string => {
-  const option = (flag: string, value: string | number | undefined) => (value === undefined ? [] : [flag, `${value}`])
-  const shared = [
-    ...option('--uid', uid),
-    ...option('--gid', group),
-    ...option('--groups', groups.join(',') || undefined),
-  ]
-  const same = [...shared, ...option('--home', home), ...option('--shell', shell)]
-  const fresh = [
-    ...shared,
-    ...option('--home-dir', home),
-    ...option('--shell', shell ?? (system ? '/usr/sbin/nologin' : undefined)),
-    ...(system ? ['--system', '--no-create-home'] : ['--create-home']),
-  ]
-  return `
-if getent passwd ${name} >/dev/null; then
-  ${same.length === 0 ? ':' : `usermod ${groups.length === 0 ? '' : '--append'} ${words(same)} ${name}`}
-else
-  ${group === undefined ? `if getent group ${name} >/dev/null; then set -- --gid ${name}; else set -- --user-group; fi` : 'set --'}
-  useradd "$@" ${words(fresh)} ${name}
-fi`
 }

@@ -1,10 +1,12 @@
 import { words } from '../../remote/shell.ts'
-import { failIfBlocked } from './blocked.ts'
+import { failIfBlocked, packageIn } from './blocked.ts'
 
 /** The work for one apt run. All names are safe shell words. */
 export type AptWork = Readonly<{
-  /** `NAME` or `NAME=VERSION`. */
+  /** `NAME`, `NAME=VERSION` or `NAME/RELEASE`. */
   install: readonly string[]
+  /** A fragment that adds `.deb` files to `files`, and their names to `file_packages`. */
+  staging?: string
   remove: readonly string[]
   hold: readonly string[]
   unhold: readonly string[]
@@ -22,18 +24,22 @@ export type AptWork = Readonly<{
  * dpkg sets the holds, because apt-mark would first rebuild its cache.
  * Source: apt-get(8), apt.conf(5), dpkg(1), needrestart(1)
  */
-export const aptFragment = ({ install, remove, hold, unhold, pinned, broken, minimal }: AptWork): string => `
+export const aptFragment = ({ install, staging, remove, hold, unhold, pinned, broken, minimal }: AptWork): string => `
 ${APT_FUNCTIONS}${TRANSACT}
-installs='${install.join(' ')}'
+# no file there matches a version with a wildcard
+cd /
+files= file_packages=${staging ?? ''}
+installs='${install.join(' ')}'$files
+names='${install.map(packageIn).join(' ')}'$file_packages
 removes=${remove.length === 0 ? '' : `$(installed ${words(remove)})`}
-set -- ${pinned ? '--allow-downgrades' : ''} ${broken ? '--reinstall' : ''}${minimal && install.length > 0 ? ' --no-install-recommends' : ''} install $installs
+set -- ${pinned ? '--allow-downgrades' : ''} ${broken ? '--reinstall' : ''}${minimal && (install.length > 0 || staging) ? ' --no-install-recommends' : ''} install $installs
 for name in $removes; do set -- "$@" "$name-"; done
 if [ -n "$installs$removes" ]; then
   after_cloud_init
   mend_dpkg
   fresh_enough && refreshed= || { refresh; refreshed=yes${failIfBlocked(install)}
   }
-  held=${install.length === 0 ? '' : `$(apt-mark showhold ${words(install.map((one) => one.replace(/=.*/, '')))})`}
+  held=\${names:+$(apt-mark showhold $names)}
   transact "$@"
 fi
 ${hold.length === 0 ? '' : `printf '%s hold\\n' ${words(hold)} | dpkg --set-selections`}
@@ -120,8 +126,9 @@ refresh() {
 explain() {
   printf '%s\\n' "$plan"
   for name in $installs; do
-    apt-cache -o APT::Cmd::Pattern-Only=true show "\${name%%=*}" >/dev/null 2>&1 ||
-      echo "apt does not find the package \${name%%=*}: is the name right for this release, and its repository set up?"
+    case $name in /*) continue ;; esac
+    apt-cache -o APT::Cmd::Pattern-Only=true show "\${name%%[=/]*}" >/dev/null 2>&1 ||
+      echo "apt does not find the package \${name%%[=/]*}: is the name right for this release, and its repository set up?"
   done
   exit 1
 }

@@ -1,136 +1,208 @@
 import { checkOptions } from '../../declare/options.ts'
-import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import {
+  type Change,
+  declare,
+  type PlanSoFar,
+  pathIdentity,
+  type Resource,
+  type ResourceType,
+} from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
-import { asActor } from '../common/actor.ts'
+import { count } from '../../text/layout.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
-import { ANY, type PathState } from '../common/observe.ts'
-import { pathProbe } from '../common/path-probe.ts'
-import { beginEdit, endEdit, failWith } from '../common/replace.ts'
+import { eachProbe } from '../common/each.ts'
+import { failWith, type Validation } from '../common/replace.ts'
+import { checkValidation, VALIDATION } from '../common/validation.ts'
+import {
+  type Anchor,
+  anchorOf,
+  asEditor,
+  DROP_BOM,
+  editedAt,
+  editScript,
+  insertion,
+  literally,
+  parseShared,
+  propertyIn,
+  readShared,
+  requireFile,
+  type SharedFile,
+} from './edit.ts'
+import { isPublic, masked } from './old-content.ts'
 
 /** Options of `block`. */
-export type BlockOptions = Readonly<{
-  /** Identifies the block within the file. Letters, digits, `.`, `_` and `-`. */
-  name: string
-  /** The lines between the markers. A secret is never shown, but the file's own mode decides who can read it. */
-  content: string | Secret
-}>
+export type BlockOptions = Validation &
+  Readonly<{
+    /** Identifies the block within the file. Letters, digits, `.`, `_` and `-`. */
+    name?: string
+    /** Instead of `name`, the marker of Ansible's blockinfile, such as `# {mark} ANSIBLE MANAGED BLOCK`. */
+    marker?: string
+    /** The lines between the markers. A secret is never shown, but the file's own mode decides who can read it. */
+    content?: string | Secret
+    /** True: removes the block with its markers, and needs no `content`. */
+    absent?: boolean
+    /** A new block goes after the last line that matches this. Default: at the end. */
+    after?: RegExp
+    /** A new block goes before the last line that matches this. */
+    before?: RegExp
+  }>
 
-export type BlockWant = Readonly<{ content: string | Secret }>
+/** `content` is undefined if the block must be absent. */
+export type BlockWant = Validation & Readonly<{ content: string | Secret | undefined; marker: string; anchor?: Anchor }>
 
-/** `body`: the bytes between the markers, as latin1. Undefined: the block is missing. */
-export type BlockHave =
-  | Readonly<{ kind: 'absent' }>
-  | Readonly<{ kind: 'file'; body: string | undefined }>
-  | Readonly<{ kind: 'unfit'; problem: string; hint: string }>
+/** `lines`: the markers and the lines between them. */
+export type BlockHave = 'absent' | (SharedFile & Readonly<{ lines: readonly string[] }>)
 
-// Size limit of the whole file in bytes.
-const LIMIT = 1024 * 1024
 const HALF_A_BLOCK = 'its markers are not one BEGIN followed by one END'
 
 // An id is PATH#NAME. Names contain no #.
-export const pathOf = (id: string): string => id.slice(0, id.lastIndexOf('#'))
-export const markers = (id: string): Readonly<{ begin: string; end: string }> => {
-  const name = id.slice(id.lastIndexOf('#') + 1)
-  return { begin: `# BEGIN caravan ${name}`, end: `# END caravan ${name}` }
+const pathOf = (id: string): string => id.slice(0, id.lastIndexOf('#'))
+
+const markers = (marker: string) => ({ begin: marker.replace('{mark}', 'BEGIN'), end: marker.replace('{mark}', 'END') })
+
+const ANSIBLES_MARKER = '# {mark} ANSIBLE MANAGED BLOCK'
+
+/** Prints the markers in `$path`, and the lines between them. */
+const printBlock = (marker: string): string => {
+  const [begin, end] = Object.values(markers(marker)).map(
+    (line) => `/^${line.replaceAll(/[$*./[\\^]/g, '\\$&')}\\r\\?$/`,
+  )
+  const script = [DROP_BOM, `${begin},${end}{p;d}`, `${end}p`].map((command) => `-e ${quote(command)}`).join(' ')
+  return `LC_ALL=C sed -n ${script} -- "$path"`
+}
+
+/** If the file has none of the markers, it prints Ansible's block, which may be the one that is meant. */
+const findBlock = (id: string, { marker }: BlockWant): string => {
+  const { begin, end } = markers(marker)
+  const isMarked = `LC_ALL=C grep -qF -e ${quote(begin)} -e ${quote(end)} -- "$path"`
+  return readShared(
+    pathOf(id),
+    `${isMarked}; if [ $? = 1 ]; then ${printBlock(ANSIBLES_MARKER)}; else ${printBlock(marker)}; fi`,
+  )
 }
 
 export const blockType: ResourceType<BlockWant, BlockHave> = {
   name: 'block',
-  ...pathProbe(
-    'block',
-    LIMIT,
-    ({ id }) => ({ path: pathOf(id), wanted: ANY }),
-    (state, { id }) => haveOf(id, state),
-  ),
-  diff: (want, have) => {
-    if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: have.hint })
-    const from = have.kind === 'absent' ? undefined : have.body
-    const to = textOf(want)
-    if (from === Buffer.from(to).toString('latin1')) return []
-    const before = Buffer.from(from ?? '', 'latin1').toString()
-    const show = isSecret(want.content) ? hidden : lines
-    const change = { property: 'block', from: from === undefined ? 'absent' : show(before), to: show(to) }
-    return [isSecret(want.content) ? change : { ...change, diff: { from: before, to } }]
-  },
-  apply: ({ id, want }) => asActor(pathOf(id), applyBlock(id, want)),
+  ...eachProbe<BlockWant, BlockHave>('block', findBlock, parseShared),
+  diff: (want, have, plan) => blockChanges(want, have === 'absent' ? { lines: [] } : have, plan),
+  apply: ({ id, want }) => asEditor(pathOf(id), editBlock(id, want)),
   sensitive: ({ content }) => isSecret(content),
+  recordsSecret: true,
   owners: { partOf: (id) => pathIdentity(pathOf(id)) },
-  paths: { writes: (id) => [{ path: pathOf(id), becomes: 'a file', user: ANY_USER }] },
+  paths: { writes: (id) => editedAt(pathOf(id)) },
   restarts: { nonDisruptive: () => true, inputs: (id) => [pathOf(id)] },
 }
 
 /** Marked lines in a foreign file, such as /etc/hosts. The rest of the file stays. @throws DeclarationError */
 export const block = (path: string, options: BlockOptions): Resource<BlockWant> => {
-  checkOptions(`block ${path}`, options, { name: 'text!', content: 'content!' })
-  const { name, content: given } = options
+  checkOptions(`block ${path}`, options, {
+    ...VALIDATION,
+    name: options?.marker === undefined ? 'text!' : 'text',
+    marker: 'text',
+    content: options?.absent ? 'content' : 'content!',
+    absent: 'flag',
+    after: 'pattern',
+    before: 'pattern',
+  })
+  const { content, absent, after, before } = options
   checkFilePath('block', path)
+  const { name, marker } = namedBy(path, options)
   const resource = `block ${path}#${name}`
-  if (!/^[A-Za-z0-9._-]+$/.test(name))
-    throw declarationError(resource, 'its name must be letters, digits, ".", "_" and "-"')
-  const content = checkText(resource, 'content', textOf({ content: given }))
-  if (/^# (BEGIN|END) caravan /m.test(content))
-    throw declarationError(resource, 'its content holds a line that looks like a marker')
-  const whole = /(^|\n)$/.test(content) ? content : `${content}\n`
+  if (after && before) throw declarationError(resource, 'it takes "after" or "before", not both')
   return declare(blockType, `${path}#${name}`, {
-    content: isSecret(given) ? Secret.of(resource, whole, [given]) : whole,
+    ...checkValidation(resource, path, options),
+    ...anchorOf(after, before),
+    marker,
+    content: absent || content === undefined ? undefined : checkContent(resource, content, marker),
   })
 }
 
-const textOf = ({ content }: BlockWant): string => (isSecret(content) ? content.reveal() : content)
-
-const haveOf = (id: string, state: PathState): BlockHave => {
-  if (state.kind === 'absent') return state
-  if (state.kind !== 'file') return unfit(`it is a ${state.kind}, not a file`, 'put the block where the file really is')
-  if (state.size > LIMIT) return unfit('the file is over 1 MiB', 'put the block into a file of its own')
-  if (state.content === undefined) return unfit('the file changed while it was read', 'run again')
-  return bodyIn(state.content.toString('latin1').split('\n'), markers(id))
-}
-
-const unfit = (problem: string, hint: string): BlockHave => ({ kind: 'unfit', problem, hint })
-
-const bodyIn = (all: readonly string[], { begin, end }: ReturnType<typeof markers>): BlockHave => {
-  const first = all.indexOf(begin)
-  const last = all.indexOf(end)
-  if (first < 0 && last < 0) return { kind: 'file', body: undefined }
-  const once = first === all.lastIndexOf(begin) && last === all.lastIndexOf(end)
-  if (!once || first < 0 || last < first) return unfit(HALF_A_BLOCK, `fix the lines "${begin}" and "${end}" by hand`)
+/** A marker's words are its name, so that two blocks with one marker conflict. @throws DeclarationError */
+const namedBy = (path: string, { name, marker }: BlockOptions): Readonly<{ name: string; marker: string }> => {
+  if (marker === undefined) {
+    if (name !== undefined && /^[A-Za-z0-9._-]+$/.test(name)) return { name, marker: `# {mark} caravan ${name}` }
+    throw declarationError(`block ${path}#${name}`, 'its name must be letters, digits, ".", "_" and "-"')
+  }
+  if (name !== undefined) throw declarationError(`block ${path}#${name}`, 'it takes "name" or "marker", not both')
+  const parts = marker.split('{mark}')
+  if (parts.length !== 2 || /\p{Cc}/u.test(marker))
+    throw declarationError(`block ${path}`, 'its marker must be one line that has {mark} once')
   return {
-    kind: 'file',
-    body: all
-      .slice(first + 1, last)
-      .map((line) => `${line}\n`)
-      .join(''),
+    name:
+      parts
+        .join(' ')
+        .match(/[\p{L}\p{N}._]+/gu)
+        ?.join('-') ?? 'marked',
+    marker,
   }
 }
 
-const lines = (text: string): string => {
-  const count = text.split('\n').length - 1
-  return count === 1 ? '1 line' : `${count} lines`
+/** Returns whole lines. @throws DeclarationError */
+const checkContent = (resource: string, given: string | Secret, marker: string): string | Secret => {
+  const text = checkText(resource, 'content', textOf(given))
+  const lines = text.split(/\r?\n/)
+  if (/^# (BEGIN|END) caravan /m.test(text) || Object.values(markers(marker)).some((line) => lines.includes(line)))
+    throw declarationError(resource, 'its content holds a line that looks like a marker')
+  const whole = /(^|\n)$/.test(text) ? text : `${text}\n`
+  return isSecret(given) ? Secret.of(resource, whole, [given]) : whole
+}
+
+const textOf = (content: string | Secret): string => (isSecret(content) ? content.reveal() : content)
+
+const blockChanges = (
+  { content, marker }: BlockWant,
+  have: Exclude<BlockHave, 'absent'>,
+  plan: PlanSoFar,
+): readonly Change[] => {
+  requireFile(have)
+  // in a file with CRLF, line ends are not content
+  const plain = (text: string) => (have.lines[0]?.endsWith('\r') ? text.replaceAll('\r\n', '\n') : text)
+  const to = content === undefined ? undefined : plain(textOf(content))
+  const { begin, end } = markers(ANSIBLES_MARKER)
+  const found = plain(`${have.lines.join('\n')}\n`)
+  const isAnsibles = marker !== ANSIBLES_MARKER && [begin, end].some((line) => found.startsWith(`${line}\n`))
+  if (isAnsibles && found === `${begin}\n${to}${end}\n`)
+    throw new ProbeError('the file has these lines already, in a block of Ansible', {
+      hint: `to take that block over, replace its name with marker: '${ANSIBLES_MARKER}'`,
+    })
+  const from = have.lines.length === 0 || isAnsibles ? undefined : plain(bodyIn(have.lines, marker))
+  if (from === to) return []
+  const show = (text: string | undefined) =>
+    text === undefined ? 'absent' : isSecret(content) ? hidden(text) : count(text.split('\n').length - 1, 'line')
+  const change = { property: propertyIn('block', have), from: show(from), to: show(to) }
+  if (isSecret(content)) return [change]
+  const [old = '', next = ''] = [from, to]
+  return [{ ...change, diff: { from: isPublic(have.mode, plan) ? old : masked(old, next), to: next } }]
+}
+
+/** @throws ProbeError unless the lines are one whole block */
+const bodyIn = (lines: readonly string[], marker: string): string => {
+  const [first = '', ...rest] = lines.map((line) => line.replace(/\r$/, ''))
+  const { begin, end } = markers(marker)
+  if (first !== begin || rest.includes(begin) || rest.length === 0 || rest.indexOf(end) !== rest.length - 1)
+    throw new ProbeError(HALF_A_BLOCK, { hint: `fix the lines "${begin}" and "${end}" by hand` })
+  return lines
+    .slice(1, -1)
+    .map((line) => `${line}\n`)
+    .join('')
 }
 
 // Locates the block on the host at apply time, because other blocks in the file may have changed since the probe.
-const applyBlock = (id: string, want: BlockWant): string => {
-  const { begin, end } = markers(id)
-  return `
-${beginEdit(pathOf(id))}
-block() {
-${printBytes(Buffer.from(`${begin}\n${textOf(want)}${end}\n`))}}
-number() { LC_ALL=C grep -anxF -e "$1" -- "$path" | cut -d: -f1; }
-if [ -z "$there" ]; then
-  block >"$tmp"
-  chmod ${isSecret(want.content) ? '0600' : '0644'} -- "$tmp"
-else
-  first=$(number ${quote(begin)}) last=$(number ${quote(end)})
-  case "$first/$last" in
-    /) { cat -- "$path"; [ ! -s "$path" ] || [ "$(tail -c 1 -- "$path" | wc -l)" -eq 1 ] || echo; block; } >"$tmp" ;;
-    /* | */ | *[!0-9/]*) ${failWith(HALF_A_BLOCK)} ;;
-    *)
-      [ "$first" -lt "$last" ] || ${failWith(HALF_A_BLOCK)}
-      { head -n $((first - 1)) -- "$path"; block; tail -n +$((last + 1)) -- "$path"; } >"$tmp"
-      ;;
-  esac
-fi
-${endEdit(pathOf(id))}`
+const editBlock = (id: string, { content, marker, anchor, ...validation }: BlockWant): string => {
+  const { begin, end } = markers(marker)
+  const find = (line: string) => `find_lines ${quote(`^${literally(line)}$`)}`
+  return editScript(pathOf(id), {
+    ...validation,
+    lines: content === undefined ? undefined : printBytes(Buffer.from(`${begin}\n${textOf(content)}${end}\n`)),
+    create: isSecret(content) ? '0600' : '0644',
+    ranges: `${find(begin)}; first=$found
+${find(end)}; last=$found
+case $first/$last in
+  /) ${content === undefined ? 'exit 0' : insertion(anchor)} ;;
+  /* | */ | *[!0-9/]*) ${failWith(HALF_A_BLOCK)} ;;
+  *) [ "$first" -lt "$last" ] || ${failWith(HALF_A_BLOCK)}; echo "$first $last" ;;
+esac`,
+  })
 }

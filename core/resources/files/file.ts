@@ -7,6 +7,7 @@ import {
   type Batched,
   type Change,
   declare,
+  type PlanSoFar,
   pathIdentity,
   type Resource,
   type ResourceType,
@@ -28,6 +29,7 @@ import { pathProbe } from '../common/path-probe.ts'
 import { judgeContent, replaceAsActor, type Validation } from '../common/replace.ts'
 import { checkValidation, VALIDATION } from '../common/validation.ts'
 import { replaceMany } from './many-files.ts'
+import { isPublic, masked } from './old-content.ts'
 
 /** Options of `file`. Set exactly one of `content` and `source`. Default mode: `'0644'`, or `'0600'` for a secret. */
 export type FileOptions = OwnershipOptions &
@@ -39,11 +41,14 @@ export type FileOptions = OwnershipOptions &
     source?: string
     /** True: treats the content as a secret, whatever its source. Default false. */
     sensitive?: boolean
+    /** True: an existing file keeps the owner, group and mode that you leave out. Default false. */
+    keepPermissions?: boolean
   }>
 
 /** A secret has no `sha256`, because a short secret can be guessed from its hash. */
 export type FileWant = Ownership &
   Validation &
+  Readonly<{ /** What an existing file keeps. */ kept?: readonly (keyof Ownership)[] }> &
   Readonly<{ content: Uint8Array; sha256: string } | { content: Secret; sha256: undefined }>
 
 // The probe returns a differing file up to this many bytes, so that the plan can show a diff.
@@ -57,10 +62,10 @@ export const fileType: ResourceType<FileWant, PathState> = {
     ({ id, want }) => ({ path: id, wanted: want.sha256 }),
     (state) => state,
   ),
-  diff: (want, have) => {
+  diff: (want, have, plan) => {
     if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present', ...diffOf(want, have) }]
     if (have.kind !== 'file') return [{ property: 'kind', from: have.kind, to: 'file' }]
-    return [...contentChange(want, have), ...ownershipChanges(want, have)]
+    return [...contentChange(want, have, plan), ...ownershipChanges(withKept(want, have), have)]
   },
   apply: (input) => applyFile(input),
   sensitive: ({ content }) => isSecret(content),
@@ -68,7 +73,8 @@ export const fileType: ResourceType<FileWant, PathState> = {
   paths: { writes: (path, ownership) => [{ path, becomes: 'a file', user: ANY_USER, ownership }] },
   guards: {
     stillIs,
-    judge: ({ id, want, have }) => (hasContent(want, have) ? undefined : judgeContent(replacementOf({ id, want }))),
+    judge: ({ id, want, have }) =>
+      hasContent(want, have) ? undefined : judgeContent(replacementOf({ id, want, have })),
   },
   batches: { applyAll: (inputs) => applyFiles(inputs) },
   restarts: { nonDisruptive: () => true, inputs: (id) => [id] },
@@ -79,10 +85,24 @@ type Input = ApplyInput<FileWant, PathState>
 const hasContent = (want: FileWant, have: PathState | Unknown): boolean =>
   !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
 
-const replacementOf = ({ id, want }: Pick<Input, 'id' | 'want'>) => ({ ...want, content: bytesOf(want), path: id })
+/** A secret never keeps a mode that lets every user read it. */
+const withKept = (want: FileWant, have: PathState | Unknown): FileWant => {
+  if (want.kept === undefined || Unknown.is(have) || have.kind !== 'file') return want
+  const mode = isSecret(want.content) ? have.mode.replace(/.$/, '0') : have.mode
+  const existing = { owner: have.uid, group: have.gid, mode }
+  return { ...want, ...Object.fromEntries(want.kept.map((key) => [key, existing[key]])) }
+}
+
+const replacementOf = ({ id, want, have }: Pick<Input, 'id' | 'want' | 'have'>) => ({
+  ...withKept(want, have),
+  content: bytesOf(want),
+  path: id,
+})
 
 const applyFile = ({ id, want, have, upload }: Input): string | Promise<string> =>
-  hasContent(want, have) ? onlyGive(id, want, '-f') : replaceAsActor(replacementOf({ id, want }), upload)
+  hasContent(want, have)
+    ? onlyGive(id, withKept(want, have), '-f')
+    : replaceAsActor(replacementOf({ id, want, have }), upload)
 
 /** Fewer files are applied one by one, so that an error names the one that failed. */
 const MANY = 10
@@ -121,12 +141,16 @@ export const file = (path: string, options: FileOptions): Resource<FileWant> => 
     content: 'content',
     source: 'text',
     sensitive: 'flag',
+    keepPermissions: 'flag',
   })
   checkFilePath('file', path)
   const content = contentOf(resource, options)
   return declare(fileType, path, {
     ...ownershipOfFile(resource, options, isSecret(content)),
     ...checkValidation(resource, path, options),
+    ...(options.keepPermissions && {
+      kept: (['owner', 'group', 'mode'] as const).filter((key) => options[key] === undefined),
+    }),
     ...(isSecret(content) ? { content, sha256: undefined } : { content, sha256: sha256Of(content) }),
   })
 }
@@ -155,14 +179,16 @@ const readSource = (resource: string, source: string): Uint8Array => {
   }
 }
 
-const contentChange = (want: FileWant, have: Present): readonly Change[] => {
+const contentChange = (want: FileWant, have: Present, plan: PlanSoFar): readonly Change[] => {
   const sha256 = hashOf(want)
   if (have.sha256 === sha256) return []
-  // If only its owner can read the old file, it may hold a secret. A diff would show that secret.
-  if (isSecret(want.content) || have.mode.endsWith('00'))
-    return [{ property: 'content', from: hidden(have.sha256 ?? ''), to: hidden(sha256) }]
+  const change = { property: 'content', from: hidden(have.sha256 ?? ''), to: hidden(sha256) }
+  if (isSecret(want.content)) return [change]
+  const { diff } = diffOf(want, have)
+  if (!isPublic(have.mode, plan))
+    return [{ ...change, ...(diff && { diff: { ...diff, from: masked(diff.from, diff.to) } }) }]
   const from = summary(have.size, have.sha256 ?? '')
-  return [{ property: 'content', from, to: summary(want.content.length, sha256), ...diffOf(want, have) }]
+  return [{ property: 'content', from, to: summary(want.content.length, sha256), ...(diff && { diff }) }]
 }
 
 const bytesOf = ({ content }: FileWant): Uint8Array => (isSecret(content) ? content.revealBytes() : content)

@@ -24,19 +24,12 @@ import {
 } from '../common/ownership.ts'
 import { failWith, judgeContent, replaceAsActor, type Validation } from '../common/replace.ts'
 import { checkValidation, VALIDATION } from '../common/validation.ts'
-import {
-  isObject,
-  type Json,
-  type JsonObject,
-  mergePatch,
-  objectIn,
-  parseExactly,
-  patchChanges,
-  unitePatches,
-} from './json-patch.ts'
+import { isObject, type Json, type JsonObject, objectIn, patchChanges, unitePatches } from './json-patch.ts'
 import { formerIn, type JsonLeaving, keepStamp, withLeaving } from './json-stamp.ts'
+import { patchedText } from './json-text.ts'
+import { isPublic } from './old-content.ts'
 
-/** Options of `json`. Default mode: `'0644'`, or `'0600'` if the file holds a secret. */
+/** Options of `json`. An existing file keeps the owner, group and mode that are left out. See `ownershipFor`. */
 export type JsonOptions = OwnershipOptions &
   Validation &
   JsonLeaving &
@@ -49,7 +42,7 @@ type SecretJson = Json | Secret | readonly SecretJson[] | SecretJsonObject
 type SecretJsonObject = { readonly [key: string]: SecretJson }
 
 /** If `merge` holds secrets, it is stored as one secret JSON text. */
-export type JsonWant = Ownership & Validation & JsonLeaving & Readonly<{ merge: JsonObject | Secret }>
+export type JsonWant = Partial<Ownership> & Validation & JsonLeaving & Readonly<{ merge: JsonObject | Secret }>
 
 export type JsonHave =
   | Readonly<{ kind: 'absent' }>
@@ -71,22 +64,28 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     const at = (index: number): PathState => states[index] as PathState
     return all.map(({ want }, index) => haveOf(at(index * 2), at(index * 2 + 1), want))
   },
-  diff: (want, have) => {
+  diff: (want, have, plan) => {
     if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: have.hint })
-    const leaves = leavesOf(want, have)
+    const showsOld = have.kind === 'absent' || isPublic(have.state.mode, plan)
+    const leaves = leavesOf(want, have).map(({ property, from, to }) => ({
+      property,
+      from: showsOld && !isSecret(want.merge) ? from : hideValue(from),
+      to: isSecret(want.merge) ? hideValue(to) : to,
+    }))
     if (isNeedless(want, have)) return []
     if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }, ...leaves]
-    return [...leaves, ...ownershipChanges(want, have.state)]
+    return [...leaves, ...ownershipChanges(ownershipFor(want, have), have.state)]
   },
   apply: async ({ id, want, have, upload }) => {
     if (Unknown.is(have) || have.kind === 'unfit') return failWith('it was not observed: run again')
     if (isNeedless(want, have)) return ':'
-    if (have.kind === 'file' && leavesOf(want, have).length === 0) return onlyGive(id, want, '-f')
+    const ownership = ownershipFor(want, have)
+    if (have.kind === 'file' && leavesOf(want, have).length === 0) return onlyGive(id, ownership, '-f')
     const content = nextOf(want, have)
-    const replace = await replaceAsActor({ ...want, path: id, content }, upload)
+    const replace = await replaceAsActor({ ...want, ...ownership, path: id, content }, upload)
     const guard = unlessChanged(id, have.kind === 'file' ? have.state.sha256 : 'absent', sha256Of(content))
     const { stamp: path, merge } = want
-    const stamp = path === undefined || isSecret(merge) ? '' : await keepStamp(path, merge, want, upload)
+    const stamp = path === undefined || isSecret(merge) ? '' : await keepStamp(path, merge, ownership, upload)
     return `(\n${guard}\n${replace}\n)\n${stamp}`
   },
   sensitive: ({ merge }) => isSecret(merge),
@@ -94,15 +93,18 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     identity: pathIdentity,
     merge: (one, other) => {
       const merge = unitePatches(patchIn(one), patchIn(other))
-      const same = isDeepStrictEqual({ ...one, merge: {} }, { ...other, merge: {} })
-      return same && isObject(merge)
-        ? { ...one, merge: patchOf(merge, secretsIn([one.merge, other.merge])) }
+      const { owner, group, mode } = { ...one, ...other }
+      const both = { ...(owner && { owner }), ...(group && { group }), ...(mode && { mode }) }
+      const same = isDeepStrictEqual({ ...both, ...one, merge: {} }, { ...both, ...other, merge: {} })
+      const exposes = isSecret(one.merge) || isSecret(other.merge) ? /[^0]$/.test(mode ?? '0') : false
+      return same && !exposes && isObject(merge)
+        ? { ...one, ...both, merge: patchOf(merge, secretsIn([one.merge, other.merge])) }
         : undefined
     },
   },
   paths: {
     writes: (id, { stamp, ...ownership }) => [
-      { path: id, becomes: 'a file', ownership, ...(stamp === undefined && { user: ANY_USER }) },
+      { path: id, becomes: 'a file', edits: true, ownership, ...(stamp === undefined && { user: ANY_USER }) },
       ...(stamp === undefined ? [] : [{ path: stamp, becomes: 'a file', parents: true } as const]),
     ],
   },
@@ -132,10 +134,13 @@ export const json = (path: string, options: JsonOptions): Resource<JsonWant> => 
     )
   const validation = checkValidation(resource, path, options)
   const { belongsTo, stamp } = options
+  const { owner, group, mode } = ownershipOfFile(resource, options, secrets.length > 0)
   if (stamp !== undefined && secrets.length > 0)
     throw declarationError(resource, 'a stamp would be a second copy of its secrets', 'leave out stamp')
   return declare(jsonType, path, {
-    ...ownershipOfFile(resource, options, secrets.length > 0),
+    ...(options.owner !== undefined && { owner }),
+    ...(options.group !== undefined && { group }),
+    ...(options.mode !== undefined && { mode }),
     ...validation,
     ...(belongsTo && { belongsTo }),
     ...(stamp && { stamp: checkFilePath('json', stamp) }),
@@ -157,18 +162,20 @@ const hideValue = (value: string): string => (value === '(absent)' ? value : hid
 const patchFor = (want: JsonWant, have: Fit): JsonObject =>
   have.kind === 'absent' ? patchIn(want) : withLeaving(patchIn(want), objectIn(have.text), have.former, want)
 
-const leavesOf = (want: JsonWant, have: Fit): readonly Change[] => {
-  const leaves = patchChanges(patchFor(want, have), have.kind === 'absent' ? {} : objectIn(have.text))
-  if (!isSecret(want.merge)) return leaves
-  return leaves.map(({ property, from, to }) => ({ property, from: hideValue(from), to: hideValue(to) }))
-}
+const leavesOf = (want: JsonWant, have: Fit): readonly Change[] =>
+  patchChanges(patchFor(want, have), have.kind === 'absent' ? {} : objectIn(have.text))
 
 type Fit = Exclude<JsonHave, { kind: 'unfit' }>
 
-const nextOf = (want: JsonWant, have: Fit): Buffer => {
-  const now = have.kind === 'file' ? parseExactly(have.text.trim() || '{}') : {}
-  return Buffer.from(`${JSON.stringify(mergePatch(now, patchFor(want, have)), null, 2)}\n`)
+/** A new file is root's, with the mode `0644`. With a secret, a file that is new or open to everybody gets `0600`. */
+const ownershipFor = ({ owner, group, mode, merge }: JsonWant, have: Fit): Ownership => {
+  const now = have.kind === 'file' ? have.state : { uid: 'root', gid: 'root', mode: '0644' }
+  const kept = isSecret(merge) && !now.mode.endsWith('0') ? '0600' : now.mode
+  return { owner: owner ?? now.uid, group: group ?? now.gid, mode: mode ?? kept }
 }
+
+const nextOf = (want: JsonWant, have: Fit): Buffer =>
+  Buffer.from(patchedText(have.kind === 'file' ? have.text : '', patchFor(want, have)))
 
 const haveOf = (state: PathState, stamp: PathState, want: JsonWant): JsonHave => {
   if (state.kind === 'absent') return state
@@ -181,7 +188,7 @@ const haveOf = (state: PathState, stamp: PathState, want: JsonWant): JsonHave =>
     return { kind: 'file', state, text, former: want.stamp === undefined ? {} : formerIn(stamp) }
   } catch (error) {
     // the parser's message quotes the text
-    const reason = isSecret(want.merge) ? '' : `: ${(error as Error).message}`
+    const reason = isSecret(want.merge) || !isPublic(state.mode, undefined) ? '' : `: ${(error as Error).message}`
     return unfit(`it does not hold a JSON object${reason}`, 'fix it by hand; Caravan does not discard its content')
   }
 }

@@ -1,19 +1,19 @@
 import { checkOptions } from '../../declare/options.ts'
-import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { declare, pathIdentity, type Resource, type ResourceType, type Warning } from '../../declare/resource.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
-import { asActor } from '../common/actor.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { need } from '../common/need.ts'
 import type { Validation } from '../common/replace.ts'
 import { checkValidation, VALIDATION } from '../common/validation.ts'
+import { anchorOf, asEditor, editedAt, forGrep, literally } from './edit.ts'
 import {
   editLines,
   findLines,
   type LineHave,
   type LineWant,
   lineChanges,
-  literally,
+  type Occurrence,
   parseLines,
 } from './line-script.ts'
 
@@ -22,8 +22,10 @@ export type LineOptions = Validation &
   Readonly<{
     /** The whole line. A secret is never shown, and needs `match`. */
     line?: string | Secret
-    /** Finds the line to replace. Of several, the last one is replaced. Default: the line itself. */
+    /** Finds the line to replace. Default: the line itself. */
     match?: RegExp
+    /** Which of several matches are replaced. `'first'` also applies to `after` and `before`. Default `'last'`. */
+    occurrence?: Occurrence
     /** True: removes every line that matches. */
     absent?: boolean
     /** A new line goes after the last line that matches this. Default: at the end. */
@@ -41,17 +43,28 @@ export const lineType: ResourceType<Want, LineHave> = {
   ...eachProbe<Want, LineHave>('line', (_, want) => findLines(want.path, want), parseLines),
   diff: (want, have, plan) => {
     need(plan, have !== 'absent' || want.line === undefined || want.create !== undefined, 'there is no such file')
-    return lineChanges(want, have)
+    return lineChanges(want, have, plan)
   },
-  apply: ({ want }) => asActor(want.path, editLines(want.path, want)),
+  apply: ({ want }) => asEditor(want.path, editLines(want.path, want)),
   sensitive: ({ line }) => isSecret(line),
+  recordsSecret: true,
+  warnings: (want, have) => otherMatches(want, have),
   owners: { partOf: (id) => pathIdentity(id.slice(0, id.indexOf(SEPARATOR))) },
-  paths: { writes: (_, { path }) => [{ path, becomes: 'a file', user: ANY_USER }] },
+  paths: { writes: (_, { path }) => editedAt(path) },
   restarts: { nonDisruptive: () => true, inputs: (_, { path }) => [path] },
   order: {
     ifInstalled: ({ line }) =>
       line === undefined ? [{ property: 'line', from: '(a package may bring it)', to: 'absent' }] : [],
   },
+}
+
+/** Many programs take the first value of a setting, such as sshd. Comments do not count. */
+const otherMatches = ({ path, line, occurrence }: Want, have: LineHave): readonly Warning[] => {
+  if (have === 'absent' || line === undefined || occurrence !== undefined) return []
+  const others = have.lines.slice(0, -1).filter((text) => text !== revealed(line) && !/^\s*[#;]/.test(text))
+  if (others.length === 0) return []
+  const message = `${have.lines.length} lines of ${path} match, and only the last is managed`
+  return [{ message, hint: "set occurrence to 'first', 'last' or 'all'" }]
 }
 
 // A path has no empty part, so it never holds this.
@@ -60,33 +73,41 @@ const SEPARATOR = ' //'
 /** One line of a file that has other owners too. The rest of the file stays. @throws DeclarationError */
 export const line = (path: string, options: LineOptions): Resource<Want> => {
   const resource = `line ${path}`
-  const patterns = { match: 'pattern', after: 'pattern', before: 'pattern' } as const
-  checkOptions(resource, options, { ...VALIDATION, ...patterns, line: 'content', absent: 'flag', create: 'flag' })
+  checkOptions(resource, options, {
+    ...VALIDATION,
+    line: 'content',
+    match: 'pattern',
+    occurrence: 'text',
+    absent: 'flag',
+    after: 'pattern',
+    before: 'pattern',
+    create: 'flag',
+  })
   checkFilePath('line', path)
-  const { match, absent, after, before, create } = options
+  const { match, occurrence, absent, after, before, create } = options
   const text = revealed(options.line) as string | undefined
   const problem = problemOf(options, text)
   if (problem !== undefined) throw declarationError(resource, problem)
   // The line itself counts as a match, or a second run would add it again.
   const exact =
-    text === undefined || isSecret(options.line) ? [] : [`^${literally(checkText(resource, 'line', text))}\\r?$`]
-  const anchor = after ?? before
+    text === undefined || isSecret(options.line) ? [] : [`^${literally(checkText(resource, 'line', text))}$`]
   return declare(lineType, `${path}${SEPARATOR} ${match?.source ?? text}`, {
     ...checkValidation(resource, path, options),
     path,
     pattern: [...(match === undefined ? [] : [forGrep(match)]), ...exact].join('|'),
     line: absent ? undefined : options.line,
-    ...(anchor && { anchor: [forGrep(anchor), after ? 0 : -1] as const }),
+    ...anchorOf(after, before),
+    ...(occurrence && { occurrence }),
     ...(create && { create: isSecret(options.line) ? '0600' : '0644' }),
   })
 }
 
-const forGrep = ({ source, ignoreCase }: RegExp): string => `(?${ignoreCase ? 'i' : ''}:${source})`
-
-const problemOf = ({ line, match, absent, after, before }: LineOptions, text: string | undefined) => {
+const problemOf = ({ line, match, occurrence, absent, after, before }: LineOptions, text: string | undefined) => {
   if (text === undefined && !(absent && match)) return 'it needs "line", or "match" with "absent"'
   if (typeof text !== 'string' && text !== undefined) return 'the line must be text'
   if (/[\r\n]/.test(text ?? '')) return 'the line has a line break: use block for several lines'
   if (isSecret(line) && (text ?? '').search(match ?? /(?!)/) < 0) return 'a secret line needs a "match" that finds it'
+  if (!['first', 'last', 'all', undefined].includes(occurrence)) return "occurrence must be 'first', 'last' or 'all'"
+  if (absent && (occurrence ?? 'all') !== 'all') return '"absent" removes every match: leave out "occurrence"'
   return after && before ? 'it takes "after" or "before", not both' : undefined
 }

@@ -2,7 +2,7 @@
 import { quote, words } from '../../remote/shell.ts'
 import { asActor } from '../common/actor.ts'
 import { nameOf, parentOf, temporaryOf } from '../common/declared.ts'
-import { failWith, type Replacement } from '../common/replace.ts'
+import { COPY_ATTRIBUTES, failWith, INHERITS, type Replacement } from '../common/replace.ts'
 
 /** A format for printf(1) that prints exactly these bytes. The shell's own printf is no process, so it shows no secret. */
 const formatOf = (content: Uint8Array): string =>
@@ -31,9 +31,13 @@ room=${quote(temporaryOf(path))}
 rm -rf -- "$room"
 trap 'rm -rf -- "$room"' EXIT
 umask 077
-mkdir -- "$room"
+mkdir -m 0700 -- "$room"
 cd -- "$room"${PUT}
 ${all.map((one) => `put ${quote(nameOf(one.path))} '${formatOf(one.content)}'`).join('\n')}
+${INHERITS}
+set --
+for name in ${names(all)}; do if inherits "../$name"; then set -- "$@" "../$name"; fi; done
+[ $# = 0 ] || ${COPY_ATTRIBUTES} -t . -- "$@"
 own() { owner=$1 mode=$2; shift 2; chown -h "$owner" -- "$@"; chmod "0$mode" -- "$@"; }
 ${alike.map(([ownership, some]) => `own ${ownership} ${names(some)}`).join('\n')}
 mv -f -t .. -- ${names(all)}`

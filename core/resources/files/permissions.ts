@@ -5,14 +5,16 @@ import { quote } from '../../remote/shell.ts'
 import { onlyGive } from '../common/actor.ts'
 import { checkAccount, checkMode, checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
+import { MOUNTS_BELOW } from '../common/mounts.ts'
 import { need } from '../common/need.ts'
 import { type PathState, parseStat } from '../common/observe.ts'
 import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges } from '../common/ownership.ts'
+import { isSystemPath } from './absent.ts'
 
 /** Options of `permissions`. An omitted property stays as it is. */
 export type PermissionsOptions = OwnershipOptions &
   Readonly<{
-    /** True: everything below a directory gets the owner and group too. Links are not followed. */
+    /** True: everything below a directory gets the owner and group too. Links and mounts are not followed. */
     recursive?: boolean
   }>
 
@@ -23,6 +25,20 @@ type Have = PathState & Readonly<{ below?: boolean }>
 const strangers = ({ owner, group }: Want): string =>
   [owner && `! -user ${quote(owner)}`, group && `! -group ${quote(group)}`].filter(Boolean).join(' -o ')
 
+/** A find for all below the working directory, except mounts. */
+const findBelow = (actions: string): string => `${MOUNTS_BELOW}
+find . -mindepth 1 \\( "$@" \\) -prune -o ${actions}`
+
+// -execdir and chown -h follow no link, also none that appears meanwhile. Source: find(1), Security considerations
+const giveBelow = (path: string, ownership: string): string => `
+path=${quote(path)}
+[ -d "$path" ] || exit 0
+pin "\${path%/*}"
+parent=\${PWD%/}
+cd -P -- "./\${path##*/}"
+[ "$PWD" = "$parent/\${path##*/}" ] || refuse_path 'it is a link now: run again'
+${findBelow(`-execdir chown -h -- ${quote(ownership)} {} +`)}`
+
 export const permissionsType: ResourceType<Want, Have> = {
   name: 'permissions',
   ...eachProbe<Want, Have>(
@@ -30,7 +46,7 @@ export const permissionsType: ResourceType<Want, Have> = {
     (id, want) => `path=${quote(id)}
 [ -e "$path" ] || [ -L "$path" ] || exit 0
 stat -c '%f:%u:%g:%s:%U:%G' -- "$path" || exit
-${want.recursive ? `find "$path" -mindepth 1 \\( ${strangers(want)} \\) -printf below -quit 2>/dev/null || printf below` : ''}`,
+${want.recursive ? `[ -L "$path" ] || [ ! -d "$path" ] || (cd -P -- "$path" && {${findBelow(`\\( ${strangers(want)} \\) -printf below -quit`)}; }) 2>/dev/null || printf below` : ''}`,
     (output) => {
       const [stat = '', below] = output.split('\n')
       return stat === '' ? { kind: 'absent' } : { ...parseStat('permissions', stat), below: below !== '' }
@@ -45,10 +61,9 @@ ${want.recursive ? `find "$path" -mindepth 1 \\( ${strangers(want)} \\) -printf 
     const to = [want.owner, want.group].filter(Boolean).join(':')
     return have.below ? [...changes, { property: 'owner', from: 'others, below it', to }] : changes
   },
-  // chown -R never follows a link, also one that appears meanwhile
   apply: ({ id, want: { recursive, owner = '', group, mode } }) => `
 ${onlyGive(id, { owner, ...(group && { group }), ...(mode && { mode }) })}
-${recursive ? `path=${quote(id)}; pin "\${path%/*}"; chown -hR -- ${quote(owner + (group ? `:${group}` : ''))} "./\${path##*/}"` : ''}`,
+${recursive ? giveBelow(id, owner + (group ? `:${group}` : '')) : ''}`,
   owners: { partOf: pathIdentity },
   paths: {
     writes: (id, { recursive, ...ownership }) => [{ path: id, becomes: 'as it is', user: ANY_USER, ownership }],
@@ -61,7 +76,7 @@ export const permissions = (path: string, options: PermissionsOptions): Resource
   const resource = `permissions ${path}`
   checkOptions(resource, options, { ...OWNERSHIP, recursive: 'flag' })
   const { owner, group, mode, recursive = false } = options ?? {}
-  if (checkPath('permissions', path) === '/' || (recursive && !path.slice(1).includes('/')))
+  if (checkPath('permissions', path) === '/' || (recursive && (isSystemPath(path) || !path.slice(1).includes('/'))))
     throw declarationError(resource, 'this is a part of the system')
   if ((owner ?? group ?? mode) === undefined) throw declarationError(resource, 'it needs an owner, a group or a mode')
   if (recursive && mode !== undefined)

@@ -62,12 +62,13 @@ export const httpType: ResourceType<HttpWant, HttpHave> = {
     const parsed = new Map(questions.map((question, index) => [question, withBody(answers[index] as Answer)]))
     return all.map(({ want }) => haveOf(want, parsed.get(questionOf(want)) as Parsed))
   },
-  diff: (want, have) => {
+  diff: (want, have, plan) => {
     if (have.kind === 'unfit')
       throw new ProbeError(have.problem, { hint: `on the host, look at ${want.url}${want.observe.path}` })
     if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }]
     const changes = bodyChanges(want.want, have.body)
-    return isSensitive(want) ? changes.map(hideValues) : changes
+    if (isSensitive(want)) return changes.map(hideValues)
+    return plan.heldSecret ? changes.map((change) => ({ ...change, from: hideValue(change.from) })) : changes
   },
   apply: ({ id, want, have }) => {
     const request = typeof want.apply === 'function' ? want.apply(Unknown.is(have) ? undefined : have) : want.apply
@@ -84,6 +85,7 @@ ask ${wordsOf(request)}
 case $code in 2??${request.method === 'DELETE' ? ' | 404' : ''}) ;; *) refused >&2; exit 1 ;; esac`
   },
   sensitive: (want) => isSensitive(want),
+  recordsSecret: true,
   order: { asksProgram: true },
   batches: { requests: (_, want) => (isPlainGet(want) ? requestsTo(want, [want.observe.path]) : []) },
 }

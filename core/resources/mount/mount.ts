@@ -14,7 +14,8 @@ import { checkPath, checkText, declarationError } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { fstabLine, type Mounted, parseMountinfo, unescapeField } from './mounts.ts'
-import { HINDRANCE, isNow, mountScript } from './script.ts'
+import { optionsChange, remountOptions } from './remount.ts'
+import { FSTAB, HINDRANCE, isNow, mountScript } from './script.ts'
 
 /** A line of /etc/fstab. Source: fstab(5) */
 export type MountOptions = Readonly<{
@@ -22,8 +23,8 @@ export type MountOptions = Readonly<{
   source: string
   /** Such as `ext4`; `none` for a bind mount. */
   fsType: string
-  /** Such as `['discard', 'nofail', 'x-systemd.before=nomad.service']`. With `noauto` it is not mounted now. */
-  options: readonly string[]
+  /** Such as `['discard', 'nofail', 'x-systemd.before=nomad.service']`. With `noauto` it is not mounted now. Default: none. */
+  options?: readonly string[]
   /** 1: dump(8) backs up the file system. Default 0. */
   dump?: 0 | 1
   /** The fsck(8) order at boot: 2 for file systems other than root, 0 for no check. Default 0. */
@@ -69,7 +70,7 @@ ${all.map(lookAtMount).join('\n')}`,
     if (end < 0 || rest.length !== end + all.length + 2 || !/^[A-Za-z0-9+/]*={0,2}$/.test(fstab))
       unexpectedOutput('mount', output)
     const mounts = rest.slice(0, end).map((line) => parseMountinfo(line) ?? unexpectedOutput('mount', line))
-    const lines = Buffer.from(fstab, 'base64').toString().split('\n')
+    const lines = Buffer.from(fstab, 'base64').toString().split(/\r?\n/)
     return all.map(({ id }, index) => ({
       lines: lines.filter((line) => isFor(line, id)),
       mounted: mounts.findLast(({ target }) => target === id),
@@ -90,12 +91,14 @@ ${all.map(lookAtMount).join('\n')}`,
   },
   apply: ({ want, have, changes }) => {
     const has = (property: string) => Unknown.is(have) || changes.some((change) => change.property === property)
-    return mountScript({ ...want, write: has('fstab'), remount: has('options') })
+    const former = (Unknown.is(have) ? undefined : formerOptions(have)) ?? []
+    const remount = has('options') ? remountOptions(optionsOf(want), former, want.fields[2] ?? '') : undefined
+    return mountScript({ ...want, write: has('fstab'), remount })
   },
   paths: {
     // a bind mount follows symbolic links in its source path
     writes: (id, want) => [
-      { path: '/etc/fstab', becomes: 'a file' },
+      { path: FSTAB, becomes: 'a file', follows: true },
       { path: id, becomes: 'a mount', parents: true },
       ...(isBind(want) ? [{ path: want.fields[0] ?? '', becomes: 'as it is' } as const] : []),
     ],
@@ -108,13 +111,13 @@ export const mount = (path: string, options: MountOptions): Resource<MountWant> 
   checkOptions(resource, options, {
     source: 'text!',
     fsType: 'text!',
-    options: 'list!',
+    options: 'list',
     dump: 'number',
     pass: 'number',
   })
   checkPath('mount', path)
   if (path === '/') throw declarationError(resource, 'the root file system cannot be managed as a mount')
-  const { source, fsType } = options
+  const { source, fsType, options: given = [] } = options
   checkText(resource, 'its source', source)
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is refused
   if (source === '' || /[\0-\x1f\x7f]/.test(source))
@@ -127,11 +130,11 @@ export const mount = (path: string, options: MountOptions): Resource<MountWant> 
     )
   if (!/^[A-Za-z0-9._-]+$/.test(fsType))
     throw declarationError(resource, `${JSON.stringify(fsType)} is not a file system`)
-  for (const option of options.options) {
+  for (const option of given) {
     if (!/^[^\s,]+$/.test(checkText(resource, 'an option', option)))
       throw declarationError(resource, `${JSON.stringify(option)} is not one option`)
   }
-  const list = options.options.join(',') || 'defaults'
+  const list = given.join(',') || 'defaults'
   return declare(mountType, path, {
     fields: [source, path, fsType, list, `${options.dump ?? 0}`, `${options.pass ?? 0}`],
   })
@@ -200,14 +203,11 @@ const lineChange = ({ fields }: MountWant, { lines: [line] }: MountHave): readon
   return same ? [] : [{ property: 'fstab', from: line, to }]
 }
 
-// Options that the kernel reports as written. Source: mount(8), filesystem-independent mount options
-const SHOWN = 'ro rw nosuid nodev noexec noatime nodiratime'.split(' ')
+/** The options of the line that /etc/fstab has now. */
+const formerOptions = ({ lines: [line] }: MountHave): readonly string[] | undefined =>
+  line === undefined ? undefined : (fieldsOf(line)[3] ?? 'defaults').split(',')
 
-const mountedChange = (want: MountWant, { mounted }: MountHave): readonly Change[] => {
-  const options = optionsOf(want)
-  if (mounted === undefined) return options.includes('noauto') ? [] : [{ property: 'mounted', from: 'no', to: 'yes' }]
-  const missing = options.filter((option) => SHOWN.includes(option) && !mounted.options.includes(option))
-  return missing.length === 0
-    ? []
-    : [{ property: 'options', from: mounted.options.join(','), to: `also ${missing.join(',')}` }]
+const mountedChange = (want: MountWant, have: MountHave): readonly Change[] => {
+  if (have.mounted !== undefined) return optionsChange(optionsOf(want), formerOptions(have), have.mounted.options)
+  return isNow(want.fields) ? [{ property: 'mounted', from: 'no', to: 'yes' }] : []
 }

@@ -1,11 +1,15 @@
 import { escapeField, quote } from '../../remote/shell.ts'
-import { beginReplace, endReplace, failWith } from '../common/replace.ts'
+import { failWith } from '../common/replace.ts'
+import { editScript, literally } from '../files/edit.ts'
 import { fstabLine } from './mounts.ts'
+
+export const FSTAB = '/etc/fstab'
 
 export type MountWork = Readonly<{
   fields: readonly string[]
   write: boolean
-  remount: boolean
+  /** See `remountOptions`. */
+  remount: Readonly<{ all: string; flags: string }> | undefined
 }>
 
 /** Whether to mount now. `noauto` mounts only on request. */
@@ -28,20 +32,27 @@ export const mountScript = ({ fields, write, remount }: MountWork): string => {
   const [source = '', path = '', fsType = '', options = ''] = fields
   return `
 ${HINDRANCE}
+[ ! -L ${FSTAB} ] || only_root ${FSTAB}
 source=${quote(source)} where=${quote(path)}
 hindrance "$where" ${isNow(fields) ? 'now' : 'later'}
 [ -z "$why" ] || { printf '%s\\n' "$why" >&2; exit 1; }
 [ ! -e "$where" ] || [ -d "$where" ] || ${failWith('the existing path is not a directory')}
 is_mounted() { mountpoint -q -- "$where"; }
 ${isNow(fields) ? mountNow(fsType, options) : ''}
-${remount ? `if is_mounted; then timeout 60 mount -o ${quote(`remount,${options}`)} -- "$where"; fi` : ''}
+${remount === undefined ? '' : remountNow(fsType, remount)}
 ${write ? writeLine(escapeField(path), fstabLine(fields)) : ''}`
+}
+
+// Options that a disk's file system cannot change while mounted take effect at its next mount.
+const remountNow = (fsType: string, { all, flags }: NonNullable<MountWork['remount']>): string => {
+  const tries = fsType === 'tmpfs' || all === flags ? [all] : [all, flags]
+  return `if is_mounted; then ${tries.map((options) => `timeout 60 mount -o ${quote(options)} -- "$where"`).join(' || ')}; fi`
 }
 
 // With nofail mount(8) succeeds when the device does not exist.
 const mountNow = (fsType: string, options: string): string => `
 if ! is_mounted; then
-  [ -e "$where" ] || mkdir -p -m 0755 -- "$where"
+  [ -e "$where" ] || (umask 022; mkdir -p -- "$where")
   if ! timeout 60 mount -t ${quote(fsType)} -o ${quote(options)} -- "$source" "$where" || ! is_mounted; then
     case $source in
       /*) [ -e "$source" ] || { printf '%s does not exist\\n' "$source" >&2; exit 1; } ;;
@@ -53,28 +64,12 @@ if ! is_mounted; then
 fi`
 
 // Locates the line on the host at apply time, because another mount may have changed the file since the probe.
-const writeLine = (target: string, line: string): string => `
-${beginReplace('/etc/fstab')}
-if [ -L "$path" ] || [ -p "$path" ]; then ${failWith('/etc/fstab is not a regular file')}; fi
-[ -e "$path" ] || (umask 022; : >"$path")
-numbers= number=0
-while IFS=' \t' read -r first at rest || [ -n "$first" ]; do
-  number=$((number + 1))
-  while :; do case $at in ?*/) at=\${at%/} ;; *) break ;; esac; done
-  case $first in '#'*) ;; *) [ "$at" != ${quote(target)} ] || numbers="$numbers $number" ;; esac
-done <"$path"
-set -- $numbers
+const writeLine = (target: string, line: string): string => {
+  const ranges = `find_lines ${quote(`^[ \\t]*[^#\\s]\\S*[ \\t]+${literally(target)}/*([ \\t]|$)`)}; set -- $found
 [ $# -le 1 ] || ${failWith('/etc/fstab has two lines for it: remove one by hand')}
-{
-  if [ $# -eq 0 ]; then
-    cat -- "$path"
-    [ ! -s "$path" ] || [ "$(tail -c 1 -- "$path" | wc -l)" -eq 1 ] || echo
-  else head -n $(($1 - 1)) -- "$path"
-  fi
-  printf '%s\\n' ${quote(line)}
-  [ $# -eq 0 ] || tail -n +$(($1 + 1)) -- "$path"
-} >"$tmp"
-cp --attributes-only --preserve=mode,ownership -- "$path" "$tmp"
-${endReplace}
+echo "\${1:-0} \${1:-0}"`
+  return `(${editScript(FSTAB, { lines: `printf '%s\\n' ${quote(line)}`, ranges, create: '0644' })}
+)
 # systemd makes its units from this file
 [ ! -d /run/systemd/system ] || timeout 60 systemctl daemon-reload`
+}

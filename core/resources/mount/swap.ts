@@ -5,8 +5,8 @@ import { quote } from '../../remote/shell.ts'
 import { checkFilePath, declarationError, temporaryOf } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { failWith } from '../common/replace.ts'
+import { literally } from '../files/edit.ts'
 import { line } from '../files/line.ts'
-import { literally } from '../files/line-script.ts'
 
 type Want = Readonly<{ mib: number }>
 /** `kind`: `absent`, `swap`, or `other`. */

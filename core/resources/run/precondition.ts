@@ -22,13 +22,15 @@ export type PreconditionOptions = Readonly<{
 /** The obstacles. Undefined: there are none. */
 export type PreconditionHave = string | undefined
 
+const NO_ANSWER = 'its check did not end within 10 s'
+
 export const preconditionType: ResourceType<PreconditionOptions, PreconditionHave> = {
   name: 'precondition',
   probe: (all) =>
     together(
       all.map(({ want }) => want.check),
       `if found=$( ${RUN} 2>&1); then echo "$1"; else printf '%s %s\\n' "$1" "$(printf %s "$found" | head -c 3000 | base64 -w 0)"; fi`,
-      ' ',
+      ` ${btoa(NO_ANSWER)}`,
     ),
   parse: (output, all) => {
     const answers = new Map(answersOf('precondition', output, all).map(parseAnswer))
@@ -37,6 +39,8 @@ export const preconditionType: ResourceType<PreconditionOptions, PreconditionHav
     )
   },
   diff: ({ hint, mendable }, found, { nothingBefore = true }) => {
+    // the hint is for the problem, which a timeout has not found
+    if (found === NO_ANSWER) throw new ForeignError(found, { hint: 'check the load of the host, and run again' })
     const { open = [], refused = [] } = Object.groupBy(found?.split('\n') ?? [], (line) =>
       !nothingBefore && mendable?.test(line) === true ? 'open' : 'refused',
     )
@@ -47,9 +51,10 @@ export const preconditionType: ResourceType<PreconditionOptions, PreconditionHav
   },
   apply: ({ want: { check, hint } }) => `
 for try in 1 2 3 4 5 6 7 8 9 10; do
-  if found=$(${limited('-k 1 10', check)} 2>&1); then exit 0; fi
+  found=$(${limited('-k 1 10', check)} 2>&1) && exit 0 || status=$?
   sleep 1
 done
+case $status in 124 | 137) echo ${quote(NO_ANSWER)}; exit 1 ;; esac
 printf '%s\\n' "$found"
 printf '%s: %s\\n' "$(printf '%s\\n' "$found" | tail -n 1)" ${quote(hint)}
 exit 1`,
@@ -69,5 +74,5 @@ export const precondition = (name: string, options: PreconditionOptions): Resour
 const parseAnswer = (line: string): readonly [number, PreconditionHave] => {
   const [, index, found] = /^(\d+)(?: ([A-Za-z0-9+/]*={0,2}))?$/.exec(line) ?? unexpectedOutput('precondition', line)
   const text = found === undefined ? undefined : Buffer.from(found, 'base64').toString().trim()
-  return [Number(index), text === '' ? 'its check did not end, or failed and printed nothing' : text]
+  return [Number(index), text === '' ? 'its check failed and printed nothing' : text]
 }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Resource } from '../../declare/resource.ts'
+import { inputsOf, STAMPS } from '../../declare/stamps.ts'
 import { ProbeError } from '../../errors.ts'
 import { words } from '../../remote/shell.ts'
 import { MISSING_LINKS } from './links.ts'
@@ -10,7 +11,8 @@ type Started = Resource<
   Readonly<{ restartOn?: readonly Resource[]; reloadOn?: readonly Resource[]; needs?: readonly string[] }>
 >
 
-type Marker = Readonly<{ invocation: string; restart: string; reload: string }>
+/** `writtenAt`: in seconds since the epoch. Undefined in the markers of an older Caravan. */
+type Marker = Readonly<{ invocation: string; restart: string; reload: string; writtenAt: number | undefined }>
 
 export type ServiceHave = Readonly<{
   loaded: string
@@ -22,6 +24,8 @@ export type ServiceHave = Readonly<{
   invocation: string
   /** When the unit last began to start, in seconds since the epoch. Undefined: never. */
   startedAt: number | undefined
+  /** When its last reload began, if that succeeded. systemd forgets it at a daemon reload. */
+  reloadedAt: number | undefined
   marker: Marker | undefined
   restart: Inputs
   reload: Inputs
@@ -29,15 +33,15 @@ export type ServiceHave = Readonly<{
   overrides: readonly Override[]
 }>
 
-/** The files that a unit was started from. */
-export type Inputs = Readonly<{ digest: string; newest: { path: string; ctime: number } | undefined }>
+/** The files that a unit was started from. `isWhole`: none is missing, so each has a time. */
+export type Inputs = Readonly<{ digest: string; newest: { path: string; ctime: number } | undefined; isWhole: boolean }>
 
 const properties =
-  'Id,FragmentPath,LoadState,ActiveState,UnitFileState,NeedDaemonReload,InvocationID,InactiveExitTimestamp,DropInPaths,TriggeredBy,Requires'
+  'Id,FragmentPath,LoadState,ActiveState,UnitFileState,NeedDaemonReload,InvocationID,InactiveExitTimestamp,ExecReload,DropInPaths,TriggeredBy,Requires'
 
 /** The sorted host paths whose content triggers a restart or reload. */
 export const pathsOf = (resources: readonly Resource[] = []): readonly string[] =>
-  [...new Set(resources.flatMap(({ type, id, want }) => type.restarts?.inputs?.(id, want) ?? []))].sort()
+  [...new Set(resources.flatMap(inputsOf))].sort()
 
 const allPaths = (all: readonly Pick<Started, 'want'>[]): readonly string[] =>
   [...new Set(all.flatMap(({ want }) => [...pathsOf(want.restartOn), ...pathsOf(want.reloadOn)]))].sort()
@@ -58,13 +62,14 @@ printf '=inputs\\n'
 index=0
 for path in ${words(allPaths(all))}; do
   if [ -f "$path" ]; then set -- "$@" "$path"; echo "$index"
-  elif [ -L "$path" ] && [ -d "$path" ]; then echo "$index $(stat -c %.9Z -- "$path") $(readlink -- "$path" | sha256sum)"
+  elif [ -L "$path" ] && [ -d "$path" ]; then echo "$index $(find "$path" -maxdepth 0 -printf %C@) $(readlink -- "$path" | sha256sum)"
   fi
   index=$((index + 1))
 done
 printf '=files\\n'
 if [ $# -gt 0 ]; then
-  stat -L -c %.9Z -- "$@"
+  # the stat of the Rust coreutils prints this time in whole seconds
+  find -L "$@" -maxdepth 0 -printf '%C@\\n'
   sha256sum -- "$@"
 fi`
 
@@ -124,9 +129,18 @@ const parseProperties = (block: string): Unit => {
     needReload: get('NeedDaemonReload') === 'yes',
     invocation: get('InvocationID'),
     startedAt: parseTimestamp(get('InactiveExitTimestamp')),
+    reloadedAt: lastReloadOf(pairs.flatMap(([key, value]) => (key === 'ExecReload' ? [value] : []))),
     dropIns: list('DropInPaths'),
     needs: [...list('TriggeredBy'), ...list('Requires')],
   }
+}
+
+// Each command is `{ path=… ; start_time=[…] ; stop_time=[…] ; pid=7 ; code=exited ; status=0 }`.
+const lastReloadOf = (commands: readonly string[]): number | undefined => {
+  const starts = commands.map(
+    (command) => /; start_time=\[([^\]]*)\] ;[^;]*;[^;]*; code=exited ; status=0 \}$/.exec(command)?.[1],
+  )
+  return starts.includes(undefined) ? undefined : parseTimestamp(starts[0] ?? '')
 }
 
 // Parses `Sun 2026-11-22 20:48:53.123456 UTC`. Date supports only milliseconds, so the fraction is added separately.
@@ -136,10 +150,10 @@ const parseTimestamp = (text: string): number | undefined => {
 }
 
 const parseMarker = (line: string): Marker | undefined => {
-  const [invocation, restart, reload] = line.split(' ')
+  const [invocation, restart, reload, time] = line.split(' ')
   return invocation === undefined || restart === undefined || reload === undefined
     ? undefined
-    : { invocation, restart, reload }
+    : { invocation, restart, reload, writtenAt: time === undefined ? undefined : Number(time) }
 }
 
 type Files = ReadonlyMap<string, Readonly<{ ctime: number; hash: string }>>
@@ -162,11 +176,16 @@ const parseInputs = (paths: readonly string[], found: readonly string[], lines: 
 
 // Must match the shell function `digest` in script.ts.
 const digestOf = (paths: readonly string[], files: Files): Inputs => {
-  const text = paths.map((path) => `${files.get(path)?.hash ?? 'absent'}\n`).join('')
+  const counted = paths.filter((path) => files.has(path) || !path.startsWith(STAMPS))
+  const text = counted.map((path) => `${files.get(path)?.hash ?? 'absent'}\n`).join('')
   const known = paths.flatMap((path) => ({ path, ctime: files.get(path)?.ctime ?? 0 }))
   const newest = known.reduce<Inputs['newest']>(
     (top, file) => (top === undefined || file.ctime > top.ctime ? file : top),
     undefined,
   )
-  return { digest: createHash('sha256').update(text).digest('hex'), newest }
+  return {
+    digest: createHash('sha256').update(text).digest('hex'),
+    newest,
+    isWhole: counted.every((path) => files.has(path)),
+  }
 }

@@ -1,3 +1,4 @@
+import { STAMPS } from '../../declare/stamps.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { MISSING_LINKS } from './links.ts'
 import { printDropIns } from './overrides.ts'
@@ -41,15 +42,26 @@ const LOAD = `is_outdated() {
 }
 if is_outdated; then systemctl daemon-reload; fi`
 
+/** The file whose time is the last run of a timer with `Persistent=`. Source: systemd.timer(5) */
+export const lastRunOf = (unit: string): string => `/var/lib/systemd/timers/stamp-${unit}`
+
+// systemd counts a new schedule from the last run, so a time that has passed since then would start the job at once.
+// It does that at the reload already, so the timer restarts first, with its old schedule.
+const FORGET_LAST_RUN = `rm -f -- "${lastRunOf('$unit')}"
+if runs now && [ "$(show LoadState)" = loaded ]; then bounded restart; fi`
+
 /** A fragment that applies the planned changes, and writes the unit's marker from the files on disk. */
 export const serviceScript = (work: ServiceWork): string => {
   const { unit, changes, want } = work
-  const parts = [functions(unit, work.within), LOAD]
+  const starts = ['running', 'restart', 'reload'].some((property) => changes.has(property))
+  const reschedules = unit.endsWith('.timer') && starts && want.running !== false && work.restartPaths.length > 0
+  const parts = [functions(unit, work.within), ...(reschedules ? [FORGET_LAST_RUN] : []), LOAD]
   if (changes.has('enabled')) parts.push(want.enabled ? ENABLE : 'missing || systemctl disable -- "$unit"')
   // also without that change: a unit file that this run has replaced may name further links
   if (want.enabled) parts.push(LINK)
   if (want.running === false) return [...parts, 'missing || bounded stop'].join('\n')
-  if (!['running', 'restart', 'reload'].some((property) => changes.has(property))) return parts.join('\n')
+  if (!starts) return parts.join('\n')
+  if (want.running === undefined) parts.push('runs now || exit 0')
   // hash before the start, so that the next run detects any change in between
   parts.push(`restart=$(digest ${words(work.restartPaths)})`, `reload=$(digest ${words(work.reloadPaths)})`)
   parts.push(...starting(work), 'mark "$restart" "$reload"')
@@ -83,11 +95,11 @@ show() { systemctl show -p "$1" --value -- "$unit"; }
 missing() { case $(show LoadState):$(show ActiveState) in not-found:inactive | not-found:failed) ;; *) return 1 ;; esac; }
 digest() { for path; do if [ -f "$path" ]; then sha256sum <"$path" | cut -c1-64
   elif [ -L "$path" ] && [ -d "$path" ]; then readlink -- "$path" | sha256sum | cut -c1-64
-  else echo absent; fi; done | sha256sum | cut -c1-64; }
+  else case $path in ${STAMPS}/*) ;; *) echo absent ;; esac; fi; done | sha256sum | cut -c1-64; }
 mark() (
   umask 077
   marker="/run/caravan/$unit" new="/run/caravan/.$unit.new"
-  printf '%s %s %s\\n' "$(show InvocationID)" "$1" "$2" >"$new"
+  printf '%s %s %s %s\\n' "$(show InvocationID)" "$1" "$2" "$(date +%s.%N)" >"$new"
   # where something else is, nothing could be moved onto it
   [ -f "$marker" ] || rm -rf -- "$marker"
   mv -f -T -- "$new" "$marker"
@@ -125,7 +137,7 @@ begin() {
 }`
 
 const proving = (validate: string): string => `
-said=$(timeout 60 sh -c ${quote(validate)} 2>&1) ||
+said=$(timeout 60 sh -ec ${quote(validate)} 2>&1) ||
   explain "$unit was left as it is, since it would not start: $(printf '%s\\n' "$said" | tail -n 1)"`
 
 const reloading = ({ check, within, needless }: ReloadFirst): string => `
@@ -141,7 +153,7 @@ fi`
 
 /** Validates the planned files. The last line ends as the engine's judges expect. */
 export const rehearsal = (staged: string, validate: string): string => `${staged}
-said=$(timeout 60 sh -c ${quote(validate)} 2>&1) || {
+said=$(timeout 60 sh -ec ${quote(validate)} 2>&1) || {
   status=$?
   printf '%s\\n' "$said"
   why=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -iE 'emerg|alert|error|fatal|fail|invalid|unknown|unable|cannot') || why=

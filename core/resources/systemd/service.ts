@@ -60,6 +60,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
       ...daemonReload(have),
       ...enablement(want, have),
       ...(want.running === false ? stop(have) : want.running || isActive(have) ? run(want, have, plan) : []),
+      ...afterCommand(want, have, plan),
     ]
     if (changes.some(({ property }) => ['enabled', 'running'].includes(property))) refuseUnloadable(want, have, plan)
     return changes
@@ -102,9 +103,10 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
       changes.every(({ property, from }) => from === NO_UNIT || !['running', 'restart'].includes(property)),
   },
   order: {
-    ifInstalled: ({ enabled, running }) => [
-      ...(enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
-      ...(running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
+    ifInstalled: (want, have) => [
+      ...(want.enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
+      ...(want.running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
+      ...ifStarted(want, have, 'a package'),
     ],
   },
 }
@@ -123,7 +125,7 @@ export const service = (name: string, options: ServiceOptions): Resource<Service
   checkInputs(`service ${name}`, [...(options.restartOn ?? []), ...(options.reloadOn ?? [])])
   withinOf(name, options)
   if (options.reloadBeforeRestart !== undefined) withinOf(name, options.reloadBeforeRestart)
-  const unit = /\.(service|socket|timer|path|mount|target)$/.test(name) ? name : `${name}.service`
+  const unit = /\.(service|socket|timer|path|mount|automount|swap|target)$/.test(name) ? name : `${name}.service`
   return declare(serviceType, unit, options)
 }
 
@@ -191,11 +193,27 @@ const run = (want: ServiceOptions, have: Have, plan: PlanSoFar): readonly Change
     return [{ property: 'running', from: have.loaded === 'not-found' ? NO_UNIT : have.active, to: 'active' }]
   const restart = because(want.restartOn, plan) ?? stale(have, have.restart, 'restart')
   if (restart !== undefined) return [{ property: 'restart', from: restart, to: 'restarted' }]
-  const reload = because(want.reloadOn, plan) ?? stale(have, have.reload, 'reload')
+  const reload = because(want.reloadOn, plan) ?? (wasReloaded(have) ? undefined : stale(have, have.reload, 'reload'))
   if (reload === undefined) return []
   // systemd does not reload a unit that is not ready yet, such as one that waits for its peers
   if (have.active === 'activating') return [{ property: 'restart', from: reload, to: 'restarted' }]
   return [{ property: 'reload', from: reload, to: 'reloaded' }]
+}
+
+/** A unit that an earlier change starts has not read the files that are written after that change. */
+const ifStarted = (want: ServiceOptions, have: Have, starter: string): readonly Change[] => {
+  if (want.running !== undefined || isActive(have)) return []
+  const from = `(${starter} may start it)`
+  if (want.restartOn?.length) return [{ property: 'restart', from, to: 'restarted' }]
+  return want.reloadOn?.length ? [{ property: 'reload', from, to: 'reloaded' }] : []
+}
+
+// A vendor's install script starts a unit as a package does.
+const afterCommand = (want: ServiceOptions, have: Have, plan: PlanSoFar): readonly Change[] => {
+  if (!plan.follows?.(({ type }) => type.name === 'command')) return []
+  const restartOn = want.restartOn?.filter(plan.triggersRestart) ?? []
+  const reloadOn = want.reloadOn?.filter(plan.triggersRestart) ?? []
+  return ifStarted({ ...want, restartOn, reloadOn }, have, 'a command')
 }
 
 const because = (resources: readonly Resource[] = [], plan: PlanSoFar): string | undefined => {
@@ -215,4 +233,11 @@ const stale = (
   }
   if (startedAt === undefined || inputs.newest.ctime < startedAt) return undefined
   return `was started before ${inputs.newest.path} was changed`
+}
+
+/** Whether somebody else has reloaded the unit since its files changed. */
+const wasReloaded = ({ marker, invocation, reloadedAt = 0, reload: { newest, isWhole } }: Have): boolean => {
+  if (newest === undefined || !isWhole || reloadedAt <= newest.ctime) return false
+  // a change that left no time, such as a link to an older file, shows only in the marker
+  return marker?.invocation !== invocation || newest.ctime > (marker.writtenAt ?? Number.POSITIVE_INFINITY)
 }

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { type GroupOptions, group, groupType } from '../../../core/resources/accounts/group.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, law, lawOfUnknown, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../tables.ts'
@@ -36,9 +37,8 @@ test('probe: the real account database', async (t) => {
   t.deepEqual(found, [{ state: 'absent' }, { state: 'present', gid: 0 }])
 })
 
-test('law: on a private host', async (t) => {
+needs('private-host')('law: on a private host', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   t.deepEqual((await law(t, world, group('docker', { system: true }))).map(show), ['state: absent → present'])
   t.deepEqual((await law(t, world, group('docker', { system: true, gid: 4321 }))).length, 1)
   t.deepEqual(await law(t, world, group('docker', { gid: 4321 })), [])

@@ -1,8 +1,10 @@
 import test from 'ava'
 import { group } from '../../../core/resources/accounts/group.ts'
-import { type UserHave, type UserOptions, user, userType } from '../../../core/resources/accounts/user.ts'
+import type { UserHave } from '../../../core/resources/accounts/observe-users.ts'
+import { type UserOptions, user, userType } from '../../../core/resources/accounts/user.ts'
 import { Secret } from '../../../core/secrets/secret.ts'
-import { applyOnce, law, lawOfUnknown, myName, observe } from '../law.ts'
+import { needs } from '../../programs/needs.ts'
+import { applyOnce, differences, law, lawOfUnknown, myName, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { sh } from '../sh.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../tables.ts'
@@ -22,8 +24,8 @@ diffTable(userType, [
   ['nothing asked', want(), have, []],
   ['system is for new ones', want({ system: true }), have, []],
   ['equal', want({ uid: 990, group: 'nomad', home: '/home/nomad', shell: '/bin/sh', groups: ['adm'] }), have, []],
-  ['uid', want({ uid: 0 }), have, ['uid: 990 → 0']],
-  ['group', want({ group: 'adm' }), have, ['group: nomad → adm']],
+  ['uid', want({ uid: 0 }), have, ['uid: 990 → 0', 'its files in /home/nomad: 990:nomad → 0:nomad']],
+  ['group', want({ group: 'adm' }), have, ['group: nomad → adm', 'its files in /home/nomad: 990:nomad → 990:adm']],
   [
     'home and shell',
     want({ home: '/x', shell: '/bin/false' }),
@@ -35,7 +37,7 @@ diffTable(userType, [
 ])
 
 wrongTable([
-  ...['', 'a b', "it's", 'a\nb', '$(id)', '-x', '0a', 'Root', 'a:b', 'ü', 'a\0', 'x'.repeat(33)].map(
+  ...['', 'a b', "it's", 'a\nb', '$(id)', '-x', '0a', '1000', '.a', 'a:b', 'ü', 'a\0', 'x'.repeat(33)].map(
     (name) => [() => user(name), /not a name of a user/] as const,
   ),
   [() => user('a', { group: '$(id)' }), /not a name/],
@@ -89,9 +91,8 @@ test('probe: the real account database', async (t) => {
   t.deepEqual(await observe([user('caravan-nobody')]), [{ state: 'absent' }])
 })
 
-test('law: on a private host', async (t) => {
+needs('private-host')('law: on a private host', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const lawOf = async (name: string, options: UserOptions) => (await law(t, world, user(name, options))).map(show)
   const system: UserOptions = { system: true, home: '/opt/consul', shell: '/bin/false' }
   t.deepEqual(await lawOf('consul', system), ['state: absent → present'])
@@ -104,8 +105,14 @@ test('law: on a private host', async (t) => {
     'groups: not in audio → in audio',
   ])
   t.deepEqual(await lawOf('consul', { ...system, home: '/opt/x', groups: ['adm', 'audio'] }), [])
-  t.deepEqual(await lawOf('person', { uid: 4242, group: 'adm', groups: ['audio'] }), ['state: absent → present'])
-  t.deepEqual(await lawOf('person', { uid: 4243, group: 'users' }), ['uid: 4242 → 4243', 'group: adm → users'])
+  t.deepEqual(await lawOf('person', { uid: 4242, home: '/var/person', group: 'adm', groups: ['audio'] }), [
+    'state: absent → present',
+  ])
+  t.deepEqual(await lawOf('person', { uid: 4243, group: 'users' }), [
+    'uid: 4242 → 4243',
+    'group: adm → users',
+    'its files in /var/person: 4242:adm → 4243:users',
+  ])
   await lawOfUnknown(t, world, user('other', system))
   // a group of its name that exists already becomes its group
   await applyOnce(group('nomad'), world.options)
@@ -117,13 +124,48 @@ test('law: on a private host', async (t) => {
   t.regex(stderr, /group 'no-such-group' does not exist/)
 })
 
-test('law: sets a password that the host accepts, and sends only its hash', async (t) => {
+needs('private-host')('law: sets a password that the host accepts, and sends only its hash', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const ada = (password: string) => user('ada', { system: true, password: Secret.of('password', password) })
   const { text } = await applyOnce(ada("it's ü"), world.options)
   t.false(text.includes('ü'))
   const accepts = 'my $hash = (getpwnam "ada")[1]; print crypt($ARGV[0], $hash) eq $hash'
   t.is((await sh(`perl -e '${accepts}' "it's ü"`, world.options)).stdout, '1')
   t.deepEqual((await law(t, world, ada('another one'))).map(show), ['password: another → as declared'])
+})
+
+needs('private-host')('law: creates a new home, keeps the hash, and removes a user but not the home', async (t) => {
+  const world = await privateHost(t)
+  const run = async (script: string) => (await sh(script, world.options)).stdout
+  const jane = { groups: ['adm'], password: Secret.of('password', 'a password') }
+  await applyOnce(user('Jane.doe', { ...jane, home: '/var/first' }), world.options)
+  const hash = await run('getent shadow Jane.doe')
+  await law(t, world, user('Jane.doe', { ...jane, home: '/var/homes/second' }))
+  t.is(await run('getent shadow Jane.doe'), hash)
+  const listing = (home: string) => run(`find ${home} -printf '%P %u:%g %m\\n' | sort`)
+  t.is(await listing('/var/homes/second'), await listing('/var/first'))
+  await t.throwsAsync(differences(group('Jane.doe', { absent: true }), world.options), {
+    message: /primary group of Jane/,
+  })
+  t.deepEqual((await law(t, world, user('Jane.doe', { absent: true }))).slice(1).map(show), [
+    'groups: in adm → not in adm',
+    'group Jane.doe: present → absent',
+  ])
+  t.is(await run('grep -l Jane /etc/passwd /etc/group /etc/shadow; ls /var/homes'), 'second\n')
+  await run('groupadd -g 4321 team; usermod -aG team nobody')
+  t.deepEqual((await law(t, world, group('team', { absent: true }))).map(show), [
+    'state: present with gid 4321 → absent',
+    'members: nobody → none',
+  ])
+})
+
+test('rejects the removal of root', async (t) => {
+  await t.throwsAsync(differences(user('root', { absent: true })), { message: /uid of root/ })
+})
+
+test('rejects a new home in the plan while the user has a process', async (t) => {
+  const input = { id: myName, want: want({ home: '/x' }), changes: [{ property: 'home', from: '/', to: '/x' }] }
+  const busy = { ...have, uid: process.getuid?.() ?? 0 }
+  const script = userType.guards?.rehearse?.({ ...input, have: busy }, { staged: '', all: [], others: [] }, false)
+  t.regex((await sh(script ?? '')).stdout, /is in use by process \d+/)
 })

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import {
@@ -153,14 +153,8 @@ touch /var/lib/apt/lists/theirs_InRelease /var/lib/apt/lists`
 
 type Place = World & { options: { inside: number; env: Record<string, string> }; keyOf: (who: string) => Buffer }
 
-const place = async (t: ExecutionContext): Promise<Place | undefined> => {
-  if (!existsSync('/usr/bin/apt-get')) {
-    t.log('skipped: no apt here')
-    t.pass()
-    return undefined
-  }
+const place = async (t: ExecutionContext): Promise<Place> => {
   const world = await privateHost(t)
-  if (world === undefined) return undefined
   const home = sandbox(t)
   const gpg = (...words: string[]) =>
     execFileSync('gpg', ['--homedir', home, '--batch', '--no-tty', ...words], { stdio: 'pipe' })
@@ -190,9 +184,12 @@ const local = (content: Buffer) =>
     key: { content, fingerprint: fingerprintsOf(keyringOf(content)) },
   })
 
-needs('gpg')('law: adds a signed repository with the real apt', async (t) => {
+needs(
+  'private-host',
+  'apt',
+  'gpg',
+)('law: adds a signed repository with the real apt', async (t) => {
   const world = await place(t)
-  if (world === undefined) return
   const run = async (script: string) => (await sh(script, world.options)).stdout
   const policy = "apt-cache policy caravan-aa | grep -o '/mnt/repository x/main.*'"
   const resource = local(world.keyOf('one'))
@@ -233,9 +230,12 @@ needs('gpg')('law: adds a signed repository with the real apt', async (t) => {
   await lawOfUnknown(t, world, resource)
 })
 
-needs('gpg')('a key that did not sign it, or a repository that does not answer, leaves all as it was', async (t) => {
+needs(
+  'private-host',
+  'apt',
+  'gpg',
+)('a key that did not sign it, or a repository that does not answer, leaves all as it was', async (t) => {
   const world = await place(t)
-  if (world === undefined) return
   const files = async () =>
     (await sh('cat /etc/apt/keyrings/* /etc/apt/sources.list.d/*; ls /etc/apt/keyrings', world.options)).stdout
   const reason = async (resource: ReturnType<typeof aptRepository>) => {
@@ -264,9 +264,8 @@ const OTHERS: readonly [title: string, file: string, text: string, found: boolea
   ['ours', 'example.sources', 'URIs: https://apt.example.com\nSuites: bookworm', false],
 ]
 
-test('fails the plan when a foreign file has the same repository', async (t) => {
+needs('private-host')('fails the plan when a foreign file has the same repository', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   for (const [title, name, text, found] of OTHERS) {
     const path = `/etc/apt/sources.list.d/${name}`
     await sh(

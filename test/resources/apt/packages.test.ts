@@ -1,15 +1,12 @@
 import { existsSync } from 'node:fs'
 import test, { type ExecutionContext } from 'ava'
 import { type Resource, Unknown } from '../../../core/declare/resource.ts'
-import {
-  asNewest,
-  type PackageHave,
-  type PackageOptions,
-  type PackageWant,
-  packages,
-  packageType,
-} from '../../../core/resources/apt/packages.ts'
-import { applyOnce, law, lawOfUnknown, observe, type World } from '../law.ts'
+import type { DeclarationError } from '../../../core/errors.ts'
+import type { PackageHave, PackageWant } from '../../../core/resources/apt/observe-packages.ts'
+import { packageType } from '../../../core/resources/apt/package-type.ts'
+import { asNewest, type PackageOptions, packages } from '../../../core/resources/apt/packages.ts'
+import { needs } from '../../programs/needs.ts'
+import { applyOnce, differences, law, lawOfUnknown, observe, type World } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment, sh } from '../sh.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../tables.ts'
@@ -168,22 +165,15 @@ rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/*
 touch -d '2 days ago' /var/lib/apt/lists
 echo 'deb [trusted=yes] file:/mnt/repository ./' >/etc/apt/sources.list`
 
-const repository = async (t: ExecutionContext): Promise<World | undefined> => {
-  if (!existsSync('/usr/bin/apt-get')) {
-    t.log('skipped: no apt here')
-    t.pass()
-    return undefined
-  }
+const repository = async (t: ExecutionContext): Promise<World> => {
   const world = await privateHost(t)
-  if (world === undefined) return undefined
   const { code, stderr } = await sh(REPOSITORY, world.options)
   t.is(code, 0, stderr)
   return world
 }
 
-test('law: installs, pins, holds, fixes and removes with the real apt', async (t) => {
+needs('private-host', 'apt')('law: installs, pins, holds, fixes and removes with the real apt', async (t) => {
   const world = await repository(t)
-  if (world === undefined) return
   const sums = async () => (await sh('cat /var/lib/dpkg/info/caravan-aa.md5sums', world.options)).stdout
   const lawOf = async (resource: Resource<PackageWant>) => (await law(t, world, resource)).map(show)
 
@@ -205,9 +195,8 @@ test('law: installs, pins, holds, fixes and removes with the real apt', async (t
   t.deepEqual(await lawOf(gone('caravan-no-such')), [])
 })
 
-test('apply: installs many packages in one transaction', async (t) => {
+needs('private-host', 'apt')('apply: installs many packages in one transaction', async (t) => {
   const world = await repository(t)
-  if (world === undefined) return
   const first = await applyOnce(one('caravan-aa'), world.options)
   t.is(first.code, 0, first.stderr)
   const all = [one('caravan-cc'), gone('caravan-aa'), gone('caravan-no-such')]
@@ -229,9 +218,8 @@ test('apply: installs many packages in one transaction', async (t) => {
   )
 })
 
-test('fails: unknown names, and a removal that would remove other packages', async (t) => {
+needs('private-host', 'apt')('fails: unknown names, and a removal that would remove other packages', async (t) => {
   const world = await repository(t)
-  if (world === undefined) return
   const reason = async (resource: Resource<PackageWant>) => {
     const before = await world.snapshot(false)
     const { code, stdout } = await applyOnce(resource, world.options)
@@ -252,21 +240,24 @@ test('fails: unknown names, and a removal that would remove other packages', asy
   t.regex((await reason(one('caravan-cc'))) ?? '', /^apt would also remove caravan-(aa|bb), which nothing asks for/)
 })
 
-test('fails: reports a failed download or package script, without a second attempt', async (t) => {
-  const world = await repository(t)
-  if (world === undefined) return
-  await sh('rm /mnt/repository/caravan-cc_1.deb', world.options)
-  const download = await applyOnce(one('caravan-cc'), world.options)
-  t.not(download.code, 0)
-  t.is(download.stderr.match(/^E: Failed to fetch/gm)?.length, 1, download.stderr)
-  const script = await applyOnce(one('caravan-dd'), world.options)
-  t.not(script.code, 0)
-  t.is(script.stdout.match(/^Setting up caravan-dd/gm)?.length, 1, script.stdout)
-})
+needs('private-host', 'apt')(
+  'fails: reports a failed download or package script, without a second attempt',
+  async (t) => {
+    const world = await repository(t)
+    await sh('rm /mnt/repository/caravan-cc_1.deb', world.options)
+    const download = await applyOnce(one('caravan-cc'), world.options)
+    t.not(download.code, 0)
+    t.is(download.stderr.match(/^E: Failed to fetch/gm)?.length, 1, download.stderr)
+    const script = await applyOnce(one('caravan-dd'), world.options)
+    t.not(script.code, 0)
+    t.is(script.stdout.match(/^Setting up caravan-dd/gm)?.length, 1, script.stdout)
+  },
+)
 
-test('refreshes the lists only when they are missing, old or lack the package', async (t) => {
+needs('private-host', 'apt')('refreshes the lists only when they are missing, old or lack the package', async (t) => {
   const world = await repository(t)
-  if (world === undefined) return
+  // apt otherwise only links to the list of a local repository
+  await sh(`echo 'Acquire::GzipIndexes "true";' >/etc/apt/apt.conf.d/copy`, world.options)
   const installAfter = async (before: string): Promise<string> => {
     await sh(`apt-get -y -q remove caravan-aa; ${before}`, world.options)
     const { code, stdout, stderr } = await applyOnce(one('caravan-aa'), world.options)
@@ -296,9 +287,8 @@ for (const [cause, prepare, reason] of [
   ],
   ['a small disk', `${HUGE}; ${SMALL_DISK}`, /^caravan-bb: the disk is too small for it: \d+ MB are needed/],
 ] as const)
-  test(`a host without lists refuses a package in the apply: ${cause}`, async (t) => {
+  needs('private-host', 'apt')(`a host without lists refuses a package in the apply: ${cause}`, async (t) => {
     const world = await repository(t)
-    if (world === undefined) return
     const { code, stderr } = await sh(`set -e; rm -f /etc/apt/preferences.d/*; ${prepare}`, world.options)
     t.is(code, 0, stderr)
     const ran = await applyOnce(one('caravan-bb'), world.options)
@@ -310,9 +300,8 @@ for (const [cause, prepare, reason] of [
     )
   })
 
-test('the plan refuses a package that apt would not install', async (t) => {
+needs('private-host', 'apt')('the plan refuses a package that apt would not install', async (t) => {
   const world = await repository(t)
-  if (world === undefined) return
   const refused = async (prepare: string, name = 'caravan-bb') => {
     const { code, stderr } = await sh(`set -e\n${prepare}`, world.options)
     t.is(code, 0, stderr)
@@ -340,22 +329,74 @@ test('the plan refuses a package that apt would not install', async (t) => {
   t.regex(await refused(huge), /the disk is too small for it: \d+ MB are needed, and \d+ MB are left$/)
 })
 
-test('the plan refuses a misspelt package, and accepts one that only newer lists have', async (t) => {
+needs('private-host', 'apt')(
+  'the plan refuses a misspelt package, and accepts one that only newer lists have',
+  async (t) => {
+    const world = await repository(t)
+    const verdict = async (name: string, thorough: boolean) => {
+      const { id, want } = one(name)
+      const [have] = await observe([one(name)], world.options)
+      const input = { id, want, have: have as PackageHave, changes: [] }
+      const script =
+        packageType.guards?.rehearse?.(input, { staged: '', all: [], others: [] }, thorough) ?? 'echo unasked'
+      return (await fragment(`CARAVAN_RUN_DIRECTORY=$(mktemp -dp /run)\n${script}`, world.options)).stdout
+    }
+    t.is(await verdict('caravan-ab', false), 'unasked\n', 'a first run does not fetch the lists twice')
+    t.deepEqual(
+      [await verdict('caravan-ab', true), await verdict('caravan-aa', true)],
+      ['no repository of the host has this package\n', ''],
+    )
+    await sh('apt-get update', world.options)
+    t.is(await verdict('caravan-ab', false), 'no repository of the host has this package\n')
+  },
+)
+
+wrongTable([
+  [() => one('tool', { url: 'https://example.com/tool.deb' }), /needs a sha256/],
+  [() => one('tool', { path: '/a.deb', source: 'a.deb' }), /exactly one of/],
+  [() => one('tool', { release: 'a b' }), /not the name of a release/],
+  [() => one('tool', { release: 'sid', version: '1' }), /cannot be combined/],
+])
+
+test("names the option for apt's own spellings", (t) => {
+  const hintOf = (text: string) => t.throws<DeclarationError>(() => packages([text])).details.hint ?? ''
+  t.is(hintOf('tree/bookworm-backports'), "write { name: 'tree', release: 'bookworm-backports' }")
+  t.is(hintOf('tree=2.1*'), "write { name: 'tree', version: '2.1*' }")
+  t.regex(hintOf('/root/tool_1.0_all.deb'), /path:/)
+})
+
+diffTable(packageType, [
+  ['a wildcard that matches', want({ version: '1.*' }), { ...installed, version: '1.2-3' }, []],
+  ['a wildcard that does not', want({ version: '1.*' }), { ...installed, version: '11' }, ['version: 11 → 1.*']],
+])
+
+const BACKPORTS = `set -e
+cd /mnt/repository; mkdir ../backports
+awk -v RS= -v ORS='\\n\\n' '/Version: 2/' Packages >../backports/Packages; mv caravan-aa_2.deb ../backports
+awk -v RS= -v ORS='\\n\\n' '!/Version: 2/' Packages | sed 's/^Package: caravan-cc/&\\nProvides: caravan-virtual/' >rest; mv rest Packages
+cd ../backports
+printf 'Suite: backports\\nNotAutomatic: yes\\nSHA256:\\n %s %s Packages\\n' $(sha256sum <Packages | cut -c 1-64) $(stat -c %s Packages) >Release
+echo 'deb [trusted=yes] file:/mnt/backports ./' >>/etc/apt/sources.list
+apt-get -qq update`
+
+needs('private-host', 'apt')('installs by wildcard, from a release and from a file, with the real apt', async (t) => {
   const world = await repository(t)
-  if (world === undefined) return
-  const verdict = async (name: string, thorough: boolean) => {
-    const { id, want } = one(name)
-    const [have] = await observe([one(name)], world.options)
-    const input = { id, want, have: have as PackageHave, changes: [] }
-    const script =
-      packageType.guards?.rehearse?.(input, { staged: '', all: [], others: [] }, thorough) ?? 'echo unasked'
-    return (await fragment(`CARAVAN_RUN_DIRECTORY=$(mktemp -dp /run)\n${script}`, world.options)).stdout
+  t.is((await sh(BACKPORTS, world.options)).code, 0)
+  await t.throwsAsync(differences(one('caravan-virtual'), world.options), { message: /caravan-cc provides it/ })
+  const after = async (resource: Resource<PackageWant>) => {
+    t.not((await differences(resource, world.options)).length, 0)
+    const { code, stdout, stderr } = await applyOnce(resource, world.options)
+    if (code !== 0) return `${stdout}${stderr}`.trim().split('\n').at(-1) ?? ''
+    t.deepEqual(await differences(resource, world.options), [])
+    return (await sh(`cat /usr/share/caravan/${resource.id}`, world.options)).stdout.trim()
   }
-  t.is(await verdict('caravan-ab', false), 'unasked\n', 'a first run does not fetch the lists twice')
-  t.deepEqual(
-    [await verdict('caravan-ab', true), await verdict('caravan-aa', true)],
-    ['no repository of the host has this package\n', ''],
-  )
-  await sh('apt-get update', world.options)
-  t.is(await verdict('caravan-ab', false), 'no repository of the host has this package\n')
+  const path = '/mnt/repository/caravan-aa_1.deb'
+  t.is(await after(one('caravan-aa', { version: '1*' })), '1')
+  t.is(await after(one('caravan-aa', { release: 'backports' })), '2')
+  t.regex(await after(one('caravan-aa', { path, sha256: '0'.repeat(64) })), /^the sha256 of the file/)
+  t.regex(await after(one('caravan-bb', { path })), /has the package caravan-aa/)
+  await sh(`chown nobody ${path}`, world.options)
+  t.regex(await after(one('caravan-aa', { path })), /declare its sha256/)
+  const sha256 = (await sh(`sha256sum ${path}`, world.options)).stdout.slice(0, 64)
+  t.is(await after(one('caravan-aa', { path, sha256 })), '1')
 })

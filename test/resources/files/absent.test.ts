@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { absent, absentType } from '../../../core/resources/files/absent.ts'
 import { file } from '../../../core/resources/files/file.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, HOSTILE, law, lawOfUnknown, sandbox, snapshot } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { sh } from '../sh.ts'
@@ -82,9 +83,8 @@ test('keeps a directory that is not empty or is reached through a link', async (
   t.deepEqual(snapshot(directory, { times: true }), before)
 })
 
-test('never empties a mount, not even a bind mount of the same device', async (t) => {
+needs('private-host')('never empties a mount, not even a bind mount of the same device', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const { code, stderr } = await sh(
     "set -e; mkdir -p '/mnt/a b/in' /mnt/kept; echo x >/mnt/kept/x; mount --bind /mnt/kept '/mnt/a b/in'",
     world.options,

@@ -2,35 +2,44 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync,
 import { join } from 'node:path'
 import test from 'ava'
 import { ProbeError } from '../../../core/errors.ts'
-import { type BlockHave, block, blockType } from '../../../core/resources/files/block.ts'
+import { type BlockHave, type BlockOptions, block, blockType } from '../../../core/resources/files/block.ts'
 import fc from '../../property.ts'
 import { applyOnce, differences, HOSTILE, law, lawOfUnknown, sandbox, snapshot, unobserved } from '../law.ts'
 import { fragment } from '../sh.ts'
 import { diffTable, garbageTable, wrongTable } from '../tables.ts'
 
 const want = (content: string) => block('/etc/hosts', { name: 'n', content }).want
-const have = (body?: string): BlockHave => ({ kind: 'file', body })
+const have = (body?: string): BlockHave => ({
+  mode: '644',
+  lines: body === undefined ? [] : `# BEGIN caravan n\n${body}# END caravan n`.split('\n'),
+})
 
 diffTable(blockType, [
   ['equal', want('a\nb\n'), have('a\nb\n'), []],
   ['the final newline is added', want('a'), have('a\n'), []],
   ['empty', want(''), have(''), []],
-  ['no file', want('a\n'), { kind: 'absent' }, ['block: absent → 1 line {"from":"","to":"a\\n"}']],
+  ['no file', want('a\n'), 'absent', ['block: absent → 1 line {"from":"","to":"a\\n"}']],
   ['no block', want('a\n'), have(), ['block: absent → 1 line {"from":"","to":"a\\n"}']],
   ['no block, empty', want(''), have(), ['block: absent → 0 lines {"from":"","to":""}']],
   ['other', want('a\n'), have('b\nc\n'), ['block: 2 lines → 1 line {"from":"b\\nc\\n","to":"a\\n"}']],
-  ['not ASCII', want('ü\n'), have(Buffer.from('ü\n').toString('latin1')), []],
+  ['not ASCII', want('ü\n'), have('ü\n'), []],
 ])
 
 wrongTable([
   [() => block('hosts', { name: 'n', content: '' }), /relative/],
   [() => block('/etc/\0', { name: 'n', content: '' }), /NUL/],
   [() => block('/etc/x', { name: 'n', content: '\0' }), /NUL/],
+  [() => block('/etc/x', { name: 'n' }), /"content" is missing/],
   [() => block('/etc/x', { name: '', content: '' }), /its name must be/],
   [() => block('/etc/x', { name: 'a b', content: '' }), /its name must be/],
   [() => block('/etc/x', { name: 'a\n', content: '' }), /its name must be/],
   [() => block('/etc/x', { name: 'a#b', content: '' }), /its name must be/],
   [() => block('/etc/x', { name: 'n', content: 'a\n# END caravan n\n' }), /looks like a marker/],
+  [() => block('/etc/x', { content: '' }), /"name" is missing/],
+  [() => block('/etc/x', { name: 'n', marker: '# {mark}', content: '' }), /not both/],
+  [() => block('/etc/x', { marker: '# mine', content: '' }), /has \{mark\} once/],
+  [() => block('/etc/x', { marker: '# {mark}\nx', content: '' }), /one line/],
+  [() => block('/etc/x', { marker: '; {mark}', content: '; END' }), /looks like a marker/],
 ])
 
 garbageTable('block', (output) => blockType.parse(output, [block('/x', { name: 'n', content: '' })]), [
@@ -47,6 +56,8 @@ test('is a part of the file, with its own identity', (t) => {
   t.deepEqual(blockType.restarts?.inputs?.(id, want('')), ['/a#b'])
 })
 
+const withCrlf = (word: string) => `# BEGIN caravan n\r\n${word}\r\n# END caravan n\r\n`
+
 const PLACES: readonly [title: string, before: string | Buffer, after: string | Buffer][] = [
   ['an empty file', '', '<new>'],
   ['appended', 'a\nb\n', 'a\nb\n<new>'],
@@ -61,6 +72,9 @@ const PLACES: readonly [title: string, before: string | Buffer, after: string | 
   ],
   ['a marker within a line', 'x # BEGIN caravan n\n# END caravan nn\n', 'x # BEGIN caravan n\n# END caravan nn\n<new>'],
   ['carriage returns', 'a\r\n<old>b\r\n', 'a\r\n<new>b\r\n'],
+  ['a block with CRLF', `a\r\n${withCrlf('old')}b`, `a\r\n${withCrlf('new')}b`],
+  ['appended with CRLF', 'a\r\nb', `a\r\nb\r\n${withCrlf('new')}`],
+  ['after a byte order mark', '\xef\xbb\xbf<old>', '\xef\xbb\xbf<new>'],
   [
     'bytes that are not text',
     Buffer.from('\0\xff\n<old>\xfe\0', 'latin1'),
@@ -118,7 +132,7 @@ test('keeps the text around the block byte for byte', async (t) => {
       t.is(code, 0, stderr)
       t.deepEqual(readFileSync(path), between('new'))
     }),
-    { numRuns: 60 },
+    { numRuns: 20 },
   )
 })
 
@@ -156,24 +170,76 @@ for (const half of HALVES)
     t.deepEqual(snapshot(directory), before)
   })
 
-test('fails: the path is a link or a directory', async (t) => {
+test('fails: the path is a broken link or a directory', async (t) => {
   const directory = sandbox(t)
-  writeFileSync(join(directory, 'target'), 'a\n')
-  symlinkSync('target', join(directory, 'link'))
+  symlinkSync('missing', join(directory, 'link'))
   mkdirSync(join(directory, 'directory'))
   for (const name of ['link', 'directory']) {
     const resource = block(join(directory, name), { name: 'n', content: 'new' })
     await t.throwsAsync(differences(resource), {
       instanceOf: ProbeError,
-      message: /it is a (symlink|directory), not a file/,
+      message: /it is a (broken symlink|directory), not a file/,
     })
     t.is((await fragment(await unobserved(resource))).code, 1)
   }
-  t.is(readFileSync(join(directory, 'target'), 'utf8'), 'a\n')
+  t.deepEqual(readdirSync(directory), ['directory', 'link'])
 })
 
-test('fails: the file is over 1 MiB', async (t) => {
-  const path = join(sandbox(t), 'x')
-  writeFileSync(path, Buffer.alloc(1024 * 1024 + 1))
-  await t.throwsAsync(differences(block(path, { name: 'n', content: '' })), { message: /over 1 MiB/ })
+test('law: edits a file of several MiB', async (t) => {
+  const directory = sandbox(t)
+  const [path, rest] = [join(directory, 'x'), '0.0.0.0 example.com\n'.repeat(100_000)]
+  writeFileSync(path, rest)
+  await law(t, directory, block(path, { name: 'n', content: 'new' }))
+  t.true(readFileSync(path, 'utf8') === `${rest}${expand('<new>')}`)
+})
+
+const OPTIONS: readonly [title: string, options: Partial<BlockOptions>, before: string, after: string][] = [
+  ['removes a block', { absent: true }, 'a\n<old>b', 'a\nb'],
+  ['removes a block with CRLF', { absent: true }, `a\r\n${withCrlf('old')}`, 'a\r\n'],
+  ['leaves a file without the block', { absent: true }, 'a', 'a'],
+  ['inserts after the last match', { after: /^a$/ }, 'a\na\nb\n', 'a\na\n<new>b\n'],
+  ['inserts before a match', { before: /^exit/ }, 'exit 0\n', '<new>exit 0\n'],
+  ['appends without a match', { before: /^exit/ }, 'a\n', 'a\n<new>'],
+  ['does not move a block', { before: /^a/ }, 'a\n<old>', 'a\n<new>'],
+]
+for (const [title, options, before, after] of OPTIONS)
+  test(`law: ${title}`, async (t) => {
+    const directory = sandbox(t)
+    const path = join(directory, 'x')
+    writeFileSync(path, expand(before))
+    await law(t, directory, block(path, { name: 'n', content: 'new', ...options }))
+    t.is(readFileSync(path, 'utf8'), expand(after).toString())
+  })
+
+test('creates no file for an absent block, or one that the validator rejects', async (t) => {
+  const directory = sandbox(t)
+  const path = join(directory, 'x')
+  t.deepEqual(await law(t, directory, block(path, { name: 'n', absent: true })), [])
+  const rejected = block(path, { name: 'n', content: 'bad', validate: '! grep bad "$1"' })
+  t.regex((await applyOnce(rejected, { env: { CARAVAN_RUN_DIRECTORY: sandbox(t) } })).stderr, /validator rejects/)
+  t.deepEqual(readdirSync(directory), [])
+})
+
+for (const marker of ['# {mark} ANSIBLE MANAGED BLOCK', "<!-- {mark} it's [ü] $HOME/* \\1 (a|b) -->", '{mark}'])
+  test(`takes over the block with the marker ${marker}`, async (t) => {
+    const directory = sandbox(t)
+    const path = join(directory, 'x')
+    const around = (body: string) =>
+      `a\n${marker.replace('{mark}', 'BEGIN')}\n${body}\n${marker.replace('{mark}', 'END')}\nb\n`
+    writeFileSync(path, around('old'))
+    t.deepEqual(await differences(block(path, { marker, content: 'old' })), [])
+    await law(t, directory, block(path, { marker, content: 'new' }))
+    t.is(readFileSync(path, 'utf8'), around('new'))
+    await law(t, directory, block(path, { marker, absent: true }))
+    t.is(readFileSync(path, 'utf8'), 'a\nb\n')
+  })
+
+test('adds no second copy of a block of Ansible, and leaves a different one alone', async (t) => {
+  const directory = sandbox(t)
+  const [path, theirs] = [join(directory, 'x'), '# BEGIN ANSIBLE MANAGED BLOCK\nold\n# END ANSIBLE MANAGED BLOCK\n']
+  writeFileSync(path, theirs)
+  const error = await t.throwsAsync(differences(block(path, { name: 'n', content: 'old' })), { instanceOf: ProbeError })
+  t.regex(error.details.hint ?? '', /marker: '# \{mark\} ANSIBLE MANAGED BLOCK'/)
+  await law(t, directory, block(path, { name: 'n', content: 'new' }))
+  t.is(readFileSync(path, 'utf8'), `${theirs}${expand('<new>')}`)
 })

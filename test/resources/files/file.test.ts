@@ -30,6 +30,7 @@ import {
 } from '../law.ts'
 import { fragment, shell } from '../sh.ts'
 import { diffTable, wrongTable } from '../tables.ts'
+import { wholeRuns } from '../whole-run.ts'
 
 test.before((t) => t.log(`fragments run with ${shell}`))
 
@@ -64,7 +65,12 @@ const DIFFS: readonly [title: string, FileOptions, PathState, readonly string[]]
     ],
   ],
   ['sensitive', { content: 'hello', sensitive: true, ...own }, other, [SECRETLY, 'mode: 0644 → 0600']],
-  ['no longer a secret', { content: 'hello', ...own }, { ...other, mode: '0600' }, [SECRETLY, 'mode: 0600 → 0644']],
+  [
+    'no longer a secret',
+    { content: 'hello', ...own },
+    { ...other, mode: '0640' },
+    [`${SECRETLY} {"from":"(hidden)","to":"hello"}`, 'mode: 0640 → 0644'],
+  ],
   [
     'from binary',
     { content: 'hello', ...own },
@@ -358,4 +364,16 @@ test('validate: a rejected file leaves no trace', async (t) => {
   t.is(stderr, 'the validator rejects the new content: line 1: bad new (exit 3)\n')
   t.deepEqual(snapshot(directory), before)
   t.deepEqual(readdirSync(run), [])
+})
+
+test('keeps the permissions that are left out, but not a mode that shows a secret', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  const kept = (options: FileOptions) => file(`${at}/conf`, { keepPermissions: true, ...me, ...options })
+  await converge(kept({ content: 'new' }))
+  t.is(await shell('stat -c %a conf; chmod 755 conf'), '644')
+  t.deepEqual(await converge(kept({ content: 'new' })), [])
+  await converge(kept({ content: 'newer' }))
+  t.is(await shell('stat -c %a conf; cat conf'), '755\nnewer')
+  await converge(kept({ content: 'secret', sensitive: true }))
+  t.is(await shell('stat -c %a conf'), '750')
 })

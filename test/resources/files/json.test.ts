@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { ProbeError } from '../../../core/errors.ts'
@@ -76,7 +76,7 @@ for (const name of HOSTILE)
     const directory = sandbox(t)
     const path = join(directory, name)
     writeFileSync(path, JSON.stringify({ [name]: name }), { mode: 0o600 })
-    const changes = await law(t, directory, json(path, { merge: { other: name }, ...me }))
+    const changes = await law(t, directory, json(path, { merge: { other: name }, ...me, mode: '0644' }))
     t.deepEqual(
       changes.map(({ property }) => property),
       ['other', 'mode'],
@@ -94,11 +94,20 @@ test('law: keeps foreign numbers as written, and __proto__ as a plain key', asyn
   t.is(text, '{"big":12345678901234567890,"list":[1.0,-0,1e400],"__proto__":{"a":1},"new":1}')
 })
 
+test('law: keeps the byte order mark, indentation, line ends and mode', async (t) => {
+  const directory = sandbox(t)
+  const path = join(directory, 'x')
+  writeFileSync(path, '\ufeff{\r\n\t"a": 1\r\n}\r\n', { mode: 0o600 })
+  await law(t, directory, json(path, { merge: { b: 2 } }))
+  t.is(readFileSync(path, 'utf8'), '\ufeff{\r\n\t"a": 1,\r\n\t"b": 2\r\n}\r\n')
+  t.is(statSync(path).mode & 0o777, 0o600)
+})
+
 test('law: fixes only owner and mode when the values are right', async (t) => {
   const directory = sandbox(t)
   const path = join(directory, 'x')
   writeFileSync(path, '{"a":\t1}', { mode: 0o600 })
-  await law(t, directory, json(path, { merge: { a: 1 }, ...me }))
+  await law(t, directory, json(path, { merge: { a: 1 }, ...me, mode: '0644' }))
   t.is(readFileSync(path, 'utf8'), '{"a":\t1}')
 })
 
@@ -203,7 +212,7 @@ test('merge: two roles may own different keys', (t) => {
   )
   t.is(jsonType.owners?.merge?.(want({ a: { b: 1 } }), want({ a: { b: 2 } })), undefined)
   t.is(jsonType.owners?.merge?.(want({ a: { b: 1 } }), want({ a: null })), undefined)
-  t.is(jsonType.owners?.merge?.(want({ a: 1 }), want({ b: 1 }, { mode: '0600' })), undefined)
+  t.is(jsonType.owners?.merge?.(want({ a: 1 }, { mode: '0644' }), want({ b: 1 }, { mode: '0600' })), undefined)
   t.is(jsonType.owners?.identity?.('/x'), 'path:/x')
   t.deepEqual(jsonType.restarts?.inputs?.('/x', want({})), ['/x'])
 })

@@ -1,11 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { authorizedKey, line, Secret } from '../../../core/index.ts'
+import { line, Secret } from '../../../core/index.ts'
 import type { LineOptions } from '../../../core/resources/files/line.ts'
 import { applyOnce, differences, HOSTILE, law, sandbox } from '../law.ts'
-import { privateHost } from '../private-host.ts'
-import { sh } from '../sh.ts'
 import { show, wrongTable } from '../tables.ts'
 
 const CASES: readonly [title: string, options: LineOptions, before: string, after: string][] = [
@@ -22,7 +20,19 @@ const CASES: readonly [title: string, options: LineOptions, before: string, afte
   ['inserts after', { line: 'b', after: /^\[a\]/ }, '[a]\n[c]\n', '[a]\nb\n[c]\n'],
   ['inserts before', { line: 'b', before: /^EXIT/i }, 'exit 0\n', 'b\nexit 0\n'],
   ['removes every match', { match: /\d/, absent: true }, '1\na\n2\n', 'a\n'],
-  ['keeps other bytes', { match: /^a/, line: 'a=2' }, '\xff\0\r\na=1\r\n\xfe', '\xff\0\r\na=2\n\xfe'],
+  ['keeps other bytes', { match: /^a/, line: 'a=2' }, '\xff\0\r\na=1\r\n\xfe', '\xff\0\r\na=2\r\n\xfe'],
+  ['removes a line with CRLF', { match: /\sold$/, absent: true }, '1 old\r\n2 new\r\n', '2 new\r\n'],
+  ['matches no carriage return', { match: /^a=.+/, line: 'b' }, 'a=\r\n', 'a=\r\nb\r\n'],
+  ['appends with CRLF', { line: 'c' }, 'a\r\nb', 'a\r\nb\r\nc\r\n'],
+  ['inserts with CRLF', { line: 'b', after: /^a$/ }, 'a\r\nc\r\n', 'a\r\nb\r\nc\r\n'],
+  ['inserts after a last line without its end', { line: 'b', after: /^a/ }, 'a', 'a\nb\n'],
+  ['leaves a last line without its end', { match: /^a/, absent: true }, 'a\nb', 'b'],
+  ['replaces a line that is not UTF-8', { match: /^a=.*$/, line: 'a=tea' }, 'a=caf\xe9\n', 'a=tea\n'],
+  ['matches after a byte order mark', { match: /^a=/, line: 'a=2' }, '\xef\xbb\xbfa=1\n', '\xef\xbb\xbfa=2\n'],
+  ['keeps a byte order mark first', { line: 'a', before: /^b/ }, '\xef\xbb\xbfb\n', '\xef\xbb\xbfa\nb\n'],
+  ['replaces the first match', { match: /^a/, line: 'a2', occurrence: 'first' }, 'a1\nb\na2\n', 'a2\nb\na2\n'],
+  ['replaces all matches', { match: /^a/, line: 'a3', occurrence: 'all' }, 'a1\na2\nb\na3\n', 'a3\na3\nb\na3\n'],
+  ['inserts before the first match', { line: 'a', before: /^M/, occurrence: 'first' }, 'M1\nM2\n', 'a\nM1\nM2\n'],
   ...HOSTILE.filter((text) => !/[\r\n]/.test(text)).map((text): [string, LineOptions, string, string] => [
     `writes ${text}`,
     { line: text },
@@ -58,26 +68,11 @@ test('changes nothing if the file is missing or the validator rejects it', async
   t.is(readFileSync(path, 'utf8'), 'a\n')
 })
 
-const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl'
-
-test("authorizedKey: keeps one line of a key in the user's own file, beside other keys", async (t) => {
-  const world = await privateHost(t)
-  if (world === undefined) return
-  const run = async (script: string) => (await sh(script, world.options)).stdout
-  await run('useradd -m -d /var/ada ada')
-  await law(t, world, authorizedKey('ada', `${KEY} ada@laptop\n`))
-  t.is(await run("cd /var/ada; stat -c '%U %a' .ssh .ssh/*"), 'ada 700\nada 600\n')
-  await run(`printf '%s\\n' other '${KEY}' >>/var/ada/.ssh/authorized_keys`)
-  await law(t, world, authorizedKey('ada', `no-pty ${KEY}`))
-  t.is(await run('cat /var/ada/.ssh/*'), `other\nno-pty ${KEY}\n`)
-  await law(t, world, authorizedKey('ada', KEY, { absent: true }))
-  t.is(await run('cat /var/ada/.ssh/*'), 'other\n')
-})
-
 wrongTable([
   [() => line('/a', {}), /needs "line"/],
+  [() => line('/a', { line: 'a', occurrence: 'second' as never }), /occurrence must be/],
+  [() => line('/a', { line: 'a', absent: true, occurrence: 'first' }), /removes every match/],
   [() => line('/a', { line: 'a\nb' }), /use block/],
   [() => line('/a', { line: 'a', match: '^a' as never }), /must be a regular expression/],
   [() => line('/a', { line: Secret.of('s', 'abcd') }), /needs a "match"/],
-  [() => authorizedKey('ada', 'files/ci.pub'), /is the name of a file/],
 ])

@@ -3,8 +3,9 @@ import test from 'ava'
 import { file, Secret } from '../../../core/index.ts'
 import { appliedLog } from '../../../core/terminal/applied-log.ts'
 import { planned, toyHost, toyRun } from '../../converge/toy.ts'
+import { needs } from '../../programs/needs.ts'
 import { HOSTILE, me, sandbox } from '../law.ts'
-import { isRoot, wholeRuns } from '../whole-run.ts'
+import { wholeRuns } from '../whole-run.ts'
 
 const numbers = (length: number) => Array.from({ length }, (_, index) => `${index}`)
 const EVERY_BYTE = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))
@@ -59,8 +60,7 @@ test('writes none of many files when one changed after the plan, and names that 
   t.deepEqual(readdirSync(at), ['7'])
 })
 
-test("writes many files in a user's directory and in a sticky one", async (t) => {
-  if (!isRoot(t)) return
+needs('root')("writes many files in a user's directory and in a sticky one", async (t) => {
   const { at, shell, converge } = wholeRuns(t)
   await shell('mkdir home; chown daemon: home; mkdir -m 1777 open')
   const content = Secret.of('key', 'a secret')
@@ -75,8 +75,7 @@ test("writes many files in a user's directory and in a sticky one", async (t) =>
   )
 })
 
-test('reports a full disk, and leaves nothing of many files', async (t) => {
-  if (!isRoot(t)) return
+needs('root')('reports a full disk, and leaves nothing of many files', async (t) => {
   const { at, shell, run } = wholeRuns(t)
   await shell('mkdir small; mount -t tmpfs -o size=16k,mode=755 tmpfs small')
   const { errors } = await run(numbers(20).map((name) => file(`${at}/small/${name}`, { content: name })))

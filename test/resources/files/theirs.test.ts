@@ -1,14 +1,14 @@
 // Paths in a directory that another user can change.
-import test from 'ava'
-import { absent, block, directory, file, json, line, permissions, Secret, symlink } from '../../../core/index.ts'
-import { isRoot, wholeRuns } from '../whole-run.ts'
+
+import { absent, block, directory, file, json, line, permissions, Secret, symlink, tree } from '../../../core/index.ts'
+import { needs } from '../../programs/needs.ts'
+import { wholeRuns } from '../whole-run.ts'
 
 const theirs = { owner: 'daemon', group: 'daemon' }
 const HOME = 'mkdir home; chown daemon: home'
 const LIST = `find . -mindepth 1 -printf '%P %u:%g %m\\n' | sort`
 
-test("writes every kind of path in a user's directory, with the declared owner", async (t) => {
-  if (!isRoot(t)) return
+needs('root')("writes every kind of path in a user's directory, with the declared owner", async (t) => {
   const { at, shell, converge } = wholeRuns(t)
   await shell(`${HOME}; echo 'a = 1' | tee home/old >home/conf; chown daemon: home/conf`)
   await converge(
@@ -31,8 +31,7 @@ test("writes every kind of path in a user's directory, with the declared owner",
   ])
 })
 
-test("shows a diff there, and follows the user's link within its own directories", async (t) => {
-  if (!isRoot(t)) return
+needs('root')("shows a diff there, and follows the user's link within its own directories", async (t) => {
   const { at, shell, run } = wholeRuns(t)
   await shell(`${HOME}; cd home; mkdir v1; echo old >v1/x; ln -s v1 current; chown -hR daemon: .`)
   const { events, exit } = await run([file(`${at}/home/current/x`, { content: 'new\n' })])
@@ -40,8 +39,7 @@ test("shows a diff there, and follows the user's link within its own directories
   t.deepEqual([exit, await shell('cat home/v1/x')], [0, 'new'])
 })
 
-test("neither reads nor changes root's files through a user's link", async (t) => {
-  if (!isRoot(t)) return
+needs('root')("neither reads nor changes root's files through a user's link", async (t) => {
   const { at, shell, run } = wholeRuns(t)
   await shell(`${HOME}; mkdir open; mkdir -m 0700 shut; echo '{"of":"root alone"}' | tee open/x >shut/x
 ln -s ../open ../shut home; ln -s ../open/x home/x; ln open/x home/hard; chown -h daemon home/open home/shut home/x`)
@@ -64,8 +62,7 @@ ln -s ../open ../shut home; ln -s ../open/x home/x; ln open/x home/hard; chown -
   t.is(await state(), before)
 })
 
-test('writes into a sticky directory, whatever others have put there', async (t) => {
-  if (!isRoot(t)) return
+needs('root')('writes into a sticky directory, whatever others have put there', async (t) => {
   const { at, shell, converge, errors } = wholeRuns(t)
   await shell(
     `mkdir -m 1777 tmp; echo mine >victim; cd tmp; ln -s ../victim x; ln -s ../victim .x.caravan; echo >z; chown -h daemon x z .x.caravan`,
@@ -79,8 +76,7 @@ test('writes into a sticky directory, whatever others have put there', async (t)
   t.regex(await errors(line(`${at}/tmp/z`, { line: 'a' })), /its owner is not the user/)
 })
 
-test('refuses where no single user can be named, or where that user could not read the file', async (t) => {
-  if (!isRoot(t)) return
+needs('root')('refuses where no single user can be named, or where that user could not read the file', async (t) => {
   const { at, shell, run } = wholeRuns(t)
   await shell(`${HOME}; mkdir home/other; chown bin home/other`)
   const planned = async (path: string, mode: string) =>
@@ -89,8 +85,42 @@ test('refuses where no single user can be named, or where that user could not re
   t.regex(await planned('/home/x', '0600'), /home belongs to daemon: root writes only/)
 })
 
-test('permissions: sets only what is declared, also below a directory', async (t) => {
-  if (!isRoot(t)) return
+const WEB = { owner: 'daemon', group: 'www-data' }
+
+needs('root')('fills a web root that its owner shares with a group', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell('mkdir source; echo x >source/a')
+  await converge(
+    directory(`${at}/www`, { ...WEB, mode: '2775' }),
+    file(`${at}/www/index.html`, { ...WEB, content: 'x' }),
+    directory(`${at}/www/cache`, { ...WEB, mode: '2775' }),
+    directory(`${at}/www/uploads`, { owner: 'www-data', group: 'www-data' }),
+    file(`${at}/www/uploads/.htaccess`, { owner: 'www-data', group: 'www-data', content: 'x' }),
+    symlink(`${at}/www/current`, 'cache'),
+    file(`${at}/www/current/x`, { ...WEB, content: 'x' }),
+    tree(`${at}/www/static`, { ...WEB, source: `${at}/source` }),
+  )
+  t.deepEqual((await shell(`cd www; ${LIST} | grep -v '^static '`)).split('\n'), [
+    'cache daemon:www-data 2775',
+    'cache/x daemon:www-data 644',
+    'current root:root 777',
+    'index.html daemon:www-data 644',
+    'static/a daemon:www-data 644',
+    'uploads www-data:www-data 755',
+    'uploads/.htaccess www-data:www-data 644',
+  ])
+})
+
+needs('root')("refuses a link in a shared directory that is another user's, or leads to another user", async (t) => {
+  const { at, shell, errors } = wholeRuns(t)
+  await shell(`install -d -o daemon -g www-data -m 2775 www; ${HOME}; install -d -o bin other; mkdir roots
+ln -s ../home www/planted; chown -h www-data www/planted; ln -s ../other ../roots www; chown -h daemon www/other www/roots`)
+  for (const name of ['planted', 'other', 'roots'])
+    t.regex(await errors(file(`${at}/www/${name}/x`, { ...WEB, content: 'x' })), /root writes only|in place of root/)
+  t.is(await shell('find home other roots -type f'), '')
+})
+
+needs('root')('permissions: sets only what is declared, also below a directory', async (t) => {
   const { at, shell, converge, errors } = wholeRuns(t)
   await shell('mkdir -p d/e; echo text | tee d/e/f >log')
   const both = [
@@ -106,8 +136,7 @@ test('permissions: sets only what is declared, also below a directory', async (t
   t.regex(await errors(permissions(`${at}/none`, theirs)), /there is no such path/)
 })
 
-test('fails the plan for an owner or group that nothing creates', async (t) => {
-  if (!isRoot(t)) return
+needs('root')('fails the plan for an owner or group that nothing creates', async (t) => {
   const { at, run } = wholeRuns(t)
   const planned = async (ownership: object) =>
     (await run([file(`${at}/x`, { content: '', ...ownership })], true)).errors.join()

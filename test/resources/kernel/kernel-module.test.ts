@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import test from 'ava'
 import { type KernelModuleHave, kernelModule, kernelModuleType } from '../../../core/resources/kernel/kernel-module.ts'
+import { needs } from '../../programs/needs.ts'
 import { law, lawOfUnknown, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
@@ -57,9 +58,10 @@ test('fails the plan when a boot would not load the module, and shows the respon
 
 test('owns its boot file', (t) => t.is(kernelModuleType.owners?.identity?.('br_netfilter'), `path:${FILE}`))
 
-test('probe: the real kernel', async (t) => {
-  // `kernel` and `printk` are directories of /sys/module on every Linux
-  if (!existsSync('/sys/module/printk')) return t.log('skipped: there is no /sys/module here')
+// `kernel` and `printk` are directories of /sys/module on every Linux
+const onLinux = existsSync('/sys/module/printk') ? test : test.skip
+
+onLinux('probe: the real kernel', async (t) => {
   const found = await observe(['printk', 'no_such-module', 'kernel'].map((name) => kernelModule(name)))
   t.deepEqual(
     found.map((have) => (have as KernelModuleHave).loaded),
@@ -67,9 +69,10 @@ test('probe: the real kernel', async (t) => {
   )
 })
 
-test('law: on a private host', async (t) => {
+needs('private-host')('law: on a private host', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
+  // systemd brings this directory
+  await fragment('mkdir -p /etc/modules-load.d', world.options)
   const [change] = await law(t, world, kernelModule('printk'))
   t.is(change?.property, 'persisted')
   await lawOfUnknown(t, world, kernelModule('kernel'))

@@ -2,6 +2,7 @@ import test from 'ava'
 import { Unknown } from '../../../core/declare/resource.ts'
 import { ProbeError } from '../../../core/errors.ts'
 import { nftTable, nftTableType } from '../../../core/resources/kernel/nft-table.ts'
+import { needs } from '../../programs/needs.ts'
 import { differences, law, lawOfUnknown, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
@@ -60,9 +61,8 @@ test('reports unknown when nft is missing, and an error when nft rejects the rul
   t.is(refused('Error: syntax error\nmore').message, 'nft rejects these rules: Error: syntax error')
 })
 
-test('law: on a private host, beside foreign tables', async (t) => {
+needs('private-host', 'nft')('law: on a private host, beside foreign tables', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const nft = async (command: string) => {
     const { code, stdout, stderr } = await fragment(`/usr/sbin/nft ${command}`, world.options)
     t.is(code, 0, stderr)

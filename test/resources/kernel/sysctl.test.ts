@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
 import { type SysctlHave, sysctl, sysctlType } from '../../../core/resources/kernel/sysctl.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, law, lawOfUnknown, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
@@ -97,9 +98,8 @@ test('probe: the real kernel', async (t) => {
   )
 })
 
-test('law: on a private host', async (t) => {
+needs('private-host', 'systemd-analyze')('law: on a private host', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const forward = await law(t, world, sysctl('net.ipv4.ip_forward', 1))
   t.deepEqual(forward.map(show), ['live: 0 → 1', 'persisted: (absent) → 1'])
   await law(t, world, sysctl('net.ipv4.ip_local_port_range', '20000 30000'))

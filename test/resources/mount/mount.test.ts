@@ -3,6 +3,7 @@ import { ProbeError } from '../../../core/errors.ts'
 import { escapeField } from '../../../core/remote/shell.ts'
 import { type MountHave, type MountOptions, mount, mountType } from '../../../core/resources/mount/mount.ts'
 import { fstabLine, unescapeField } from '../../../core/resources/mount/mounts.ts'
+import { needs } from '../../programs/needs.ts'
 import fc from '../../property.ts'
 import { applyOnce, HOSTILE, law, lawOfUnknown, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
@@ -132,9 +133,8 @@ test('does not conflict with a directory resource at its path', (t) => {
 const tmpfs = (path: string, ...options: string[]) => mount(path, { source: 'tmpfs', fsType: 'tmpfs', options })
 const REST = '# by hand\n/dev/disk/by-uuid/1 / ext4 defaults 0 1\n\tproc /proc proc\r\n\\x /odd'
 
-test('law: handles hostile names, and keeps all other lines byte for byte', async (t) => {
+needs('private-host')('law: handles hostile names, and keeps all other lines byte for byte', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const run = async (script: string) => (await sh(script, world.options)).stdout
   await run(`printf %s '${REST.replaceAll("'", "'\\''")}' >/etc/fstab; chmod 0640 /etc/fstab`)
   for (const name of [...HOSTILE, 'a\\040b']) {
@@ -160,9 +160,8 @@ test('law: handles hostile names, and keeps all other lines byte for byte', asyn
   t.is(((await observe([odd], world.options)) as MountHave[])[0]?.lines.length, 1)
 })
 
-test('law: handles bind mounts, a mount without a line, and a line without a mount', async (t) => {
+needs('private-host')('law: handles bind mounts, a mount without a line, and a line without a mount', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   await sh(
     'mkdir -p /run/source /run/a; : >/run/source/file; rm -f /etc/fstab; mount -t tmpfs tmpfs /run/a',
     world.options,
@@ -178,25 +177,44 @@ test('law: handles bind mounts, a mount without a line, and a line without a mou
   t.is((await sh('mountpoint -q /run/d || echo no', world.options)).stdout, 'no\n')
 })
 
-test('fails, and writes no line: no device, no file system, a directory that is not empty', async (t) => {
+needs('private-host')(
+  'fails, and writes no line: no device, no file system, a directory that is not empty',
+  async (t) => {
+    const world = await privateHost(t)
+    const before = (await sh('cat /etc/fstab; mkdir -p /run/full/x; ln -s /run /run/link', world.options)).stdout
+    const reason = async (resource: ReturnType<typeof mount>) => {
+      const { code, stderr } = await applyOnce(resource, world.options)
+      t.not(code, 0)
+      return stderr.trim().split('\n').at(-1)
+    }
+    t.is(await reason(mount('/run/v', volume)), `${DISK} does not exist`)
+    t.is(
+      await reason(mount('/run/v', { ...volume, source: 'UUID=1-2' })),
+      'UUID=1-2 cannot be mounted as ext4 (nothing is formatted from here)',
+    )
+    t.is(
+      await reason(mount('/run/v', { ...volume, source: 'none', fsType: 'caravanfs' })),
+      'none cannot be mounted as caravanfs (nothing is formatted from here)',
+    )
+    t.regex((await reason(tmpfs('/run/full'))) ?? '', /is not empty, and mounting would hide/)
+    t.regex((await reason(tmpfs('/run/link'))) ?? '', /symbolic link/)
+    t.is((await sh('cat /etc/fstab', world.options)).stdout, before)
+  },
+)
+
+needs('private-host')('law: remounts when an option is changed or dropped', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
-  const before = (await sh('cat /etc/fstab; mkdir -p /run/full/x; ln -s /run /run/link', world.options)).stdout
-  const reason = async (resource: ReturnType<typeof mount>) => {
-    const { code, stderr } = await applyOnce(resource, world.options)
-    t.not(code, 0)
-    return stderr.trim().split('\n').at(-1)
+  const live = async (resource: ReturnType<typeof mount>) => {
+    await law(t, world, resource)
+    return (await sh(`findmnt -n -o OPTIONS ${resource.id}`, world.options)).stdout
   }
-  t.is(await reason(mount('/run/v', volume)), `${DISK} does not exist`)
-  t.is(
-    await reason(mount('/run/v', { ...volume, source: 'UUID=1-2' })),
-    'UUID=1-2 cannot be mounted as ext4 (nothing is formatted from here)',
-  )
-  t.is(
-    await reason(mount('/run/v', { ...volume, source: 'none', fsType: 'caravanfs' })),
-    'none cannot be mounted as caravanfs (nothing is formatted from here)',
-  )
-  t.regex((await reason(tmpfs('/run/full'))) ?? '', /is not empty, and mounting would hide/)
-  t.regex((await reason(tmpfs('/run/link'))) ?? '', /symbolic link/)
-  t.is((await sh('cat /etc/fstab', world.options)).stdout, before)
+  await sh(`mkdir /run/source; printf 'a /b c\\r\\n' >/etc/fstab`, world.options)
+  const plain = await live(mount('/run/plain', { source: 'tmpfs', fsType: 'tmpfs' }))
+  t.regex(await live(tmpfs('/run/a', 'ro', 'noatime', 'nodev', 'size=1m')), /^ro,nodev,noatime,size=1024k/)
+  t.regex(await live(tmpfs('/run/a', 'noexec', 'size=2m')), /^rw,noexec,relatime,size=2048k/)
+  t.is((await live(tmpfs('/run/a'))).replace(/,size=\d{5,}k/, ''), plain)
+  const bind = (...options: string[]) => mount('/run/b', { source: '/run/source', fsType: 'none', options })
+  t.regex(await live(bind('bind', 'ro')), /^ro,/)
+  t.regex(await live(bind('bind')), /^rw,/)
+  t.is((await sh("grep -c '\r$' /etc/fstab; wc -l </etc/fstab", world.options)).stdout, '4\n4\n')
 })

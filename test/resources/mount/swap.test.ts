@@ -5,19 +5,17 @@ import { breachesOf } from '../../../testing/index.ts'
 import { sh } from '../sh.ts'
 import { wrongTable } from '../tables.ts'
 
-test('law: makes, resizes and uses a swap file, and leaves another file alone', async (t) => {
+// it takes root, and a file system that supports swap files
+const TRY = `set -e; file=$(mktemp /var/tmp/caravan-swap-XXXXXX); trap 'rm "$file"' EXIT
+head -c 1M /dev/zero >"$file"; mkswap "$file"; swapon "$file"; swapoff "$file"`
+const withSwap = (await sh(TRY)).code === 0 ? test : test.skip
+
+withSwap('law: makes, resizes and uses a swap file, and leaves another file alone', async (t) => {
   const at = mkdtempSync('/var/tmp/caravan-swap-')
   t.teardown(async () => {
     await sh(`swapoff ${at}/swap`)
     rmSync(at, { recursive: true })
   })
-  const { code, stderr } = await sh(
-    `set -e; cd ${at}; umask 077; head -c 1M /dev/zero >try; mkswap try; swapon try; swapoff try`,
-  )
-  if (code !== 0) {
-    t.log(`skipped: this computer allows no swap file: ${stderr}`)
-    return t.pass()
-  }
   const breaches = (name: string, size: `${number}M`) => breachesOf(swap(`${at}/${name}`, { size })[0] as Resource)
   t.deepEqual([await breaches('swap', '1M'), await breaches('swap', '2M')], [[], []])
   await sh(`swapoff ${at}/swap`)

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava'
 import { ProbeError } from '../../../core/errors.ts'
 import { type NetplanHave, netplan, netplanType } from '../../../core/resources/network/netplan.ts'
 import { FAILED, KEEP, RESTORE, save } from '../../../core/resources/network/netplan-script.ts'
+import { needs } from '../../programs/needs.ts'
 import { systemctlIn } from '../../stand-ins/systemctl.ts'
 import { applyOnce, law, observe, sandbox, type World } from '../law.ts'
 import { privateHost } from '../private-host.ts'
@@ -115,9 +116,8 @@ mkdir -p "$root/run/systemd/network"
 }
 
 /** A private host whose eth0 is configured by a file of cloud-init. */
-const withNetplan = async (t: ExecutionContext): Promise<World | undefined> => {
+const withNetplan = async (t: ExecutionContext): Promise<World> => {
   const world = await privateHost(t)
-  if (world === undefined) return undefined
   const directory = sandbox(t)
   for (const [name, text] of Object.entries(TOYS)) writeFileSync(join(directory, name), `#!/bin/sh\n${text}\n`)
   for (const name of Object.keys(TOYS)) chmodSync(join(directory, name), 0o755)
@@ -137,9 +137,8 @@ const kept = (nameservers: readonly string[]) => ({
   },
 })
 
-test('law: on a private host', async (t) => {
+needs('private-host')('law: on a private host', async (t) => {
   const world = await withNetplan(t)
-  if (world === undefined) return
   const { options } = world
   t.deepEqual((await law(t, world, kept(OURS))).map(show), [
     'nameservers: none → 10.33.0.3, 185.12.64.1',
@@ -162,9 +161,8 @@ test('law: on a private host', async (t) => {
   t.is((await fragment('ls /etc/netplan', options)).stdout, '50-cloud-init.yaml\n')
 })
 
-test('a restore undoes the change, and apply stops on invalid files or unapplied edits', async (t) => {
+needs('private-host')('a restore undoes the change, and apply stops on invalid files or unapplied edits', async (t) => {
   const world = await withNetplan(t)
-  if (world === undefined) return
   const { options } = world
   const live = async () => ((await observe([netplan('eth0', { nameservers: OURS })], options))[0] as NetplanHave).live
   const apply = () => applyOnce(netplan('eth0', { nameservers: OURS }), options)

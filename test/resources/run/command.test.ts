@@ -3,10 +3,12 @@ import { join } from 'node:path'
 import test from 'ava'
 import { Unknown } from '../../../core/declare/resource.ts'
 import { quote } from '../../../core/remote/shell.ts'
+import { file } from '../../../core/resources/files/file.ts'
 import { command, commandType } from '../../../core/resources/run/command.ts'
-import { applyOnce, differences, HOSTILE, law, lawOfUnknown, observe, sandbox } from '../law.ts'
+import { applyOnce, differences, HOSTILE, law, lawOfUnknown, me, observe, sandbox } from '../law.ts'
 import { fragment } from '../sh.ts'
 import { diffTable, garbageTable, wrongTable } from '../tables.ts'
+import { changesIn, wholeRuns } from '../whole-run.ts'
 
 const { want } = command('x', { run: 'touch /x', unless: '[ -e /x ]' })
 
@@ -92,3 +94,41 @@ test('runs the command with empty stdin', async (t) => {
   t.is(code, 0)
 })
 const input = { id: 'x', want, have: false, changes: [], upload: async () => '' } as const
+
+for (const run of ['cat /no/such\necho built', 'cat /no/such | gzip >/dev/null'])
+  test(`fails, and is not recorded as done: ${JSON.stringify(run)}`, async (t) => {
+    const runs = wholeRuns(t)
+    const input = file(`${runs.at}/input`, { content: '1', ...me })
+    const resources = [input, command('build', { run, on: [input] })]
+    t.regex(await runs.errors(...resources), /No such file/)
+    t.deepEqual(changesIn(await runs.run(resources, true)), ['command: not run since its inputs changed → run'])
+  })
+
+test('explains a pipe that was closed early, and continues after set +e', async (t) => {
+  const run = (script: string) => applyOnce(command('x', { run: script, unless: 'test -e /no/such' }))
+  t.regex((await run('yes | head -n 1')).stdout, /a pipe was closed early/)
+  t.is((await run('{ yes || :; } | head -n 1')).code, 0)
+  t.is((await run('set +e +o pipefail; false; false | cat')).code, 0)
+})
+
+test('does not run when its guard times out at apply', async (t) => {
+  const { code, stdout } = await applyOnce(command('x', { run: 'echo seeded', unless: 'timeout 0.1 sleep 5' }))
+  t.deepEqual([code, stdout], [1, 'its guard did not end in time, so it was not run\n'])
+})
+
+for (const [run, isRefused] of [
+  ['reboot', true],
+  ['update-grub && systemctl reboot; sleep 30', true],
+  ['if [ -e /x ]; then sudo /sbin/shutdown -r now; fi', true],
+  ['shutdown -r +5', false],
+  ['systemd-run --on-active=60 systemctl reboot', false],
+  ['touch /run/reboot-required\nreboot-notifier # then; reboot', false],
+  ["echo 'sync; reboot' >/etc/cron.weekly/a\ncat >/b <<END\nreboot\nEND", false],
+] as const)
+  test(`${isRefused ? 'rejects' : 'accepts'} in the plan: ${JSON.stringify(run)}`, (t) => {
+    const { want } = command('x', { run, unless: 'test -e /x' })
+    const plan = (holds: boolean) => () => commandType.diff(want, holds, { triggersRestart: () => false })
+    t.deepEqual(plan(true)(), [])
+    if (isRefused) t.throws(plan(false), { message: /cannot reboot its host/ })
+    else t.is(plan(false)().length, 1)
+  })

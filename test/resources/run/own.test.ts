@@ -50,6 +50,52 @@ test('runs a command after each change of its inputs, also when that run failed'
   t.is(await shell('cat loaded'), '1222')
 })
 
+test('accepts that a command is already done, until its input changes, also in a run that failed', async (t) => {
+  const { at, shell, run, converge } = wholeRuns(t)
+  const all = (content: string) => {
+    const conf = file(`${at}/conf`, { content, ...me })
+    const between = command('between', { run: 'false', unless: 'test ! -e broken', cwd: at, after: [] })
+    return [conf, between, command('load', { run: 'cat conf >>loaded', cwd: at, on: [conf], alreadyDone: true })]
+  }
+  await shell('printf 1 >conf')
+  t.is((await run(all('1'), true)).exit, 0)
+  await converge(file(`${at}/other`, { content: '', ...me }), ...all('1'))
+  await shell('touch broken')
+  t.is((await run(all('2'))).exit, 1)
+  await shell('rm broken')
+  await converge(...all('2'))
+  t.is(await shell('cat loaded'), '2')
+})
+
+test('does not run a command when another type with the id of its input changes', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  const typeNamed = (name: string) =>
+    defineResource<{ value: string }, string>({
+      name,
+      probe: () => `cat ${at}/${name} 2>/dev/null || :`,
+      parse: (output) => output.trim(),
+      diff: ({ value }, have) => (have === value ? [] : [{ property: 'value', from: have, to: value }]),
+      apply: (_, { value }) => `echo ${value} >${at}/${name}`,
+    })
+  const [role, database] = [typeNamed('role'), typeNamed('database')('shop', { value: 'made' })]
+  const seed = command('seed', { run: 'echo row >>rows', cwd: at, on: [database] })
+  await converge(role('shop', { value: 'reader' }), database, seed)
+  await converge(role('shop', { value: 'writer' }), database, seed)
+  t.is(await shell('cat rows'), 'row')
+})
+
+test('rejects a file when the first line of its validator fails', async (t) => {
+  const { at, shell, errors } = wholeRuns(t)
+  const validate = 'grep -q listen "$1"\necho checked'
+  t.regex(await errors(file(`${at}/conf`, { content: 'typo\n', validate, ...me })), /the validator rejects/)
+  t.is(await shell('[ -e conf ] || echo absent'), 'absent')
+})
+
+test("ends a timer's script at a failed stage of a pipe", async (t) => {
+  const dump = timer('dump', { at: 'daily', run: 'false | cat\necho done' })
+  t.like(await sh(textOf(dump, '/etc/systemd/system/dump.sh')), { code: 1, stdout: '' })
+})
+
 test('restarts a service on a command and on a link to a directory, also after a run that failed', async (t) => {
   const { at, shell, run, converge } = wholeRuns(t)
   const { changes } = systemctlIn(`${at}/bin`, { 'shop.service': { ActiveState: 'inactive' } })
@@ -90,6 +136,12 @@ test('plans and applies a type of your own, and reports why its probe fails', as
   })
   t.regex((await run([broken])).errors.join(), /cannot be observed: the server is down/)
   t.regex(changesIn(await run([note(`${at}/d`, { text: 'd' }), broken], true)).join(), /cannot be observed yet/)
+})
+
+test('fails the apply of your own type when an early stage of a pipe fails', async (t) => {
+  const { at, errors } = wholeRuns(t)
+  const note = defineResource({ ...NOTE, apply: (path) => `cat /no/such | cat >${path}` })
+  t.regex(await errors(note(`${at}/a`, { text: 'a' })), /apply failed: cat: .*No such file/)
 })
 
 test('the law finds a probe that writes, an apply that does not converge, and one that cannot be repeated', async (t) => {

@@ -21,11 +21,12 @@ garbageTable('precondition', (output) => preconditionType.parse(output, [precond
   '0 $(id)\n',
 ])
 
-const SILENT = 'its check did not end, or failed and printed nothing'
+const SILENT = 'its check failed and printed nothing'
+const LATE = 'its check did not end within 10 s'
 test('probe: runs all checks at once, and returns their output as the obstacle', async (t) => {
   const checks = ['cd /', 'echo one; echo two >&2; false', 'exit 1', 'echo fine', 'echo "0"; cat; exit 3', 'sleep 600']
   const found = await observe(checks.map((check, index) => precondition(`${index}`, { ...options, check })))
-  t.deepEqual(found, [undefined, 'one\ntwo', SILENT, undefined, '0', SILENT])
+  t.deepEqual(found, [undefined, 'one\ntwo', SILENT, undefined, '0', LATE])
 })
 
 test('fails the plan on an obstacle, with a hint', (t) => {
@@ -34,6 +35,7 @@ test('fails the plan on an obstacle, with a hint', (t) => {
   t.deepEqual(diff(undefined), [])
   const error = t.throws(() => diff('first\nsecond\nthird'), { instanceOf: ForeignError, message: 'first' })
   t.deepEqual(error.details, { hint: 'remove it', detail: 'second\nthird' })
+  t.notRegex(t.throws(() => diff(LATE), { instanceOf: ForeignError }).details.hint ?? '', /remove it/)
 })
 
 test('waits for an obstacle that an earlier change may remove, and fails on any other', async (t) => {

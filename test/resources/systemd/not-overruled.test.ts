@@ -1,5 +1,5 @@
-import test from 'ava'
 import { notOverruled } from '../../../core/resources/systemd/not-overruled.ts'
+import { needs } from '../../programs/needs.ts'
 import { observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
@@ -19,9 +19,8 @@ const cases: readonly [title: string, script: string, found: string | undefined]
   ],
 ]
 
-test("detects a later systemd file that overrides Caravan's drop-in", async (t) => {
+needs('private-host', 'systemd-analyze')("detects a later systemd file that overrides Caravan's drop-in", async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   await fragment(`mkdir -p ${D}`, world.options)
   for (const [title, script, found] of cases) {
     await fragment(script, world.options)

@@ -4,6 +4,7 @@ import { ProbeError } from '../../../core/errors.ts'
 import { file } from '../../../core/resources/files/file.ts'
 import { parseOverrides, probeOverrides } from '../../../core/resources/systemd/overrides.ts'
 import { type ServiceOptions, service, serviceType } from '../../../core/resources/systemd/service.ts'
+import { needs } from '../../programs/needs.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
 import { garbageTable } from '../tables.ts'
@@ -135,9 +136,8 @@ ln -s /dev/null toy.socket
 echo >other.service
 echo >toy.service; echo >/lib/systemd/system/toy.service`
 
-test('reads unit overrides from disk, and returns only the names of their settings', async (t) => {
+needs('private-host')('reads unit overrides from disk, and returns only the names of their settings', async (t) => {
   const host = await privateHost(t)
-  if (host === undefined) return
   t.is((await fragment(FILES, host.options)).stderr, '')
   const before = await host.snapshot(true)
   const shown = "shown='DropInPaths=/gone.conf\nRequires=toy.socket -.mount'\n"

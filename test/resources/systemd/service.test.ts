@@ -82,6 +82,11 @@ test('restarts only a running unit when running is not declared', (t) => {
   t.deepEqual(diff(silent, { load: 'not-found', active: 'inactive', unitFile: '' }, [config]), [])
 })
 
+/** As systemd 252 prints a command of a reload. */
+const reloaded = (second: string, status = 0) =>
+  `ExecReload={ path=/bin/kill ; argv[]=/bin/kill -HUP $MAINPID ; ignore_errors=no ; start_time=[Sun 2026-11-22 20:00:${second} UTC] ; stop_time=[Sun 2026-11-22 20:00:02.000000 UTC] ; pid=97 ; code=exited ; status=${status} }`
+const OWED = `inv1 ${current} ${digest('x')}`
+
 // What the design says of restarts, line by line.
 const cases: [title: string, host: Host, changed: readonly Resource[], ...changes: string[]][] = [
   ['right: no marker, inputs older than the start', {}, []],
@@ -139,6 +144,36 @@ const cases: [title: string, host: Host, changed: readonly Resource[], ...change
     { marker: `inv1 ${current} ${digest('x')}` },
     [],
     ...reload('runs with older files'),
+  ],
+  ['right: reloaded by somebody else', { softCtime: after, more: reloaded('01.000000') }, []],
+  [
+    'right: reloaded by somebody else since the marker',
+    { softCtime: after, marker: `${OWED} ${before}`, more: reloaded('01.000000') },
+    [],
+  ],
+  [
+    'a reload that began before the change',
+    { softCtime: after, more: reloaded('00.550000') },
+    [],
+    ...reload('was started before /etc/toy.soft was changed'),
+  ],
+  [
+    'a reload whose second command failed',
+    { softCtime: after, more: `${reloaded('01.000000')}\n${reloaded('01.500000', 1)}` },
+    [],
+    ...reload('was started before /etc/toy.soft was changed'),
+  ],
+  [
+    'a change without a time since our own reload',
+    { marker: `${OWED} ${after}`, more: reloaded('00.550000') },
+    [],
+    ...reload('runs with older files'),
+  ],
+  [
+    'a reload is no restart',
+    { ctime: after, more: reloaded('01.000000') },
+    [],
+    ...restart('was started before /etc/toy.conf was changed'),
   ],
   ['stopped', { active: 'inactive' }, [config], 'running: inactive → active'],
   ['failed', { active: 'failed' }, [], 'running: failed → active'],

@@ -1,0 +1,132 @@
+import { type Observed, type Resource, Unknown } from '../../declare/resource.ts'
+import { unexpectedOutput } from '../common/observe.ts'
+import { type Blocked, findBlocked, parseBlocked } from './blocked.ts'
+import { type DebOptions, probeDeb } from './deb.ts'
+import { probeRelease } from './release.ts'
+
+export type PackageWant =
+  | Readonly<{ state: 'absent' }>
+  | Readonly<{
+      state: 'installed'
+      version?: string
+      hold?: boolean
+      minimal?: true
+      release?: string
+      deb?: DebOptions
+      /** Requires the newest version in the package lists. */
+      newest?: true
+    }>
+
+/** `broken`: dpkg was interrupted or failed. `apt-get install` fixes that. */
+export type PackageHave = (
+  | Readonly<{
+      state: 'absent'
+      blocked?: Blocked
+      /** apt's lists lack it, or the host has no lists. */
+      unknown?: 'in lists' | 'no lists'
+      /** The package that apt would install, because this name is virtual. */
+      provider?: string
+    }>
+  | Readonly<{
+      state: 'installed' | 'broken'
+      version: string
+      hold: boolean
+      /** The version that apt would install. Set only with `newest`. */
+      candidate?: string
+      /** True: it is not from the declared release. */
+      isBehind?: true
+    }>
+) &
+  Readonly<{
+    /** The version of the declared `.deb` file, if that is known. */
+    debVersion?: string
+    /** True: the declared `.deb` file is not on the host. */
+    lacksDeb?: true
+  }>
+
+type Packages = readonly Resource<PackageWant>[]
+
+/** The argument of `apt-get install`. */
+export const requestOf = (
+  name: string,
+  { version, release }: Readonly<{ version?: string | undefined; release?: string }>,
+): string => (version !== undefined ? `${name}=${version}` : release !== undefined ? `${name}/${release}` : name)
+
+// dpkg's selection state shows holds, so apt-mark is not needed; the dpkg package has the host's architecture
+export const probePackages = (packages: Packages): string => {
+  const wanted = packages.flatMap(({ id, want }) => (want.state === 'installed' ? [{ id, ...want }] : []))
+  return [
+    `
+format='\${Package}|\${Architecture}|\${Version}|\${db:Status-Want}|\${db:Status-Status}|\${db:Status-Eflag}\\n'
+if ! command -v dpkg-query >/dev/null; then echo unknown; exit 0; fi
+status=0
+found=$(timeout 30 dpkg-query -W -f="$format" dpkg ${packages.map(({ id }) => id).join(' ')} 2>/dev/null) || status=$?
+[ $status -le 1 ]
+printf '%s\\n' "$found"`,
+    findBlocked(wanted.flatMap((want) => (want.deb ? [] : [requestOf(want.id, want)]))),
+    candidatesOf(wanted.flatMap(({ id, newest }) => (newest ? [id] : []))),
+    ...wanted.flatMap(({ id, deb }) => (deb ? [probeDeb(id, deb)] : [])),
+    ...wanted.flatMap(({ id, release }) => (release ? [probeRelease(id, release)] : [])),
+  ].join('\n')
+}
+
+// Source: apt-cache(8), policy
+const candidatesOf = (names: readonly string[]): string =>
+  names.length === 0
+    ? ''
+    : `
+LC_ALL=C timeout 30 apt-cache policy ${names.join(' ')} | awk '/^[^ ]/ { sub(/:$/, "", $1); name = $1 } /^  Candidate:/ { print "candidate|" name "|" $2 }'`
+
+/** A line `KIND|NAME|VALUE`, beside the rows of dpkg. */
+const NOTE = /^(unknown|virtual|candidate|behind|deb)\|([^|]+)\|([^|]*)$/
+
+/** @throws ProbeError for unexpected output. */
+export const parsePackages = (output: string, packages: Packages): Observed<PackageHave> => {
+  if (output.trim() === 'unknown') return packages.map(() => new Unknown('the host has no dpkg'))
+  const lines = output.trimEnd().split('\n')
+  const blocked = new Map(lines.map(parseBlocked).filter((entry) => entry !== undefined))
+  const notes = lines.map((line) => NOTE.exec(line)).filter((note) => note !== null)
+  const installed = parseRows(lines.filter((line) => !NOTE.test(line) && !line.startsWith('blocked|')))
+  return packages.map(({ id }) => {
+    const valuesOf = (wanted: string) =>
+      notes.flatMap(([, kind, name, value = '']) => (kind === wanted && name === id ? [value] : []))
+    const have = installed.get(id) ?? { state: 'absent' }
+    const debVersion = valuesOf('deb').find((version) => version !== '-')
+    const deb = { ...(debVersion && { debVersion }), ...(valuesOf('deb').includes('-') && { lacksDeb: true as const }) }
+    if (have.state !== 'absent') {
+      const [candidate] = valuesOf('candidate')
+      return {
+        ...have,
+        ...deb,
+        ...(candidate && { candidate }),
+        ...(valuesOf('behind').length > 0 && { isBehind: true }),
+      }
+    }
+    const [lists] = valuesOf('unknown')
+    if (lists !== undefined) return { ...have, unknown: lists === '' ? 'no lists' : 'in lists' }
+    const [provider] = valuesOf('virtual')
+    const why = blocked.get(id)
+    return { ...have, ...deb, ...(provider && { provider }), ...(why && { blocked: why }) }
+  })
+}
+
+const parseRows = (lines: readonly string[]): ReadonlyMap<string, PackageHave> => {
+  const rows = lines.map(parseRow)
+  const native = rows.find(({ name }) => name === 'dpkg')?.architecture ?? unexpectedOutput('package', lines.join('\n'))
+  const found = new Map<string, PackageHave>()
+  for (const { name, architecture, have } of rows) {
+    found.set(`${name}:${architecture}`, have)
+    if (architecture === native || architecture === 'all') found.set(name, have)
+  }
+  return found
+}
+
+const parseRow = (line: string) => {
+  const [name, architecture, version, wanted, status, flag, ...more] = line.split('|')
+  if (!name || architecture === undefined || version === undefined || !status || !flag || more.length > 0)
+    return unexpectedOutput('package', line)
+  const gone = status === 'not-installed' || status === 'config-files'
+  const state = status === 'installed' && flag === 'ok' ? 'installed' : 'broken'
+  const have: PackageHave = gone ? { state: 'absent' } : { state, version, hold: wanted === 'hold' }
+  return { name, architecture, have }
+}

@@ -1,0 +1,156 @@
+import { isDeepStrictEqual } from 'node:util'
+import {
+  type ApplyInput,
+  type Change,
+  type PlanSoFar,
+  type Resource,
+  type ResourceType,
+  Unknown,
+  writtenBy,
+} from '../../declare/resource.ts'
+import { ProbeError } from '../../errors.ts'
+import { need } from '../common/need.ts'
+import { aptFragment } from './apt.ts'
+import { failIfUnknown, refuseBlocked } from './blocked.ts'
+import { fileNameOf, stageDebs } from './deb.ts'
+import { type PackageHave, type PackageWant, parsePackages, probePackages, requestOf } from './observe-packages.ts'
+
+type Wanted = Extract<PackageWant, { state: 'installed' }>
+type Present = Exclude<PackageHave, { state: 'absent' }>
+
+export const packageType: ResourceType<PackageWant, PackageHave> = {
+  name: 'package',
+  probe: probePackages,
+  parse: parsePackages,
+  diff: (want, have, plan) => {
+    if (want.state === 'installed' && have.state === 'absent') refuseUninstallable(want, have, plan)
+    if (want.state === 'absent' || have.state !== 'installed') return stateChange(want, have)
+    return [...versionChange(want, have), ...holdChange(want.hold, have.hold)]
+  },
+  apply: (input) => applyPackages([input]),
+  owners: {
+    merge: (one, other) => {
+      if (one.state === 'absent' || other.state === 'absent') return one.state === other.state ? one : undefined
+      const contradicts = (['version', 'hold', 'release', 'deb'] as const).some(
+        (key) => one[key] !== undefined && other[key] !== undefined && !isDeepStrictEqual(one[key], other[key]),
+      )
+      const { minimal, ...both } = { ...one, ...other }
+      if (contradicts || (both.release && (both.version || both.deb))) return undefined
+      return one.minimal && other.minimal ? { ...both, minimal: true } : both
+    },
+  },
+  guards: {
+    rehearse: ({ id, want, have, changes }, { all, others }, thorough) => {
+      const mayAddSource =
+        all.some(changesSources) ||
+        others.some(
+          ({ kind, resource }) => kind === 'provisional' || resource.type.order?.asksProgram || resource.want.deb,
+        )
+      if (mayAddSource || Unknown.is(have) || want.state === 'absent' || want.deb) return undefined
+      const request = requestOf(id, want)
+      const unknown = have.state === 'absent' ? have.unknown : undefined
+      const isDoubtful = request !== id && changes.some(({ property }) => property !== 'hold')
+      return (unknown === 'no lists' ? thorough : unknown || isDoubtful) ? failIfUnknown(request) : undefined
+    },
+  },
+  restarts: {
+    inputs: (id) => [`/var/lib/dpkg/info/${id}.md5sums`],
+    ignores: ['hold'],
+    // a new package stops nothing, but a version change restarts the package's services
+    nonDisruptive: (changes) => changes.every(({ property, from }) => property === 'hold' || from === 'absent'),
+  },
+  order: {
+    installs: (changes) =>
+      changes.some(({ property, to }) => property !== 'hold' && to !== 'absent') ? 'package' : undefined,
+    ifInstalled: ({ state }) =>
+      state === 'absent' ? [{ property: 'state', from: '(another package may need it)', to: 'absent' }] : [],
+    outdatedBy: (want, earlier) => {
+      const { path, sha256 } = (want.state === 'installed' && want.deb) || {}
+      if (path === undefined || sha256 !== undefined) return false
+      return earlier.type.name === 'command' || writtenBy(earlier).some((written) => path.startsWith(written.path))
+    },
+  },
+  batches: {
+    applyAll: (inputs) => applyPackages(inputs),
+    // apt installs the recommended packages of all or of none
+    transaction: (want, [first]) =>
+      want.state === 'installed' && !want.deb && first?.from === 'absent'
+        ? `install${want.minimal ? ' minimal' : ''}`
+        : undefined,
+  },
+}
+
+const changesSources = (resource: Resource): boolean =>
+  writtenBy(resource).some(({ path }) => path.startsWith('/etc/apt/'))
+
+/** @throws ProbeError */
+const refuseUninstallable = (
+  { deb }: Wanted,
+  have: Extract<PackageHave, { state: 'absent' }>,
+  plan: PlanSoFar,
+): void => {
+  if (have.blocked !== undefined) refuseBlocked(have.blocked)
+  need(plan, !have.lacksDeb, `there is no file ${deb?.path}`)
+  // a new repository may have a real package with this name
+  if (
+    have.provider !== undefined &&
+    !plan.follows?.((earlier) => changesSources(earlier) || earlier.type.name === 'command')
+  )
+    throw new ProbeError(`this name is virtual, and ${have.provider} provides it`, { hint: `declare ${have.provider}` })
+}
+
+const stateChange = (want: PackageWant, have: PackageHave): readonly Change[] => {
+  if (want.state === have.state) return []
+  if (want.state === 'absent') return [{ property: 'state', from: have.state, to: 'absent' }]
+  const origin = want.release ?? (want.deb && fileNameOf(want.deb))
+  const to = ['installed', want.version, origin && `from ${origin}`].filter(Boolean).join(' ')
+  return [{ property: 'state', from: have.state, to }, ...holdChange(want.hold, have.state !== 'absent' && have.hold)]
+}
+
+const matches = (pattern: string, version: string): boolean =>
+  new RegExp(`^${pattern.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '.*')}$`).test(version)
+
+const wantedVersion = ({ version, newest }: Wanted, have: PackageHave | undefined): string | undefined =>
+  version ?? (newest && have?.state !== 'absent' ? have?.candidate : undefined)
+
+const versionChange = (want: Wanted, have: Present): readonly Change[] => {
+  const change = (to: string) => [{ property: 'version', from: have.version, to }]
+  const version = wantedVersion(want, have)
+  if (version !== undefined && !matches(version, have.version)) return change(version)
+  if (have.isBehind) return change(`that of ${want.release}`)
+  if (want.deb === undefined) return []
+  if (have.debVersion !== undefined) return have.debVersion === have.version ? [] : change(have.debVersion)
+  // a file on the host is often deleted after its installation
+  const isUnneeded = have.lacksDeb || version === have.version
+  return isUnneeded ? [] : change(`that of ${fileNameOf(want.deb)}`)
+}
+
+const holdChange = (want: boolean | undefined, have: boolean): readonly Change[] =>
+  want === undefined || want === have ? [] : [{ property: 'hold', from: have ? 'on' : 'off', to: want ? 'on' : 'off' }]
+
+// One apt run for all packages is faster than one run each.
+const applyPackages = async (inputs: readonly ApplyInput<PackageWant, PackageHave>[]): Promise<string> => {
+  const present = inputs.flatMap(({ id, want, have: observed, changes }) => {
+    if (want.state === 'absent') return []
+    const have = Unknown.is(observed) ? undefined : observed
+    // an earlier change may have replaced the file
+    const isRecheck = want.deb !== undefined && changes.some(({ property }) => property === 'state')
+    const isDue = have?.state !== 'installed' || isRecheck || versionChange(want, have).length > 0
+    return [{ ...want, name: id, version: wantedVersion(want, have), have, isDue }]
+  })
+  const due = present.filter(({ isDue }) => isDue)
+  const debs = due.flatMap(({ name, deb, version, have }) =>
+    deb ? [{ name, deb, version, isOptional: have?.state === 'installed' && have.lacksDeb === true }] : [],
+  )
+  const [first] = inputs
+  return aptFragment({
+    install: due.flatMap((want) => (want.deb ? [] : [requestOf(want.name, want)])),
+    ...(first && debs.length > 0 && { staging: await stageDebs(debs, first.upload) }),
+    remove: inputs.filter(({ want }) => want.state === 'absent').map(({ id }) => id),
+    hold: present.filter(({ hold }) => hold === true).map(({ name }) => name),
+    unhold: present.filter(({ hold }) => hold === false).map(({ name }) => name),
+    pinned: due.some(({ version, deb }) => version !== undefined || deb !== undefined),
+    minimal: due.every(({ minimal }) => minimal),
+    broken: due.some(({ have }) => have?.state === 'broken'),
+  })
+}

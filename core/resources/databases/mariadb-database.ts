@@ -1,0 +1,51 @@
+import { checkOptions } from '../../declare/options.ts'
+import { declare, type Resource } from '../../declare/resource.ts'
+import { declarationError } from '../common/declared.ts'
+import { fromScripts } from '../run/own-type.ts'
+import { CREATED, changeOf, checkName } from './declared.ts'
+import { identifier, literal, mariadb } from './mariadb-client.ts'
+
+/** Options of `mariadbDatabase`. Both are defaults for new tables. What you leave out stays, or is that of the server. */
+export type MariadbDatabaseOptions = Readonly<{
+  /** Such as `utf8mb4`. */
+  charset?: string
+  /** Such as `utf8mb4_unicode_ci`. */
+  collation?: string
+}>
+
+/** Null: there is no such database. */
+type Have = Readonly<{ charset: string; collation: string }> | null
+
+/** `utf8` is another name for `utf8mb3`. */
+const canonical = (name: string): string => name.toLowerCase().replace(/^utf8(?=_|$)/, 'utf8mb3')
+
+const mariadbDatabaseType = fromScripts<MariadbDatabaseOptions, Have>({
+  name: 'mariadbDatabase',
+  probe: (name) =>
+    mariadb(`SELECT JSON_OBJECT('charset', default_character_set_name, 'collation', default_collation_name)
+FROM information_schema.schemata WHERE BINARY schema_name = ${literal(name)};`),
+  parse: (output) => JSON.parse(output || 'null'),
+  diff: (want, have) =>
+    have === null
+      ? [CREATED]
+      : (['charset', 'collation'] as const).flatMap((key) =>
+          changeOf(key, canonical(have[key]), want[key] && canonical(want[key])),
+        ),
+  apply: (name, { charset, collation }) => {
+    const defaults = `${charset ? ` CHARACTER SET ${charset}` : ''}${collation ? ` COLLATE ${collation}` : ''}`
+    const create = `CREATE DATABASE IF NOT EXISTS ${identifier(name)}${defaults};`
+    return mariadb(defaults === '' ? create : `${create}\nALTER DATABASE ${identifier(name)}${defaults};`)
+  },
+})
+
+/** A database of the host's MariaDB. It is never dropped. @throws DeclarationError */
+export const mariadbDatabase = (
+  name: string,
+  options: MariadbDatabaseOptions = {},
+): Resource<MariadbDatabaseOptions> => {
+  const resource = `mariadbDatabase ${name}`
+  checkOptions(resource, options, { charset: 'text', collation: 'text' })
+  for (const [key, value] of Object.entries(options))
+    if (value !== undefined && !/^\w+$/.test(value)) throw declarationError(resource, `its ${key} must be one word`)
+  return declare(mariadbDatabaseType, checkName(resource, name, 64), options)
+}

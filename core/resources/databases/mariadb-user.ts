@@ -1,0 +1,101 @@
+import { hash } from 'node:crypto'
+import { checkOptions } from '../../declare/options.ts'
+import { declare, type Resource } from '../../declare/resource.ts'
+import { Secret } from '../../secrets/secret.ts'
+import { declarationError } from '../common/declared.ts'
+import { fromScripts } from '../run/own-type.ts'
+import { CREATED, changeOf, checkName, checkPassword, DROPPED, listOf, NEW_PASSWORD } from './declared.ts'
+import { literal, mariadb } from './mariadb-client.ts'
+import { checkGrants, type Grants, parseGrants, regrant } from './mariadb-grants.ts'
+
+/** Options of `mariadbUser`. */
+export type MariadbUserOptions = Readonly<{
+  /** From where the user connects, such as `10.0.0.%`. Default `localhost`. */
+  host?: string
+  /** Default: it stays as it is, and a new user logs in only through the socket, as the account of its name. */
+  password?: string | Secret
+  /** All its privileges on databases and tables, such as `{ 'shop.*': ['ALL'] }`. Default: they stay as they are. */
+  privileges?: Grants
+  /** True: drops the user. */
+  absent?: boolean
+}>
+
+/** `verifier`: what MariaDB stores of the password. */
+type Want = Readonly<{ name: string; host: string; verifier?: Secret; grants?: Grants; absent: boolean }>
+
+/** Null: there is no such user. */
+type Have = Readonly<{ verifier: string; grants: Grants }> | null
+
+const accountOf = ({ name, host }: Want): string => `${literal(name)}@${literal(host)}`
+
+const mariadbUserType = fromScripts<Want, Have>({
+  name: 'mariadbUser',
+  probe: (_, want) => {
+    const found = `FROM mysql.global_priv WHERE user = ${literal(want.name)} AND host = ${literal(want.host)}`
+    return mariadb(`SELECT JSON_QUOTE(COALESCE(JSON_VALUE(priv, '$.authentication_string'), '')) ${found};
+SET @show = IF(EXISTS (SELECT 1 ${found}), ${literal(`SHOW GRANTS FOR ${accountOf(want)}`)}, 'DO 0');
+EXECUTE IMMEDIATE @show;`)
+  },
+  parse: (output) => {
+    const [verifier, ...grants] = output.split('\n')
+    return verifier ? { verifier: JSON.parse(verifier), grants: parseGrants(grants) } : null
+  },
+  diff: ({ verifier, grants, absent }, have) => {
+    if (absent) return have === null ? [] : [DROPPED]
+    if (have === null) return [CREATED]
+    const scopes = grants === undefined ? [] : Object.keys({ ...have.grants, ...grants })
+    return [
+      ...(verifier === undefined || verifier.reveal() === have.verifier ? [] : [NEW_PASSWORD]),
+      ...scopes.flatMap((scope) =>
+        changeOf(
+          `privileges on ${scope.replaceAll('`', '')}`,
+          listOf(have.grants[scope] ?? []),
+          listOf(grants?.[scope] ?? []),
+        ),
+      ),
+    ]
+  },
+  apply: (_, want, have) => {
+    const account = accountOf(want)
+    if (want.absent) return mariadb(`DROP USER IF EXISTS ${account};`)
+    const verifier = want.verifier?.reveal()
+    // root keeps the socket, through which Caravan works
+    const ways = [
+      ...(verifier === undefined ? [] : [`mysql_native_password USING ${literal(verifier)}`]),
+      ...(verifier === undefined || isAdministrator(want) ? ['unix_socket'] : []),
+    ]
+    const identified = `${account} IDENTIFIED VIA ${ways.join(' OR ')};`
+    return mariadb(
+      [
+        `CREATE USER IF NOT EXISTS ${identified}`,
+        ...(verifier === undefined || verifier === have?.verifier ? [] : [`ALTER USER ${identified}`]),
+        ...(want.grants === undefined ? [] : regrant(account, have?.grants ?? {}, want.grants)),
+      ].join('\n'),
+    )
+  },
+})
+
+const isAdministrator = ({ name, host }: Pick<Want, 'name' | 'host'>): boolean =>
+  name === 'root' && host === 'localhost'
+
+/** Source: "Authentication Plugin - mysql_native_password" of MariaDB's manual */
+const verifierOf = (password: Secret): Secret =>
+  Secret.of(password.name, `*${hash('sha1', hash('sha1', password.reveal(), 'buffer')).toUpperCase()}`, [password])
+
+/** A user of the host's MariaDB. @throws DeclarationError */
+export const mariadbUser = (name: string, options: MariadbUserOptions = {}): Resource<Want> => {
+  const resource = `mariadbUser ${name}`
+  checkOptions(resource, options, { host: 'text', password: 'content', privileges: 'any', absent: 'flag' })
+  const { password, privileges, absent = false } = options
+  const host = checkName(resource, options.host ?? 'localhost', 255).toLowerCase()
+  if (isAdministrator({ name, host }) && (absent || privileges !== undefined))
+    throw declarationError(resource, 'Caravan works as this user, so only its password can be declared')
+  return declare(mariadbUserType, `${name}@${host}`, {
+    // the anonymous user can only be dropped
+    name: absent && name === '' ? name : checkName(resource, name, 128),
+    host,
+    absent,
+    ...(password !== undefined && { verifier: verifierOf(checkPassword(resource, password)) }),
+    ...(privileges !== undefined && { grants: checkGrants(resource, privileges) }),
+  })
+}

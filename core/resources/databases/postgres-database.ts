@@ -1,0 +1,94 @@
+import { checkOptions } from '../../declare/options.ts'
+import { declare, type Resource } from '../../declare/resource.ts'
+import { ProbeError } from '../../errors.ts'
+import { fromScripts } from '../run/own-type.ts'
+import { CREATED, changeOf, checkName } from './declared.ts'
+import { connect, identifier, idOn, literal, type PostgresServer, psql } from './psql.ts'
+
+/** Options of `postgresDatabase`. */
+export type PostgresDatabaseOptions = PostgresServer &
+  Readonly<{
+    /** Default: it stays as it is, and a new database belongs to `postgres`. */
+    owner?: string
+    /** Such as `UTF8`. It is fixed when the database is created. Default: that of the server. */
+    encoding?: string
+    /** Such as `C.UTF-8`, which the host must have. It is fixed like `encoding`. Default: that of the server. */
+    locale?: string
+    /** Extensions that it must have. Others stay. */
+    extensions?: readonly string[]
+  }>
+
+type Want = PostgresDatabaseOptions & Readonly<{ name: string }>
+
+/** Null: there is no such database. */
+type Have = Readonly<{ owner: string; encoding: string; locale: string; extensions: readonly string[] }> | null
+
+/** `en_US.UTF-8` and `en_US.utf8` are one locale, as `UTF-8` and `UTF8` are one encoding. */
+const spelling = (name: string): string => name.toLowerCase().replaceAll('-', '')
+
+const postgresDatabaseType = fromScripts<Want, Have>({
+  name: 'postgresDatabase',
+  user: 'postgres',
+  probe: (_, want) => {
+    const found = `FROM pg_database WHERE datname = ${literal(want.name)}`
+    const columns = `'owner', pg_get_userbyid(datdba), 'encoding', pg_encoding_to_char(encoding), 'locale', datcollate`
+    return psql(
+      want,
+      `SELECT EXISTS (SELECT ${found}) AS is_there \\gset
+\\if :is_there
+${want.extensions?.length ? connect(want.name) : ''}
+SELECT json_build_object(${columns}, 'extensions', ARRAY(SELECT extname FROM pg_extension)) ${found};
+\\endif`,
+    )
+  },
+  parse: (output) => JSON.parse(output || 'null'),
+  diff: (want, have) => {
+    if (have === null) return [CREATED]
+    for (const fixed of ['encoding', 'locale'] as const)
+      if (spelling(want[fixed] ?? have[fixed]) !== spelling(have[fixed]))
+        throw new ProbeError(`its ${fixed} is ${have[fixed]}, which PostgreSQL cannot change`, {
+          hint: `declare that ${fixed}, or move the data to a new database with pg_dump`,
+        })
+    const missing = want.extensions?.filter((extension) => !have.extensions.includes(extension)) ?? []
+    return [
+      ...changeOf('owner', have.owner, want.owner),
+      ...missing.map((extension) => ({ property: 'extension', from: 'absent', to: extension })),
+    ]
+  },
+  apply: (_, want) => {
+    const { name, owner, encoding, locale, extensions = [] } = want
+    const create = [
+      `CREATE DATABASE ${identifier(name)}`,
+      owner && `OWNER ${identifier(owner)}`,
+      encoding && `ENCODING ${literal(encoding)}`,
+      locale && `LOCALE ${literal(locale)}`,
+      // only this template has no data that depends on them
+      (encoding || locale) && 'TEMPLATE template0',
+    ]
+    const statements = [
+      `SELECT ${literal(create.filter(Boolean).join(' '))} WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = ${literal(name)}) \\gexec`,
+      owner && `ALTER DATABASE ${identifier(name)} OWNER TO ${identifier(owner)};`,
+      extensions.length > 0 && connect(name),
+      ...extensions.map((extension) => `CREATE EXTENSION IF NOT EXISTS ${identifier(extension)} CASCADE;`),
+    ]
+    return psql(want, statements.filter(Boolean).join('\n'))
+  },
+})
+
+/** A database of the host's PostgreSQL. It is never dropped. @throws DeclarationError */
+export const postgresDatabase = (name: string, options: PostgresDatabaseOptions = {}): Resource<Want> => {
+  const resource = `postgresDatabase ${name}`
+  checkOptions(resource, options, {
+    owner: 'text',
+    encoding: 'text',
+    locale: 'text',
+    extensions: 'list',
+    port: 'number',
+  })
+  const { owner, encoding, locale, extensions = [] } = options
+  for (const given of [owner, encoding, locale, ...extensions]) if (given !== undefined) checkName(resource, given, 63)
+  return declare(postgresDatabaseType, idOn(resource, name, options), {
+    ...options,
+    name: checkName(resource, name, 63),
+  })
+}

@@ -1,0 +1,94 @@
+import { checkOptions } from '../../declare/options.ts'
+import { declare, type Resource } from '../../declare/resource.ts'
+import type { Secret } from '../../secrets/secret.ts'
+import { declarationError } from '../common/declared.ts'
+import { fromScripts } from '../run/own-type.ts'
+import { CREATED, changeOf, checkName, checkPassword, DROPPED, listOf, NEW_PASSWORD } from './declared.ts'
+import { verifierOf, verifies } from './postgres-password.ts'
+import { identifier, idOn, literal, type PostgresServer, psql } from './psql.ts'
+
+/** Each attribute's column in `pg_authid`. */
+const COLUMNS = {
+  login: 'rolcanlogin',
+  superuser: 'rolsuper',
+  createdb: 'rolcreatedb',
+  createrole: 'rolcreaterole',
+  replication: 'rolreplication',
+  bypassrls: 'rolbypassrls',
+} as const
+
+type Attribute = keyof typeof COLUMNS
+const ATTRIBUTES = Object.keys(COLUMNS) as readonly Attribute[]
+
+/** Options of `postgresUser`. */
+export type PostgresUserOptions = PostgresServer &
+  Readonly<{
+    /** Default: it stays as it is, and a new user has none. */
+    password?: string | Secret
+    /** All attributes of the user. Default: `['login']`, and all for `postgres`. */
+    attributes?: readonly Attribute[]
+    /** True: drops the user. PostgreSQL refuses that while the user owns something or has privileges. */
+    absent?: boolean
+  }>
+
+type Want = PostgresServer &
+  Readonly<{ name: string; password?: Secret; attributes: readonly Attribute[]; absent: boolean }>
+
+/** Null: there is no such user. */
+type Have = Readonly<Record<Attribute, boolean> & { verifier: string }> | null
+
+const hasPassword = ({ name, password }: Want, have: Have | undefined): boolean =>
+  password === undefined || verifies(have?.verifier ?? '', name, password)
+
+const postgresUserType = fromScripts<Want, Have>({
+  name: 'postgresUser',
+  user: 'postgres',
+  probe: (_, want) => {
+    const columns = ATTRIBUTES.map((attribute) => `${COLUMNS[attribute]} AS ${attribute}`).join(', ')
+    const row = `SELECT ${columns}, coalesce(rolpassword, '') AS verifier FROM pg_authid WHERE rolname = ${literal(want.name)}`
+    return psql(want, `SELECT to_json(found) FROM (${row}) found;`)
+  },
+  parse: (output) => JSON.parse(output || 'null'),
+  diff: (want, have) => {
+    if (want.absent) return have === null ? [] : [DROPPED]
+    if (have === null) return [CREATED]
+    return [
+      ...changeOf('attributes', listOf(ATTRIBUTES.filter((attribute) => have[attribute])), listOf(want.attributes)),
+      ...(hasPassword(want, have) ? [] : [NEW_PASSWORD]),
+    ]
+  },
+  apply: (_, want, have) => {
+    const { name, password, attributes } = want
+    if (want.absent) return psql(want, `DROP ROLE IF EXISTS ${identifier(name)};`)
+    const settings = ATTRIBUTES.map((attribute) => (attributes.includes(attribute) ? attribute : `no${attribute}`))
+    if (password !== undefined && !hasPassword(want, have)) settings.push(`PASSWORD ${literal(verifierOf(password))}`)
+    return psql(
+      want,
+      `BEGIN;
+SET LOCAL log_statement = none; SET LOCAL log_min_error_statement = panic;
+SELECT ${literal(`CREATE ROLE ${identifier(name)}`)} WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = ${literal(name)}) \\gexec
+ALTER ROLE ${identifier(name)} ${settings.join(' ')};
+COMMIT;`,
+    )
+  },
+})
+
+/** A user of the host's PostgreSQL. @throws DeclarationError */
+export const postgresUser = (name: string, options: PostgresUserOptions = {}): Resource<Want> => {
+  const resource = `postgresUser ${name}`
+  checkOptions(resource, options, { password: 'content', attributes: 'list', absent: 'flag', port: 'number' })
+  const isAdministrator = name === 'postgres'
+  const { password, attributes = isAdministrator ? ATTRIBUTES : ['login'], absent = false, port } = options
+  const unknown = attributes.find((attribute) => !ATTRIBUTES.includes(attribute))
+  if (unknown !== undefined)
+    throw declarationError(resource, `unknown attribute "${unknown}"`, `use ${ATTRIBUTES.join(', ')}`)
+  if (isAdministrator && (absent || !attributes.includes('superuser') || !attributes.includes('login')))
+    throw declarationError(resource, 'Caravan works as this user, so it must keep "login" and "superuser"')
+  return declare(postgresUserType, idOn(resource, name, options), {
+    name: checkName(resource, name, 63),
+    attributes,
+    absent,
+    ...(password !== undefined && { password: checkPassword(resource, password) }),
+    ...(port !== undefined && { port }),
+  })
+}

@@ -1,0 +1,105 @@
+// The real servers judge: by a login, and by what it may do.
+import type { ExecutionContext } from 'ava'
+import { mariadbDatabase, mariadbUser, postgresDatabase, postgresUser, quote, type Resource } from '../../index.ts'
+import { engineOn } from '../../testing/laws/engine.ts'
+import { privateMachine } from '../../testing/laws/private-machine.ts'
+import { MARIADB, POSTGRES } from '../laws/trials/databases.ts'
+import { needs } from '../programs/needs.ts'
+import { wrongTable } from './tables.ts'
+
+const NAME = `it's "a" \\n \`b\` :c $(d); ü`
+const PASSWORD = `p'a"s\\s $(w) ö\u00a0ﬁ`
+
+const serverOf = async (t: ExecutionContext, start: string) => {
+  const machine = await privateMachine()
+  t.teardown(() => machine.close())
+  const shell = async (script: string) => {
+    const { stdout, stderr } = await machine.run(`cd /\n${script}`)
+    return `${stdout}${stderr}`.trim()
+  }
+  await shell(`set -e\n${start}`)
+  const run = engineOn(machine)
+  /** The changes of a run that succeeds and leaves nothing for the next. */
+  const converge = async (...resources: readonly Resource[]) => {
+    const { plan, errors } = await run(resources)
+    t.deepEqual(errors, [])
+    t.deepEqual((await run(resources)).plan, [])
+    return plan.flatMap(({ changes }) => changes.map(({ property, from, to }) => `${property}: ${from} → ${to}`))
+  }
+  return { shell, converge, errors: async (...resources: readonly Resource[]) => (await run(resources)).errors.join() }
+}
+
+needs('private-host', 'pg_createcluster')(
+  'manages users and databases of PostgreSQL, whatever their names',
+  async (t) => {
+    const { shell, converge, errors } = await serverOf(t, POSTGRES)
+    const asUser = (sql: string) =>
+      shell(
+        `PGUSER=${quote(NAME)} PGDATABASE=${quote(NAME)} PGPASSWORD=${quote(PASSWORD)} psql -h 127.0.0.1 -Atqc ${quote(sql)}`,
+      )
+    const database = postgresDatabase(NAME, {
+      owner: NAME,
+      encoding: 'UTF-8',
+      locale: 'C.UTF-8',
+      extensions: ['citext'],
+    })
+    await converge(postgresUser(NAME, { password: PASSWORD }), database)
+    t.is(await asUser("CREATE TABLE t AS SELECT 'A'::citext = 'a' AS same; SELECT same FROM t"), 't')
+    t.regex(
+      await errors(postgresDatabase(NAME, { encoding: 'LATIN1' })),
+      /its encoding is UTF8, which PostgreSQL cannot change/,
+    )
+    t.regex(await errors(postgresUser(NAME, { absent: true })), /cannot be dropped because some objects depend on it/)
+    t.deepEqual(await converge(postgresUser(NAME, { attributes: [] })), ['attributes: login → none'])
+    t.regex(await asUser('SELECT'), /not permitted to log in/)
+
+    for (const method of ['md5', 'scram-sha-256']) {
+      await shell(
+        `runuser -u postgres -- psql -c "SET password_encryption = '${method}'" -c "ALTER USER theirs PASSWORD 'old'"`,
+      )
+      t.deepEqual(await converge(postgresUser('theirs', { password: 'old' })), [], method)
+    }
+    await converge(postgresDatabase('theirs', { owner: 'postgres' }), postgresUser('theirs', { absent: true }))
+    t.is(await shell(`runuser -u postgres -- psql -Atc "SELECT count(*) FROM pg_roles WHERE rolname = 'theirs'"`), '0')
+  },
+)
+
+needs('private-host', 'mariadbd')('manages users and databases of MariaDB, whatever their names', async (t) => {
+  const { shell, converge } = await serverOf(t, MARIADB)
+  const database = NAME.replace('\\', '')
+  const asUser = (sql: string) =>
+    shell(
+      `MYSQL_PWD=${quote(PASSWORD)} mariadb --default-character-set=utf8mb4 -BN -u ${quote(NAME)} -D ${quote(database)} -e ${quote(sql)}`,
+    )
+  const allowed = (...privileges: readonly string[]) =>
+    mariadbUser(NAME, { password: PASSWORD, privileges: { [`${database}.*`]: privileges } })
+  await converge(mariadbDatabase(database, { charset: 'utf8' }), allowed('all'))
+  t.is(await asUser('CREATE TABLE t AS SELECT 7 AS n; SELECT n FROM t'), '7')
+  await converge(allowed('SELECT', 'LOCK TABLES'))
+  t.regex(await asUser('SELECT n FROM t; DELETE FROM t'), /^7\n.*DELETE command denied/s)
+
+  await shell(`mariadb -e "SET PASSWORD FOR theirs@localhost = PASSWORD('old'); CREATE USER ''@localhost"`)
+  t.deepEqual(await converge(mariadbUser('theirs', { password: 'old', privileges: { 'theirs.*': ['ALL'] } })), [])
+  await shell("mariadb -e 'GRANT SELECT (user, host), INSERT ON mysql.db TO theirs@localhost WITH GRANT OPTION'")
+  await converge(mariadbUser('theirs', { privileges: {} }), mariadbUser('', { absent: true }))
+  t.regex(await shell("mariadb -BN -e 'SHOW GRANTS FOR theirs@localhost'"), /^GRANT USAGE ON \*\.\* [^\n]*$/)
+
+  await converge(mariadbUser('root', { password: 'new' }))
+  t.is(
+    await shell("mariadb -BN -e 'SELECT 1'; MYSQL_PWD=new runuser -u alice -- mariadb -u root -BN -e 'SELECT 2'"),
+    '1\n2',
+  )
+})
+
+wrongTable([
+  [() => postgresUser('x'.repeat(64)), /1 to 63 bytes/],
+  [() => postgresUser('a', { attributes: ['root' as 'login'] }), /unknown attribute "root"/],
+  [() => postgresUser('a', { password: '' }), /password is empty/],
+  [() => postgresUser('postgres', { attributes: ['login'] }), /Caravan works as this user/],
+  [() => postgresDatabase('a\nb'), /on one line/],
+  [() => postgresDatabase('a', { port: 0.5 }), /whole number/],
+  [() => mariadbDatabase('a', { charset: 'x; DROP' }), /one word/],
+  [() => mariadbUser('a', { privileges: { shop: ['ALL'] } }), /privileges on "shop" are not valid/],
+  [() => mariadbUser('a', { privileges: { 'a.*': ['ALL; DROP'] } }), /not valid/],
+  [() => mariadbUser('root', { absent: true }), /Caravan works as this user/],
+])
