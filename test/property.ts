@@ -1,7 +1,7 @@
 // fast-check with a fixed seed, so that one commit always gets the same inputs. CARAVAN_SEED chooses other ones.
 import fc from 'fast-check'
 
-const seed = process.env.CARAVAN_SEED ?? (process.env.CARAVAN_FUZZ === undefined ? 1 : Date.now())
-fc.configureGlobal({ seed: Number(seed) })
+export const seed = Number(process.env.CARAVAN_SEED ?? (process.env.CARAVAN_FUZZ === undefined ? 1 : Date.now()))
+fc.configureGlobal({ seed })
 
 export default fc

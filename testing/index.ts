@@ -5,15 +5,27 @@ import { play } from '../core/declare/play.ts'
 import { noProviders, type Releases } from '../core/declare/providers.ts'
 import type { Resource } from '../core/declare/resource.ts'
 import { type Role, type RoleInput, secretsWith } from '../core/declare/role.ts'
+import { ownerOf } from '../core/declare/vars-of.ts'
 import { asCaravanError } from '../core/errors.ts'
 import type { Secrets } from '../core/secrets/handles.ts'
 import type { SecretKind } from '../core/secrets/kinds.ts'
 import { Secret } from '../core/secrets/secret.ts'
 import { authority } from './authority.ts'
+import type { LawOptions } from './laws/judge.ts'
+import type { Trial } from './laws/trial.ts'
 import { machines } from './machines.ts'
 
 export { breachesOf } from './law.ts'
+export type { Trial } from './laws/trial.ts'
 export { machines } from './machines.ts'
+
+/**
+ * Lists how a resource type breaks the laws of frame, history and resumption, each with the steps that show it.
+ * It runs the declarations on throwaway machines, and compares what plain tools show there. It takes root.
+ */
+export const brokenLaws = async (trial: Trial, options: LawOptions = {}): Promise<readonly string[]> =>
+  // on demand, because it loads the whole engine
+  (await import('./laws/judge.ts')).judge(trial, options)
 
 export const host = (name: string, privateIp: string, slot: number, groups: readonly string[] = ['servers']): Host => ({
   name,
@@ -48,7 +60,7 @@ export const inputOf = <Vars>(
   { machine = machines.debian12, host: own = hosts[0], vars = {}, ...more }: Given = {},
 ): RoleInput<Vars> => ({
   host: { ...readFor([role], own), facts: machine },
-  hosts,
+  hosts: hosts.map((other) => readFor([role], other)),
   cluster,
   vars: role.vars.parse(vars),
   secrets: secretsOf(secretsWith(role, role.vars.parse(vars)).secrets),
@@ -117,7 +129,7 @@ export const readFor = (roles: readonly Role[], own: Host): Host => {
   const read = roles
     .flatMap(({ reads }) => reads)
     .map((schema) => {
-      const name = schema.meta()?.title ?? ''
+      const name = ownerOf(schema)
       return [name, schema.parse(own.vars[name] ?? {})]
     })
   return { ...own, vars: { ...own.vars, ...Object.fromEntries(read) } }

@@ -1,10 +1,14 @@
 // `caravan/testing/lab`: helpers for role tests in the lab. These tests run as root, one at a time.
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { controllerHost } from '../core/declare/host.ts'
 import type { RunEvent } from '../core/events/schema.ts'
 import { projectRoot } from '../core/local/project.ts'
-import { labUp, nodeNamed } from '../lab/index.ts'
+import { sshFleet } from '../core/remote/ssh.ts'
+import { labPath } from '../lab/config.ts'
+import { labDir, labReset, labUp, nodeNamed } from '../lab/index.ts'
 import { sshOptions } from '../lab/ssh.ts'
+import type { NewMachine } from './laws/trial.ts'
 
 export type Ran = Readonly<{
   exit: number | null
@@ -98,6 +102,16 @@ export const on = (name: string, script: string): Promise<string> =>
       else reject(new Error(`${name}: ${script}\n${stdout}${stderr}(exit ${error.code})`))
     })
   })
+
+/** For `brokenLaws`: the lab's `node-1`, with systemd running. Each call gives it a new disk. */
+export const labMachine: NewMachine = async () => {
+  const { name, address } = nodeNamed('node-1')
+  await labReset({ names: [name], log: () => {} })
+  const ssh = { ...controllerHost.ssh, user: 'root', identityFile: labPath('id_ed25519') }
+  const host = { ...controllerHost, name, address, ssh }
+  const fleet = sshFleet([host], { dir: labDir(), acceptNewHostKeys: false })
+  return { ...fleet.transport(host), close: fleet.close }
+}
 
 /** The plan of one host, one line per resource: `firm service docker.service: restart`. */
 export const planOf = ({ events }: Ran, host: string): readonly string[] =>

@@ -1,0 +1,3 @@
+import { testOnPrivateMachines } from '../laws/hold.ts'
+
+testOnPrivateMachines({ sequences: 20, transitions: 3 })

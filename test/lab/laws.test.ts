@@ -1,0 +1,28 @@
+// The three laws for the types that need a running systemd or a real disk.
+import test from 'ava'
+import { labMachine } from '../../testing/lab.ts'
+import { privateMachine } from '../../testing/laws/private-machine.ts'
+import { lawsHold } from '../laws/hold.ts'
+import { IN_LAB, SWAP, SWAP_FILE } from '../laws/trials/booted.ts'
+import { HOUR, saySkipped, slow } from './full.ts'
+
+saySkipped('longer sequences, failing programs, netplan and leftovers')
+
+for (const [name, subject] of Object.entries(IN_LAB)) {
+  if (['service', 'timer'].includes(name))
+    test(`the laws of frame and history hold for ${name}`, (t) =>
+      lawsHold(t, subject, { machine: labMachine, sequences: 1, transitions: 0 }))
+  slow(`the three laws hold for ${name}`, (t) => {
+    t.timeout(HOUR)
+    return lawsHold(t, subject, { machine: labMachine, sequences: 6, transitions: 1 })
+  })
+}
+
+test('the three laws hold for swap', (t) => {
+  // swap belongs to this computer's kernel, and would outlive the machine
+  const machine = async () => {
+    const transport = await privateMachine()
+    return { ...transport, close: () => transport.run(`swapoff ${SWAP_FILE}`).then(transport.close) }
+  }
+  return lawsHold(t, SWAP, { machine, sequences: 2, transitions: 1, failures: 3 })
+})

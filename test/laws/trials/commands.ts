@@ -1,0 +1,90 @@
+import {
+  agent,
+  command,
+  defineResource,
+  file,
+  named,
+  noOthersIn,
+  notOverruled,
+  precondition,
+  quote,
+  ready,
+  Secret,
+} from '../../../index.ts'
+import { NEIGHBOURS, type Subject } from '../subject.ts'
+
+const built = (version: string) => {
+  const source = file('/srv/app/source', { content: `${version}\n` })
+  return [
+    source,
+    command('build', { run: 'cp source built.new\nmv built.new built\necho done', cwd: '/srv/app', on: [source] }),
+  ]
+}
+
+const setting = (name: string) =>
+  defineResource<{ value: string }, string>({
+    name,
+    probe: (id) => `cat /srv/app/${quote(`${id}.${name}`)} 2>/dev/null || :`,
+    parse: (output) => output.trim(),
+    diff: ({ value }, have) => (have === value ? [] : [{ property: 'value', from: have, to: value }]),
+    apply: (id, { value }) => `echo ${quote(value)} >/srv/app/${quote(`${id}.${name}`)}`,
+  })
+
+const [role, database] = [setting('role'), setting('database')]
+
+const seeded = (value: string) => {
+  const shop = database('shop', { value: 'made' })
+  return [role('shop', { value }), shop, command('seed', { run: 'echo row >>/srv/app/rows', on: [shop] })]
+}
+
+export const COMMANDS: Readonly<Record<string, Subject>> = {
+  command: {
+    exports: ['command'],
+    trial: () => ({
+      foreign: NEIGHBOURS,
+      declarations: { first: built('one'), second: built('two') },
+      edits: { edited: 'echo mine >/srv/app/source' },
+      implied: /^\/srv\/app\/built: /,
+    }),
+  },
+  defineResource: {
+    exports: ['defineResource'],
+    trial: () => ({
+      foreign: NEIGHBOURS,
+      declarations: { reader: seeded('reader'), writer: seeded('writer') },
+      implied: /^\/srv\/app\/(shop\.\w+: |rows: exists)/,
+    }),
+  },
+  'types that only look': {
+    exports: ['agent', 'named', 'noOthersIn', 'notOverruled', 'precondition', 'ready'],
+    trial: () => ({
+      foreign: NEIGHBOURS,
+      declarations: {
+        checks: [
+          precondition('has a report', { check: 'test -f /srv/app/report.pdf', hint: 'write it' }),
+          noOthersIn('/srv/app', { role: 'trial', endings: ['.conf'], except: [] }),
+          notOverruled('systemd/resolved.conf', '[Resolve]\nLLMNR=no\n', 'remove it there'),
+          ready('has a photo', { check: 'test -f /srv/nas/photo.jpg', within: '1s' }),
+        ],
+        agent: [
+          named('consul', { name: 'a', datacenter: 'dc1', ask: 'echo a dc1', config: '/srv/app/consul.hcl' }),
+          agent('consul', {
+            sign: '/srv/app/join.hcl',
+            data: '/srv/nas',
+            state: ['raft'],
+            keyring: 'keyring',
+            key: Secret.of('key', 'key'),
+            apis: [],
+            servers: [],
+            adopt: false,
+            wipe: 'rm -r /srv/nas',
+          }),
+        ],
+      },
+      edits: {
+        'a foreign file': 'echo >/srv/app/theirs.conf',
+        'foreign data': 'mkdir /srv/nas/raft; echo >/srv/nas/raft/db',
+      },
+    }),
+  },
+}

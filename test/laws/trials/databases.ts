@@ -1,0 +1,76 @@
+import { mariadbDatabase, mariadbUser, postgresDatabase, postgresUser, Secret } from '../../../index.ts'
+import { NEIGHBOURS, type Subject } from '../subject.ts'
+
+/** Starts a new PostgreSQL with a foreign user and database. The databases of this computer are hidden. */
+export const POSTGRES = `${NEIGHBOURS}
+for directory in /etc/postgresql /var/lib/postgresql; do mount -t tmpfs -o mode=755 tmpfs $directory; done
+install -d -o postgres /run/postgresql
+pg_createcluster "$(ls /usr/lib/postgresql | tail -n 1)" main --locale C -e UTF8 -o ssl=off -o dynamic_shared_memory_type=mmap \\
+  --start -- --no-sync >/dev/null
+runuser -u postgres -- psql -q -c 'CREATE USER theirs' -c 'CREATE DATABASE theirs OWNER theirs' 2>&1`
+
+/** Starts a new MariaDB in the same way. */
+export const MARIADB = `${NEIGHBOURS}
+install -d -o mysql /run/mysqld
+mount -t tmpfs -o uid=mysql tmpfs /var/lib/mysql
+mariadb-install-db --user=mysql --skip-test-db --innodb-log-file-size=4M >/dev/null
+setsid -f mariadbd --user=mysql --innodb-log-file-size=4M >/run/mysqld/log 2>&1
+timeout 60 sh -c 'until mariadb -e "DO 0" 2>/dev/null; do sleep 0.1; done'
+mariadb -e 'CREATE DATABASE theirs; CREATE USER theirs@localhost; GRANT ALL ON theirs.* TO theirs@localhost'`
+
+const [first, second] = [Secret.of('first', 'open sesame'), Secret.of('second', 'let me in')]
+const inPostgres = (sql: string) => `runuser -u postgres -- psql -XAtq -F "$(printf '\\t')" -c "${sql}" 2>/dev/null`
+
+/** Prints the passwords with which the user shop logs in. */
+const opens = (login: string) =>
+  `for word in 'open sesame' 'let me in'; do ! ${login} >/dev/null 2>&1 || printf %s "$word"; done`
+
+export const DATABASES: Readonly<Record<string, Subject>> = {
+  PostgreSQL: {
+    exports: ['postgresDatabase', 'postgresUser'],
+    programs: ['pg_createcluster'],
+    trial: () => ({
+      foreign: POSTGRES,
+      declarations: {
+        plain: [postgresUser('shop', { password: first }), postgresDatabase('shop', { owner: 'shop' })],
+        mighty: [
+          postgresUser('shop', { password: second, attributes: ['login', 'createdb'] }),
+          postgresDatabase('shop', { owner: 'theirs' }),
+        ],
+      },
+      edits: {
+        promoted: inPostgres("ALTER USER shop SUPERUSER PASSWORD 'mine'"),
+        dropped: inPostgres('DROP DATABASE shop'),
+      },
+      list: `${inPostgres("SELECT 'role ' || rolname, (rolsuper, rolcreatedb, rolcanlogin) FROM pg_roles")}
+${inPostgres("SELECT 'database ' || datname, datdba::regrole FROM pg_database")}
+printf 'login shop\\t'; ${opens('PGPASSWORD=$word psql -h 127.0.0.1 -U shop -d postgres -c SELECT')}`,
+    }),
+  },
+  MariaDB: {
+    exports: ['mariadbDatabase', 'mariadbUser'],
+    programs: ['mariadbd'],
+    trial: () => ({
+      foreign: MARIADB,
+      declarations: {
+        owner: [
+          mariadbDatabase('shop', { charset: 'latin1' }),
+          mariadbUser('shop', { password: first, privileges: { 'shop.*': ['ALL', 'GRANT'] } }),
+        ],
+        reader: [
+          mariadbDatabase('shop', { collation: 'utf8mb4_bin' }),
+          mariadbUser('shop', { password: second, privileges: { 'shop.*': ['SELECT'], '*.*': ['PROCESS'] } }),
+        ],
+      },
+      edits: {
+        promoted: "mariadb -e 'GRANT ALL ON *.* TO shop@localhost; GRANT SELECT (user) ON mysql.db TO shop@localhost'",
+        dropped: "mariadb -e 'DROP USER shop@localhost'",
+      },
+      list: `mariadb -BN -e "SELECT CONCAT('database ', schema_name), default_collation_name FROM information_schema.schemata"
+for name in shop theirs; do
+  printf 'grants %s@localhost\\t%s\\n' $name "$(mariadb -BN -e "SHOW GRANTS FOR $name@localhost" 2>&1 | sort | tr '\\n' ' ')"
+done
+printf 'login shop@localhost\\t'; ${opens('MYSQL_PWD=$word mariadb -u shop -e "DO 0"')}`,
+    }),
+  },
+}

@@ -1,0 +1,17 @@
+import type { Subject } from '../subject.ts'
+import { APIS } from './apis.ts'
+import { COMMANDS } from './commands.ts'
+import { DATABASES } from './databases.ts'
+import { FILES } from './files.ts'
+import { SYSTEM } from './system.ts'
+import { TREES } from './trees.ts'
+
+/** The trials that need only a private machine. */
+export const ON_PRIVATE_MACHINE: Readonly<Record<string, Subject>> = {
+  ...FILES,
+  ...TREES,
+  ...SYSTEM,
+  ...COMMANDS,
+  ...APIS,
+  ...DATABASES,
+}

@@ -1,0 +1,153 @@
+import { readFileSync } from 'node:fs'
+import { archive, artifact, directory, git, tree, user } from '../../../index.ts'
+import { serve, sha256 } from '../../artifacts/server.ts'
+import { NEIGHBOURS, type Subject, sources } from '../subject.ts'
+
+/** Two releases, in which a file changes, one comes, one goes, and one becomes a directory. */
+const RELEASES = `
+mkdir -p v1/css v1/share v2/css v2/share v2/news
+for version in 1 2; do
+  echo "page $version" >v$version/index.html
+  echo same >v$version/css/site.css
+  echo "config $version" >v$version/config.php
+  echo "code $version" >v$version/app.$version.js
+  echo help >v$version/share/help
+  ln -s index.html v$version/home.html
+  chmod 700 v$version/share
+done
+echo first >v1/news; echo second >v2/news/today`
+
+const SITE = '/srv/site'
+
+const EDITS = {
+  uploaded: `mkdir -p ${SITE}/uploads; cd ${SITE}/uploads; for n in $(seq 30); do echo $n >$n.jpg; done`,
+  edited: `[ -f ${SITE}/config.php ] && echo mine >${SITE}/config.php`,
+  removed: `rm ${SITE}/index.html`,
+  mounted: `mkdir -p ${SITE}/nas; mount --bind /srv/nas ${SITE}/nas`,
+  'a foreign directory': `mkdir -p ${SITE}/share; echo theirs >${SITE}/share/theirs; chmod 755 ${SITE}/share`,
+}
+
+const REPOSITORIES = `
+export GIT_AUTHOR_NAME=a GIT_AUTHOR_EMAIL=a@example.com GIT_COMMITTER_NAME=a GIT_COMMITTER_EMAIL=a@example.com
+export GIT_AUTHOR_DATE=2020-01-01T00:00Z GIT_COMMITTER_DATE=2020-01-01T00:00Z
+printf '[protocol "file"]\\nallow = always\\n[init]\\ndefaultBranch = main\\n[safe]\\ndirectory = *\\n' >/etc/gitconfig
+commit() { git add -Af; git commit -qm "$1"; git tag "$1"; }
+git init -q --template= /var/repos/lib; cd /var/repos/lib; echo library >lib.c; commit v1
+git init -q --template= /var/repos/shop; cd /var/repos/shop
+for n in $(seq 10 39); do echo 1 >file$n; done; echo .env >.gitignore; commit v1; git tag staging
+echo 2 >file10; echo new >notes.txt; echo sample >.env; rm file11; commit v2
+git submodule -q add /var/repos/lib lib; commit v3`
+
+const checkout = (ref: string, force = false) => [git(SITE, { repo: '/var/repos/shop', ref, force })]
+
+export const TREES: Readonly<Record<string, Subject>> = {
+  tree: {
+    exports: ['tree'],
+    trial: (t) => {
+      const at = sources(t, RELEASES)
+      return {
+        foreign: NEIGHBOURS,
+        declarations: {
+          first: [tree(SITE, { source: `${at}/v1`, exclusive: true })],
+          second: [tree(SITE, { source: `${at}/v2`, exclusive: true })],
+          'for the web': [
+            tree(SITE, { source: `${at}/v1`, owner: 'alice', group: 'web', mode: '0640', exclusive: true }),
+          ],
+          'for a new user': [
+            user('shop', { uid: 4100, home: '/nonexistent', system: true }),
+            tree(SITE, { source: `${at}/v2`, owner: 'shop', exclusive: true }),
+          ],
+        },
+        edits: EDITS,
+        implied: /^group shop: exists/,
+        leftovers: /^(user|group) shop: exists/,
+      }
+    },
+  },
+  'tree beside other files': {
+    exports: ['tree'],
+    trial: (t) => {
+      const at = sources(t, `${RELEASES}; rm -r v1/news`)
+      const foreign = `${NEIGHBOURS}\nmkdir ${SITE}; echo theirs >${SITE}/theirs; chmod 600 ${SITE}/theirs`
+      return {
+        foreign,
+        declarations: {
+          first: [tree(SITE, { source: `${at}/v1` })],
+          second: [tree(SITE, { source: `${at}/v2`, group: 'web' }), directory(`${SITE}/cache`)],
+        },
+        edits: EDITS,
+        // without `exclusive`, files that the source no longer has stay
+        leftovers: /^\/srv\/site\/(app\.\d\.js|news|news\/today|cache): exists/,
+      }
+    },
+  },
+  archive: {
+    exports: ['archive'],
+    trial: (t) => {
+      const at = sources(t, `${RELEASES}; rm -r v1/news; tar -czf v1.tgz v1; tar -czf v2.tgz v2`)
+      return {
+        foreign: `${NEIGHBOURS}\nmkdir -p ${SITE}/css; cd ${SITE}; echo theirs >css/theirs; chmod 750 css css/theirs`,
+        declarations: {
+          first: [archive(SITE, { source: `${at}/v1.tgz`, strip: 1 })],
+          second: [archive(SITE, { source: `${at}/v2.tgz`, strip: 1 })],
+          'for the web': [archive(SITE, { source: `${at}/v1.tgz`, strip: 1, group: 'web' })],
+        },
+        edits: EDITS,
+        // a directory that an archive created follows its group
+        implied: /^\/srv\/site\/share: group/,
+        // edited files, existing directories, and files of an earlier archive stay
+        leftovers: /^\/srv\/site\/((app\.\d\.js|news|news\/today): exists|config\.php: content|share: (mode|group))/,
+      }
+    },
+  },
+  git: {
+    exports: ['git'],
+    programs: ['git'],
+    trial: () => ({
+      foreign: `${NEIGHBOURS}${REPOSITORIES}`,
+      declarations: {
+        first: checkout('v1'),
+        second: checkout('v2'),
+        'second, by force': checkout('v2', true),
+        'with a submodule': checkout('v3', true),
+        'the moving tag': checkout('staging', true),
+      },
+      edits: {
+        'an ignored file': `[ -d ${SITE} ] && [ ! -e ${SITE}/.env ] && echo mine >${SITE}/.env`,
+        'an untracked file': `[ -d ${SITE} ] && [ ! -e ${SITE}/notes.txt ] && echo mine >${SITE}/notes.txt`,
+        'many changes': `cd ${SITE} && for file in file*; do echo mine >$file; done`,
+      },
+      // local changes stay while the commit does, and so does a former submodule
+      leftovers: /^\/srv\/site\/(file\d+: content|lib(\/lib\.c)?: exists)/,
+      // an earlier commit has them
+      copied: /^\/srv\/site\/(file11|notes\.txt|\.env|\.gitmodules):/,
+      volatile: /\/\.git[/:]/,
+    }),
+  },
+  artifact: {
+    exports: ['artifact'],
+    programs: ['curl'],
+    sharesNetwork: true,
+    trial: async (t) => {
+      const at = sources(
+        t,
+        'for n in 1 2; do mkdir $n; echo $n >$n/tool; echo $n >$n/plugin$n; tar -czf $n.tgz -C $n .; done',
+      )
+      const archives = new Map(['/1.tgz', '/2.tgz'].map((name) => [name, readFileSync(at + name)]))
+      const { url } = await serve(t, archives)
+      const from = (name: string) => ({ url: url + name, sha256: sha256(archives.get(name) as Buffer) })
+      return {
+        foreign: `${NEIGHBOURS}\nmkdir /opt/bin; echo theirs >/opt/bin/theirs`,
+        declarations: {
+          first: [artifact('tool', { ...from('/1.tgz'), to: '/opt/bin/' })],
+          second: [artifact('tool', { ...from('/2.tgz'), to: '/opt/bin/' })],
+          member: [artifact('tool', { ...from('/2.tgz'), member: 'tool', to: '/opt/bin/tool', mode: '0750' })],
+        },
+        edits: { replaced: '[ -f /opt/bin/tool ] && echo mine >/opt/bin/tool', removed: 'rm /opt/bin/tool' },
+        // the plan names the artifact for its files
+        implied: /^\/opt\/bin\/(tool|plugin\d): /,
+        leftovers: /plugin\d: exists/,
+      }
+    },
+  },
+}
