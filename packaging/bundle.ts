@@ -1,6 +1,7 @@
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { build, type Plugin } from 'rolldown'
+import { ON_DEMAND } from '../core/local/on-demand.ts'
 
 /** The libraries that every run loads. Node needs longer to find their files than to run them. */
 const BUNDLED = ['@scure/base', 'age-encryption', 'ejs', 'node-diff3', 'unixcrypt', 'yaml', 'zod']
@@ -29,7 +30,7 @@ export const bundle = async (
   exported: readonly string[],
   dependencies: readonly string[],
 ): Promise<void> => {
-  const entries = globSync([...exported, ...PROGRAMS], { cwd: root })
+  const entries = globSync([...exported, ...PROGRAMS, ...ON_DEMAND.map((path) => `${path}.ts`)], { cwd: root })
   const external = ['caravan', 'ava', ...dependencies.filter((name) => !BUNDLED.includes(name))]
   const { output } = await build({
     cwd: root,

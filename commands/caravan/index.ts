@@ -14,12 +14,14 @@ import { doctor } from './doctor.ts'
 import { init } from './init.ts'
 import { report } from './report.ts'
 import { template } from './template.ts'
+import { vars } from './vars.ts'
 
 /** Commands that need no playbook. */
 const OWN: Readonly<Record<string, Readonly<{ summary: string; run: () => Promise<void> }>>> = {
   init,
   doctor,
   template,
+  vars,
   docs,
   completion,
   report,
@@ -34,7 +36,8 @@ export const caravan = async (): Promise<void> => {
   if (name === '--version') return print(versionLine())
   if (name === '--help' || name === '-h' || name === 'help') return print(helpText())
   const playbook = join(projectRoot, 'playbooks', `${name}.mjs`)
-  if (Object.hasOwn(OWN, name)) {
+  // a project may have had its own playbook `vars` before the command existed
+  if (Object.hasOwn(OWN, name) && !(name === 'vars' && existsSync(playbook))) {
     process.argv = [program, own, ...rest]
     return OWN[name]?.run()
   }

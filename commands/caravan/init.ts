@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { CaravanError, UsageError } from '../../core/errors.ts'
 import { isPlainInventory } from '../../core/inventory/cluster-name.ts'
 import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
 import { caravanRoot } from '../../core/local/project.ts'
 import { quote } from '../../core/local/quote.ts'
+import { writeWholeSync } from '../../core/local/write-whole.ts'
 import { createUi } from '../../core/terminal/ui.ts'
 import { runCommand, version } from '../shared/runner.ts'
 import { KIND_NOTE, KIND_QUESTION, KINDS, type Kind, kindOf, starterFiles } from '../shared/starter.ts'
@@ -135,7 +136,7 @@ const writePackage = (project: string, caravan: string, node: boolean): readonly
   const text = `${JSON.stringify(after, null, 2)}\n`
   if (text === before) return []
   mkdirSync(project, { recursive: true })
-  writeFileSync(path, text)
+  writeWholeSync(path, text, 0o644)
   return ['package.json']
 }
 

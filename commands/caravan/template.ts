@@ -1,8 +1,9 @@
-import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createTwoFilesPatch } from 'diff'
 import { UsageError } from '../../core/errors.ts'
 import { caravanRoot, projectRoot } from '../../core/local/project.ts'
+import { writeWholeSync } from '../../core/local/write-whole.ts'
 import { madeFrom } from '../../core/templates/template-path.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { runCommand } from '../shared/runner.ts'
@@ -41,7 +42,7 @@ const take = (name: string, keep: boolean): string => {
   if (text !== undefined && !keep)
     return createTwoFilesPatch(`caravan/templates/${name}`, `templates/${name}`, original, text)
   mkdirSync(dirname(own), { recursive: true })
-  writeFileSync(own, madeFrom(text ?? original, original))
+  writeWholeSync(own, madeFrom(text ?? original, original), 0o644)
   return text === undefined
     ? `templates/${name} is yours now: playbooks use it in place of Caravan's\n`
     : `templates/${name} stays as it is\n`

@@ -1,17 +1,12 @@
-import { readFileSync } from 'node:fs'
-import { resolve } from 'node:path'
 import type { Role } from '../../core/declare/role.ts'
 import { CaravanError, UsageError } from '../../core/errors.ts'
-import { ansibleConfig } from '../../core/inventory/source.ts'
-import { withHome } from '../../core/local/directories.ts'
-import { projectRoot } from '../../core/local/project.ts'
 import { unfit } from '../../core/secrets/kinds.ts'
 import { kindsOf, newStore } from '../../core/secrets/open.ts'
 import { isForeign, namedBeside } from '../../core/secrets/path.ts'
 import { changeStore, readEncrypted, type Store } from '../../core/secrets/store.ts'
-import { askSecret } from '../../core/terminal/prompts.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { safeLine } from '../../core/text/safe.ts'
+import { askVaultPassword } from '../shared/open-inventory.ts'
 import { openFile, type Paths, sinceToday } from '../shared/secrets-file.ts'
 
 export type Importing = Readonly<{
@@ -30,7 +25,7 @@ export const importVault = async (
   { file, chosen, passwordFile, yes, roles }: Importing,
 ): Promise<readonly string[]> => {
   const { readVault } = await import('../../core/inventory/ansible/vault.ts')
-  const { values, skipped } = await readVault(file, () => vaultPassword(passwordFile))
+  const { values, skipped } = await readVault(file, () => openVault(passwordFile))
   const all = namedIn(values, chosen)
   if (all.length === 0)
     throw new CaravanError(`${file} has no value to import`, { detail: skipped.join('\n') || undefined })
@@ -102,27 +97,9 @@ const openTarget = async (place: Paths) => {
   return { target, key, store: { ...store, cluster: place.cluster } }
 }
 
-/** From a file, as Ansible finds it, or from a prompt. Source: docs.ansible.com, "Managing vault passwords" */
-const vaultPassword = async (given: string | undefined): Promise<string> => {
-  const { stdin, stdout, env } = process
-  const configured = ansibleConfig().get('defaults.vault_password_file')
-  const file =
-    given ?? (env.ANSIBLE_VAULT_PASSWORD_FILE || (configured && resolve(projectRoot, withHome(configured.value))))
-  const terminal = stdin.isTTY && stdout.isTTY ? stdout : undefined
-  if (file === undefined)
-    return askSecret({ question: 'Vault password', hint: 'add --vault-password-file PATH' }, { stdin, terminal, env })
-  const password = readPassword(file)
-  if (password.startsWith('#!/'))
-    throw new CaravanError(`${file} is a script, which Caravan does not run`, {
-      hint: `--vault-password-file <(${resolve(file)})`,
-    })
-  return password
-}
-
-const readPassword = (file: string): string => {
-  try {
-    return readFileSync(withHome(file), 'utf8').trim()
-  } catch (error) {
-    throw new CaravanError(`the vault password in ${file} cannot be read (${(error as NodeJS.ErrnoException).code})`)
-  }
+/** With the password files that Ansible would take, or else with a prompt. */
+const openVault = async (vaultPasswordFile: string | undefined) => {
+  const { passwordFiles, vaultOf } = await import('../../core/inventory/ansible/vault-password.ts')
+  const hasFile = passwordFiles(vaultPasswordFile).length > 0
+  return vaultOf(hasFile ? { vaultPasswordFile } : { vaultPassword: await askVaultPassword() })
 }

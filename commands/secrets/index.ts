@@ -76,7 +76,9 @@ export const secretsCommand = (findLab: FindLab, loadSite: LoadSite): Promise<vo
     const { inventory } = inventoryPaths(options.inventory)
     // git merges while the inventory may have conflicts too
     const cluster =
-      lab === undefined && command !== 'merge' && command !== 'init' ? await clusterNameOf(inventory) : undefined
+      lab === undefined && command !== 'merge' && command !== 'init'
+        ? await clusterNameOf(inventory, options.vaultPasswordFile)
+        : undefined
     const place = { file: secretsPath(lab ?? homeOf(inventory), cluster), cluster, identity: identityPath(lab) }
     if (options.positionals.join(' ') === 'rekey') return rekeyFile(place, options)
     const [file, ...chosen] = names

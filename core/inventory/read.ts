@@ -25,8 +25,13 @@ export type Inventory = Readonly<{
   kept?: Kept
   downloads: InventoryFile['downloads']
   hetzner?: InventoryFile['hetzner']
-  /** Only for an inventory of Ansible. `written`: the order in which it first names its hosts. */
-  ansible?: Readonly<{ written: readonly string[] }>
+  /** Only for an inventory of Ansible. */
+  ansible?: Readonly<{
+    /** The hosts in the order in which it first names them. */
+    written: readonly string[]
+    /** True: neither its path nor a var says which cluster it is, so it has no secrets.age. */
+    isUnnamed?: boolean
+  }>
   /** The directory of secrets.age and versions.lock. Default: that of `file`. */
   home?: string
 }>

@@ -3,9 +3,9 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { parseDocument } from 'yaml'
 import { InventoryError } from '../errors.ts'
-import { withHome } from '../local/directories.ts'
 import { projectRoot } from '../local/project.ts'
 import { aliasComplaints } from '../text/yaml.ts'
+import { ansibleConfig, pathOf } from './ansible-config.ts'
 
 /** A pipe can be read only once, as in `-i <(ansible-inventory --list)`. */
 const piped = new Map<string, string>()
@@ -16,31 +16,24 @@ export const textOf = (path: string): string => {
   return text
 }
 
-export type Setting = Readonly<{ value: string; at: string }>
-
-/** The settings of the project's ansible.cfg, by `section.key`. Source: docs.ansible.com, "Configuration settings" */
-export const ansibleConfig = (project = projectRoot): ReadonlyMap<string, Setting> => {
-  const file = join(project, 'ansible.cfg')
-  const settings = new Map<string, Setting>()
-  let section = ''
-  for (const [index, line] of (existsSync(file) ? readFileSync(file, 'utf8') : '').split(/\r?\n/).entries()) {
-    section = /^\[(\w+)\]/.exec(line)?.[1] ?? section
-    const [, key, text = ''] = /^\s*(\w+)\s*[=:](.*)$/.exec(line) ?? []
-    const value = text.replace(/\s;.*/, '').trim()
-    if (key !== undefined && value !== '') settings.set(`${section}.${key}`, { value, at: `${file}:${index + 1}` })
-  }
-  return settings
-}
-
 const USUAL = ['hosts', 'hosts.ini', 'hosts.yml', 'hosts.yaml', 'inventory', 'inventory.ini', 'inventory.yml']
 
-/** inventory.yaml. If that is missing: the inventory that ansible.cfg names, or one with a usual name. */
+/**
+ * Caravan's own inventory.yaml, else the inventory that Ansible would take, else one with a usual name.
+ * @throws InventoryError if the environment selects another inventory than Caravan's own
+ */
 export const defaultInventory = (project = projectRoot): string => {
   const own = join(project, 'inventory.yaml')
-  if (existsSync(own)) return own
+  const { ANSIBLE_INVENTORY, ANSIBLE_CONFIG } = process.env
+  const isOwn = existsSync(own) && !isAnsible(own)
+  if (isOwn && !ANSIBLE_INVENTORY && !ANSIBLE_CONFIG) return own
   const named = ansibleConfig(project).get('defaults.inventory')
-  if (named !== undefined) return resolve(project, withHome(named.value))
-  return USUAL.map((name) => join(project, name)).find(existsSync) ?? own
+  if (named === undefined) return [own, ...USUAL.map((name) => join(project, name))].find(existsSync) ?? own
+  if (!isOwn || pathOf(named) === own) return pathOf(named)
+  throw new InventoryError(
+    `${ANSIBLE_INVENTORY ? 'ANSIBLE_INVENTORY' : 'ANSIBLE_CONFIG'} selects the inventory ${pathOf(named)}, and the project has ${own}`,
+    { hint: 'choose one with --inventory PATH, or unset the variable' },
+  )
 }
 
 const isMap = (value: unknown): value is Readonly<Record<string, unknown>> => value?.constructor === Object
@@ -76,11 +69,16 @@ export const refuseToEdit = (path: string, hint: string): void => {
     throw new InventoryError(`${path} is an inventory of Ansible, which Caravan does not change`, { hint })
 }
 
+/** False for a pipe and for a list of hosts. */
+export const hasLocation = (path: string): boolean => {
+  const state = statSync(path, { throwIfNoEntry: false })
+  return Boolean(state?.isFile() || state?.isDirectory()) && !/^\/(dev\/(stdin|fd)|proc)\b/.test(resolve(path))
+}
+
 /** The directories between the project and an inventory. Undefined: it is a file outside of the project. */
 const wayTo = (path: string): readonly string[] | undefined => {
-  const state = statSync(path, { throwIfNoEntry: false })
-  if (!state?.isFile() && !state?.isDirectory()) return []
-  const way = relative(projectRoot, state.isFile() ? dirname(path) : path).split(sep)
+  if (!hasLocation(path)) return []
+  const way = relative(projectRoot, statSync(path).isFile() ? dirname(path) : path).split(sep)
   return way[0] === '..' ? undefined : way
 }
 

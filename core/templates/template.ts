@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { inspect } from 'node:util'
 import ejs from 'ejs'
 import { DeclarationError } from '../errors.ts'
+import { onDemand } from '../local/on-demand.ts'
 import { isSecret, revealed, Secret, secretsIn } from '../secrets/secret.ts'
 import { escaperFor } from './escape.ts'
 import { type Escaper, type Place, Refusal, VALUE } from './syntax.ts'
@@ -17,16 +18,26 @@ import { templatePath } from './template-path.ts'
  * - any other: as plain text.
  *
  * `<%- %>` writes text or a secret unescaped. If the data contains a secret, the whole result is a secret.
- * Without data, a file that does not end in `.ejs` is returned as it is.
+ * A name that ends in `.j2` is Jinja (docs/jinja.md). Without data, any other file but `.ejs` is returned as it is.
  * @throws DeclarationError if the template is missing, or a value is undefined or cannot be written safely.
  */
-export const template = <const Data extends Readonly<Record<string, unknown>> = Record<never, never>>(
-  name: string,
+export const template = <
+  const Data extends Readonly<Record<string, unknown>> = Record<never, never>,
+  Name extends string = string,
+>(
+  name: Name,
   data?: Data,
-): Rendered<Data> => {
+): Name extends `${string}.j2` ? string | Secret : Rendered<Data> => {
+  if (isJinja(name)) return onDemand<Jinja>('core/templates/jinja/index').renderTemplate(name, data ?? {}) as never
   const source = readTemplate(name)
-  return (data === undefined && !name.endsWith('.ejs') ? source : render(name, source, data ?? {})) as Rendered<Data>
+  return (data === undefined && !name.endsWith('.ejs') ? source : render(name, source, data ?? {})) as never
 }
+
+type Jinja = typeof import('./jinja/index.ts')
+
+/** A template that was ported to EJS may have kept its name. */
+const isJinja = (name: string): boolean =>
+  /\.(j2|jinja2?)$/.test(name) && !(existsSync(templatePath(name)) && /<%[-=]? *it\b/.test(readTemplate(name)))
 
 /** Text, or a secret if the data contains one. */
 export type Rendered<Data> =
@@ -71,11 +82,16 @@ type Compiled = (data: ejs.Data, write: Write) => string
 
 const known = new Map<string, Compiled>()
 
-// A secret cannot become text, and ejs lacks a hook for `<%- %>`. This prelude passes raw secrets to the escape function.
-const RAW_SECRETS =
-  '<% { const add = __append; __append = (value) => add(value?.revealBytes ? escapeFn({ [Symbol.for("raw")]: true, value }) : value) } %>'
+// ejs lacks a hook for `<%- %>`. This prelude passes all but text and numbers to the escape function.
+const RAW_VALUES =
+  '<% { const add = __append; __append = (value) => add(typeof value === "string" || Number.isFinite(value) ? value : escapeFn({ [Symbol.for("raw")]: true, value })) } %>'
 
-const isRaw = (one: unknown): one is Readonly<{ value: Secret }> => Symbol.for('raw') in Object(one)
+const isRaw = (one: unknown): one is Readonly<{ value: unknown }> => Symbol.for('raw') in Object(one)
+
+const includer = (_: string, path: string | undefined) => {
+  if (path === undefined) throw new DeclarationError('an included template is missing')
+  return { template: RAW_VALUES + readFileSync(path, 'utf8') }
+}
 
 /** Compiles a template once for all hosts. ejs binds its escape function then, so each call passes its own. */
 const compiled = (filename: string, source: string): Compiled => {
@@ -84,7 +100,7 @@ const compiled = (filename: string, source: string): Compiled => {
   if (found !== undefined) return found
   const writers: Write[] = []
   const write: Write = (value) => (writers.at(-1) as Write)(value)
-  const run = ejs.compile(RAW_SECRETS + source, { filename, escape: write, strict: true, localsName: 'it' })
+  const run = ejs.compile(RAW_VALUES + source, { filename, includer, escape: write, strict: true, localsName: 'it' })
   const made: Compiled = (data, own) => {
     writers.push(own)
     try {
@@ -148,7 +164,7 @@ const fill = (
 }
 
 const written = (value: unknown, place: Place, write: Escaper, secrets: ReadonlySet<Secret>): string => {
-  if (isRaw(value)) return value.value.reveal()
+  if (isRaw(value)) return rawText(value.value)
   try {
     return write(revealed(value), place)
   } catch (error) {
@@ -158,6 +174,19 @@ const written = (value: unknown, place: Place, write: Escaper, secrets: Readonly
       secrets.size === 0 || isSecret(value) ? inspect(value, { breakLength: Number.POSITIVE_INFINITY }) : 'a value'
     throw new DeclarationError(`cannot write ${shown.length > 80 ? `${shown.slice(0, 80)}…` : shown} ${error.message}`)
   }
+}
+
+/** The text of `<%- value %>`. `null` writes nothing. */
+const rawText = (value: unknown): string => {
+  if (isSecret(value)) return value.reveal()
+  if (value === undefined)
+    throw new DeclarationError("cannot write undefined: correct the name, or add ?? '' if the value is optional")
+  const text = String(value ?? '')
+  if (typeof value === 'function' || Number.isNaN(value) || /\[object \w+\]/.test(text))
+    throw new DeclarationError(
+      `cannot write ${typeof value === 'function' ? 'a function' : Number.isNaN(value) ? 'NaN' : 'an object'} as text`,
+    )
+  return text
 }
 
 // A host's error message may quote a secret in its escaped form.

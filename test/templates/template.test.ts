@@ -96,6 +96,22 @@ test('renders a file with any ending, with plain or raw values', (t) => {
   t.throws(() => render('index.html.ejs', '<%= it.line %>', { line: '<b>' }), { message: /it has <, >, & or/ })
 })
 
+for (const [source, message] of [
+  ['a\nserver <%- it.typo %>', /cannot write undefined.*line 2/],
+  ['<%- it.server %>', /cannot write an object/],
+  ['<%- it.server.port + it.typo %>', /cannot write NaN/],
+] as const)
+  test(`rejects a raw value that is not text: ${source}`, (t) => {
+    t.throws(() => render('a.conf.ejs', source, { server: { port: 1 } }), { message })
+  })
+
+test('writes raw numbers, booleans and lists, and nothing for null', (t) => {
+  t.is(
+    render('a.conf.ejs', '<%- 0 %> <%- false %> <%- [1, 2] %> <%- null %><%- it.typo ?? "" %>.', {}),
+    '0 false 1,2 .',
+  )
+})
+
 test('writes a secret raw, and the result stays a secret', (t) => {
   const password = Secret.of('password', 'p#$"w')
   const whole = render('pgpass.ejs', 'db:<%- it.get() %>\n', { get: () => password })

@@ -6,8 +6,10 @@ import { withHome } from '../../local/directories.ts'
 import { projectRoot } from '../../local/project.ts'
 import { hostSchema } from '../schema.ts'
 import { checkSchema } from '../schema-problems.ts'
-import { wordsOf } from './python.ts'
-import { obstacleIn, unmarked, type Vars, wrong } from './value.ts'
+import { revealedData } from './resolve.ts'
+import type { HostScope } from './scope.ts'
+import { type Setting, sshArgumentsOf } from './ssh-arguments.ts'
+import { type Vars, wrong } from './value.ts'
 import { scalarOf } from './yaml.ts'
 
 /** The names of each setting, after `ansible_`. A later one wins. Source: plugins/connection/ssh.py, become/sudo.py */
@@ -32,11 +34,10 @@ const NAMES = {
 
 export const CONNECTION_VARS = Object.values(NAMES).flatMap((names) => names.map((name) => `ansible_${name}`))
 
-type Setting = Readonly<{ name: string; text: string; at: string }>
 export type Connection = Partial<SshSettings> & Readonly<{ address?: string }>
 
 /** The settings that the vars give. One that Caravan cannot honour fails only a run that connects to the host. */
-export const connectionOf = (vars: Vars, hasSudoPassword: boolean): Connection => {
+export const connectionOf = (vars: Vars, scope: HostScope, hasSudoPassword: boolean): Connection => {
   const problems: InventoryError[] = []
   const tried = (work: () => Connection): Connection => {
     try {
@@ -47,14 +48,14 @@ export const connectionOf = (vars: Vars, hasSudoPassword: boolean): Connection =
       return {}
     }
   }
-  const get = (key: keyof typeof NAMES) => settingOf(vars, key)
+  const get = (key: keyof typeof NAMES) => settingOf(vars, scope, key)
   const address = tried(() => checked('address', get('address')))
   const parts = [
     problems[0] === undefined ? address : { unknownAddress: problems[0].message },
     tried(() => refuseOthers(get)),
+    tried(() => fromArguments((['args', 'commonArgs', 'extraArgs'] as const).flatMap((key) => get(key) ?? []))),
     ...(['user', 'port', 'identityFile'] as const).map((key) => tried(() => checked(key, get(key)))),
     tried(() => (isNo(get('checksKeys')) ? { acceptsNewKey: true } : {})),
-    ...(['args', 'commonArgs', 'extraArgs'] as const).map((key) => tried(() => fromArguments(get(key)))),
     tried(() => {
       const password = hasSudoPassword ? undefined : get('sudoPassword')
       return password === undefined ? {} : { sudoPassword: () => password.text }
@@ -66,17 +67,22 @@ export const connectionOf = (vars: Vars, hasSudoPassword: boolean): Connection =
 
 const LEAVE_OUT = "leave the host out, as in --limit '!NAME'"
 
-const settingOf = (vars: Vars, key: keyof typeof NAMES): Setting | undefined => {
-  const name = NAMES[key].map((one) => `ansible_${one}`).findLast((one) => (vars.get(one)?.value ?? '') !== '')
+const settingOf = (vars: Vars, scope: HostScope, key: keyof typeof NAMES): Setting | undefined => {
+  const name = NAMES[key]
+    .map((ending) => `ansible_${ending}`)
+    .findLast((known) => (vars.get(known)?.value ?? '') !== '')
   const given = vars.get(name ?? '')
   if (name === undefined || given === undefined) return undefined
-  const obstacle = key === 'password' ? undefined : obstacleIn(given.value)
-  const hint =
-    key === 'sudoPassword'
-      ? 'type it with -K, or set caravan_sudo_password_file'
-      : `write the value itself, or pass -e ${name}=VALUE`
-  if (obstacle !== undefined) throw wrong(given.at, `${name} ${obstacle}`, hint)
-  return { name, at: given.at, text: String(unmarked(given.value)) }
+  const { at } = given
+  if (key === 'password') return { name, at, text: '' }
+  try {
+    const text = String(revealedData(name, at, scope.resolve(name, given)).data ?? '')
+    return text === '' ? undefined : { name, at, text }
+  } catch (error) {
+    if (!(error instanceof InventoryError)) throw error
+    const hint = key === 'sudoPassword' ? 'type it with -K, or set caravan_sudo_password_file' : `pass -e ${name}=VALUE`
+    throw error.with({ hint })
+  }
 }
 
 const isNo = (setting: Setting | undefined): boolean => !(scalarOf(setting?.text.toLowerCase() ?? 'yes') ?? true)
@@ -113,32 +119,11 @@ const checked = (key: 'address' | 'user' | 'port' | 'identityFile', setting: Set
   return { [key]: key === 'identityFile' ? resolve(projectRoot, withHome(text)) : value }
 }
 
-/** Options that tune a connection, or that Caravan's own settings make needless. */
-const TUNING =
-  /^(control(master|persist|path)|serveralive\w+|connect(timeout|ionattempts)|compression|tcpkeepalive|forward(agent|x11)|loglevel|batchmode|identitiesonly|preferredauthentications|(password|pubkey|kbdinteractive|gssapi)authentication)=|^userknownhostsfile=\/dev\/null$|^stricthostkeychecking=(yes|ask)$|^-[ACq]$/i
-const JUMP = String.raw`[\w[][\w.@:,[\]-]*`
-
-const fromArguments = (setting: Setting | undefined): Connection => {
-  if (setting === undefined) return {}
-  const words = [...wordsOf(setting.text, setting.at)]
-  const found: Connection[] = []
-  for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    const [, flag, attached] = /^-([oJ])(.*)$/s.exec(word) ?? []
-    const value = flag === undefined ? word : attached || (words.shift() ?? '')
-    const option = flag === 'J' ? `ProxyJump=${value}` : value.replace(/^(\w+)[ =]+/, '$1=')
-    // the usual ProxyCommand is a jump host. No command is run.
-    const jump = new RegExp(
-      `^ProxyJump=(${JUMP})$|^ProxyCommand=ssh (?:-q )?(?:-W %h:%p (?:-q )?(${JUMP})|(${JUMP}) -W %h:%p)$`,
-      'i',
-    ).exec(option)
-    if (jump) found.push({ jump: jump.slice(1).join('') })
-    else if (/^StrictHostKeyChecking=(no|off|false|accept-new)$/i.test(option)) found.push({ acceptsNewKey: true })
-    else if (!TUNING.test(option))
-      throw wrong(
-        setting.at,
-        `${setting.name}: ${option.split('=')[0]} is not supported`,
-        `put it into ~/.ssh/config, which Ansible reads too; or run without it: -e ${setting.name}=`,
-      )
-  }
-  return Object.assign({}, ...found)
+const fromArguments = (settings: readonly Setting[]): Connection => {
+  const [first] = settings
+  if (first === undefined) return {}
+  const { user, port, identityFile, ...others } = sshArgumentsOf(settings)
+  const login = (key: 'user' | 'port' | 'identityFile', text: string | undefined) =>
+    text === undefined ? {} : checked(key, { ...first, text })
+  return { ...others, ...login('user', user), ...login('port', port), ...login('identityFile', identityFile) }
 }

@@ -1,24 +1,31 @@
 /** An Ansible inventory as an `Inventory`. Nothing imports this folder statically, so that other runs do not load it. */
-import { join } from 'node:path'
+import { statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import type { Host } from '../../declare/host.ts'
 import { InventoryError } from '../../errors.ts'
 import { projectRoot } from '../../local/project.ts'
+import { ansibleConfig, pathOf } from '../ansible-config.ts'
 import { networkIn, privateIpIn } from '../network.ts'
 import type { YamlPath } from '../places.ts'
 import { type Inventory, type InventoryOptions, networkProblems, overrideProblems, pathIn } from '../read.ts'
 import { keysAt } from '../schema-problems.ts'
-import { ansibleConfig, homeOf, nameByDirectory } from '../source.ts'
+import { hasLocation, homeOf, nameByDirectory } from '../source.ts'
 import { schemasOf } from '../vars.ts'
-import { CONNECTION_VARS, connectionOf } from './connection.ts'
+import { CONNECTION_VARS, type Connection, connectionOf } from './connection.ts'
 import { extraVarsOf, unreadIn } from './extra-vars.ts'
+import { givenTo, overridden } from './given.ts'
 import { type LoadedHost, load } from './load.ts'
-import { givenTo, roleVarsOf } from './role-vars.ts'
+import { nearMisses } from './near-misses.ts'
+import { roleVarsOf, unreadable } from './role-vars.ts'
+import { type HostScope, noteSite, type Site, scopeOf } from './scope.ts'
 import { isSetting, refuseDiffering, settingsOf } from './settings.ts'
 import { layered, type Value, type Vars, wrong } from './value.ts'
+import { type VaultOptions, vaultOf } from './vault-password.ts'
 
 export { withExtraVars } from './extra-vars.ts'
 
 export type AnsibleOptions = InventoryOptions &
+  VaultOptions &
   Readonly<{
     /** The texts of `--extra-vars`. */
     extraVars?: readonly string[] | undefined
@@ -36,34 +43,38 @@ export type ReadAnsible = Readonly<{
   warnings: readonly string[]
   /** The vars that no role of the playbook has. */
   ignored: readonly string[]
-  /** Encrypted files of vars, which are not read. */
-  vaults: readonly string[]
 }>
 
 /** @throws InventoryError */
 export const readAnsible = (file: string, options: AnsibleOptions): ReadAnsible => {
-  const { hosts: listed, groups, written, vaults, warnings } = load(file, [projectRoot, join(projectRoot, 'playbooks')])
-  const extra = extraVarsOf(options.extraVars ?? [])
-  const defaults = defaultsOf(options)
-  const loaded = listed.map((host) => ({ ...host, vars: layered([defaults, host.vars, extra]) }))
-  const { cluster, versions, downloads } = wholeOf(file, loaded, options)
+  const { site, written, warnings } = readSite(file, options)
+  const { groups, extra } = site
+  const loaded = [...site.hosts.values()]
+  const { cluster, versions, downloads, isUnnamed } = wholeOf(file, site, options)
   const used = new Set(CONNECTION_VARS)
-  const hosts = loaded.map((host, index) => hostOf(host, cluster.network, used, options, options.lab?.hosts[index]))
+  const hosts = loaded.map((host, index) =>
+    hostOf(host, site, cluster.network, used, options, options.lab?.hosts[index]),
+  )
   const isRead = (name: string) => used.has(name) || isSetting(name)
   const { lab } = options
   const inventory: Inventory = {
-    ...{ file, hosts, groups, ansible: { written }, home: homeOf(lab?.file ?? file) },
+    ...{ file, hosts, groups, ansible: { written, isUnnamed: isUnnamed && !lab }, home: homeOf(lab?.file ?? file) },
     ...{ cluster, versions, downloads },
     ...(lab && { versions: lab.versions, downloads: lab.downloads }),
     ...(lab && { cluster: { ...cluster, name: lab.cluster.name, network: cluster.network && lab.cluster.network } }),
   }
   const overruled = hosts.find(({ ssh }) => !lab && options.user !== undefined && ssh.user !== options.user)
   return {
-    ...{ inventory: Object.freeze(inventory), vaults },
+    inventory: Object.freeze(inventory),
     ignored: [...new Set(loaded.flatMap(({ vars }) => [...vars.keys()]))].filter((name) => !isRead(name)).sort(),
     warnings: [
       ...warnings,
       ...unreadIn(extra, isRead),
+      ...new Set(
+        [...schemasOf(options.roles)].flatMap(([role, schema]) =>
+          loaded.flatMap(({ vars }) => nearMisses(role, schema, vars, isRead)),
+        ),
+      ),
       ...(overruled
         ? [`ansible_user wins over --user, as for ${overruled.name}: pass -e ansible_user=${options.user}`]
         : []),
@@ -71,13 +82,25 @@ export const readAnsible = (file: string, options: AnsibleOptions): ReadAnsible 
   }
 }
 
+const readSite = (file: string, options: AnsibleOptions) => {
+  const vault = vaultOf(options)
+  const { hosts: listed, groups, written, warnings } = load(file, [projectRoot, join(projectRoot, 'playbooks')], vault)
+  const extra = extraVarsOf(options.extraVars ?? [], vault)
+  const defaults = defaultsOf(options)
+  const hosts = new Map(listed.map((host) => [host.name, { ...host, vars: layered([defaults, host.vars, extra]) }]))
+  const directory = hasLocation(file) ? resolve(statSync(file).isFile() ? dirname(file) : file) : undefined
+  const site: Site = { hosts, groups, directory, extra, vault, files: new Map() }
+  return { site, written, warnings }
+}
+
 /** The settings of ansible.cfg that are the defaults of vars. */
 const CONFIGURED = {
   'defaults.remote_user': 'ansible_user',
   'defaults.remote_port': 'ansible_port',
-  'defaults.private_key_file': 'ansible_private_key_file',
   'defaults.host_key_checking': 'ansible_host_key_checking',
   'defaults.transport': 'ansible_connection',
+  'ssh_connection.host_key_checking': 'ansible_ssh_host_key_checking',
+  'ssh_connection.ssh_extra_args': 'ansible_ssh_extra_args',
   'ssh_connection.ssh_args': 'ansible_ssh_args',
   'ssh_connection.ssh_common_args': 'ansible_ssh_common_args',
   'privilege_escalation.become_method': 'ansible_become_method',
@@ -92,8 +115,10 @@ const defaultsOf = ({ user, identityFile }: AnsibleOptions): Vars => {
       'hash_behaviour = merge is not supported',
       'a var replaces an earlier one completely: write whole values, and remove the setting',
     )
+  const keyFile = config.get('defaults.private_key_file')
   const all: (readonly [string, Value | undefined])[] = [
     ...Object.entries(CONFIGURED).map(([key, name]) => [name, config.get(key)] as const),
+    ['ansible_private_key_file', keyFile && { value: pathOf(keyFile), at: keyFile.at }],
     ['ansible_user', user === undefined ? undefined : { value: user, at: '--user' }],
     ['ansible_private_key_file', identityFile === undefined ? undefined : { value: identityFile, at: '--private-key' }],
   ]
@@ -101,10 +126,17 @@ const defaultsOf = ({ user, identityFile }: AnsibleOptions): Vars => {
 }
 
 /** The settings of the whole inventory, with the checks of inventory.yaml. */
-const wholeOf = (file: string, loaded: readonly LoadedHost[], options: AnsibleOptions) => {
+const wholeOf = (file: string, site: Site, options: AnsibleOptions) => {
+  const loaded = [...site.hosts.values()]
   refuseDiffering(loaded)
-  const hosts = Object.fromEntries(loaded.map(({ name, vars }) => [name, settingsOf(vars)]))
-  const { cluster: given, people, versions, downloads, written } = settingsOf(loaded[0]?.vars ?? new Map())
+  const hosts = Object.fromEntries(loaded.map(({ name, vars }) => [name, settingsOf(vars, scopeOf(site, name))]))
+  const {
+    cluster: given,
+    people,
+    versions,
+    downloads,
+    written,
+  } = settingsOf(loaded[0]?.vars ?? new Map(), scopeOf(site, loaded[0]?.name ?? ''))
   const network = networkIn({ cluster: given, hosts }, written.network !== undefined)
   const cluster = { ...given, name: written.name ?? nameByDirectory(file), network, ...(people && { people }) }
   const placeOf = ([section, name, key]: YamlPath): string =>
@@ -114,31 +146,69 @@ const wholeOf = (file: string, loaded: readonly LoadedHost[], options: AnsibleOp
     )?.at ?? file
   const problems = [...networkProblems({ cluster, hosts }, placeOf), ...overrideProblems(options)]
   if (problems.length > 0) throw new InventoryError(problems.join('\n'))
-  return { cluster, versions, downloads }
+  return { cluster, versions, downloads, isUnnamed: written.name === undefined && !hasLocation(file) }
 }
 
 const hostOf = (
-  { name, at, groups, vars }: LoadedHost,
+  loaded: LoadedHost,
+  site: Site,
   network: string,
   used: Set<string>,
-  { roles, overrides = [], asksSudo = false }: AnsibleOptions,
+  options: AnsibleOptions,
   machine: Host | undefined,
 ): Host => {
-  const { privateIp: given, slot, hostKeys = [], sudoPasswordFile } = settingsOf(vars)
+  const { name, groups, vars, locked } = loaded
+  const scope = scopeOf(site, name)
+  const { privateIp: given, slot, hostKeys = [], sudoPasswordFile } = settingsOf(vars, scope)
   const privateIp = privateIpIn(network, given)
-  const { address = name, ...ssh } = connectionOf(vars, asksSudo || sudoPasswordFile !== undefined)
-  const ofRoles = [...schemasOf(roles)].map(([role, schema]) => {
-    const own = givenTo(role, schema, vars)
-    for (const value of own.values()) used.add(value.name).add(value.name.split('.')[0] ?? '')
-    const ofLab = Object.entries(machine?.vars[role] ?? {}).flatMap(([key, value]) =>
-      keysAt(schema, []).includes(key) && !own.has(key) ? [{ role, key, value }] : [],
-    )
-    return [role, roleVarsOf(role, schema, own, [...ofLab, ...overrides], at)]
-  })
+  const { address = name, ...ssh }: Connection = locked
+    ? { refused: { message: locked.message, hint: locked.details.hint }, unknownAddress: locked.message }
+    : connectionOf(vars, scope, options.asksSudo || sudoPasswordFile !== undefined)
+  const ofRoles = rolesOf(loaded, scope, used, options, machine)
+  const ansible: Host['ansible'] = {
+    varsWith: (role, facts, factsOf) => ofRoles.get(role)?.again?.(scopeOf(site, name, { facts, factsOf })),
+  }
+  noteSite(ansible, site)
   const none = { user: undefined, port: undefined, identityFile: undefined }
   return Object.freeze({
-    ...{ name, address, privateIp, slot, groups, vars: Object.fromEntries(ofRoles) },
+    name,
+    address,
+    privateIp,
+    slot,
+    groups,
+    ansible,
+    vars: Object.fromEntries([...ofRoles].map(([role, entry]) => [role, entry.vars])),
     ssh: { ...none, hostKeys, sudoPasswordFile: pathIn(join(projectRoot, 'inventory.yaml'), sudoPasswordFile), ...ssh },
     ...(machine && { address: machine.address, ssh: machine.ssh, privateIp: privateIp && machine.privateIp }),
   })
 }
+
+type OfRole = Readonly<{
+  vars: Host['vars'][string]
+  /** Resolves them in a scope with facts. Undefined: they use none. */
+  again?: (scope: HostScope) => Host['vars'][string]
+}>
+
+/** Adds the names of the vars that the roles take to `used`. */
+const rolesOf = (
+  { at, vars, locked }: LoadedHost,
+  scope: HostScope,
+  used: Set<string>,
+  { roles, overrides = [] }: AnsibleOptions,
+  machine: Host | undefined,
+): ReadonlyMap<string, OfRole> =>
+  new Map(
+    [...schemasOf(roles)].map(([role, schema]): [string, OfRole] => {
+      const keys = keysAt(schema, [])
+      const written = givenTo(role, schema, vars)
+      for (const { name } of written.values()) used.add(name).add(name.split('.')[0] ?? '')
+      if (locked) return [role, { vars: unreadable({}, keys, () => locked) }]
+      const ofLab = Object.entries(machine?.vars[role] ?? {}).flatMap(([key, value]) =>
+        keys.includes(key) && !written.has(key) ? [{ role, key, value }] : [],
+      )
+      const given = overridden(role, written, [...ofLab, ...overrides])
+      const first = roleVarsOf(role, schema, given, scope, at)
+      const again = (withFacts: HostScope) => roleVarsOf(role, schema, given, withFacts, at).vars
+      return [role, { vars: first.vars, ...(first.requiresFacts && { again }) }]
+    }),
+  )

@@ -1,4 +1,5 @@
 /** Source: Ansible's plugins/inventory/ini.py */
+import { toData } from '../../templates/jinja/values.ts'
 import { addChild, addHosts, type Graph, groupIn, setVar } from './graph.ts'
 import { literalOf, wordsOf } from './python.ts'
 import { type Value, wrong } from './value.ts'
@@ -52,5 +53,6 @@ const assignment = (text: string, at: string, trims = true): [string, Value] => 
   if (sign < 0)
     throw wrong(at, `a var must be written as key=value${trims ? '' : ', with quotes around a value that has spaces'}`)
   const source = trims ? text.slice(sign + 1).trim() : text.slice(sign + 1)
-  return [text.slice(0, sign).trim(), { value: literalOf(source), source, at }]
+  const exact = literalOf(source)
+  return [text.slice(0, sign).trim(), { value: toData(exact, String), exact, source, at }]
 }

@@ -6,10 +6,18 @@ import { textOf } from '../source.ts'
 import { addHosts, byPrecedence, complete, type Graph, type Group, groupIn, membersOf, newGraph } from './graph.ts'
 import { addGroups, dynamic } from './groups.ts'
 import { addIni } from './ini.ts'
-import { isVault, layered, type Vars, wrong } from './value.ts'
+import { entriesOf, isVault, layered, type Vars, wrong } from './value.ts'
+import { type Vault, vaultOf } from './vault-password.ts'
 import { parseAnsibleYaml } from './yaml.ts'
 
-export type LoadedHost = Readonly<{ name: string; at: string; groups: readonly string[]; vars: Vars }>
+export type LoadedHost = Readonly<{
+  name: string
+  at: string
+  groups: readonly string[]
+  vars: Vars
+  /** Why an encrypted file of this host was not read. Any var may then have another value. */
+  locked: InventoryError | undefined
+}>
 
 /** What `ansible-inventory --list` reports. */
 export type Loaded = Readonly<{
@@ -18,28 +26,15 @@ export type Loaded = Readonly<{
   written: readonly string[]
   /** Each group but `all`, with the hosts of its children. */
   groups: Readonly<Record<string, readonly string[]>>
-  /** Encrypted files of vars, which are not read. */
-  vaults: readonly string[]
   warnings: readonly string[]
 }>
 
 /** `playbookDirectories` may have group_vars and host_vars too, which win. @throws InventoryError */
-export const load = (source: string, playbookDirectories: readonly string[]): Loaded => {
-  const graph = newGraph()
-  if (existsSync(source)) addPath(graph, source)
-  else if (source.includes('/'))
-    throw wrong(source, 'does not exist', 'put several inventories into one directory, and name that')
-  else
-    for (const host of source.split(','))
-      if (host.trim()) addHosts(graph, groupIn(graph, 'ungrouped'), host.trim(), new Map(), '--inventory')
-  if (graph.hosts.size === 0)
-    throw new InventoryError(`${source}: there is no host in this inventory`, {
-      detail: graph.warnings.join('\n') || undefined,
-    })
-  complete(graph)
+export const load = (source: string, playbookDirectories: readonly string[], vault = vaultOf({})): Loaded => {
+  const graph = graphOf(source)
   const beside = isDirectory(source) ? [source] : isFile(source) ? [dirname(source)] : []
   const others = playbookDirectories.filter((one) => !beside.some((own) => resolve(own) === resolve(one)))
-  const { varsIn, vaults } = varsFiles([...beside, ...others])
+  const varsIn = varsFiles([...beside, ...others], vault)
   const [all, ...groups] = byPrecedence(graph) as [Group, ...Group[]]
   const members = new Map(groups.map((group) => [group, new Set(membersOf(group))]))
   const hosts = membersOf(all).map((name): LoadedHost => {
@@ -56,7 +51,9 @@ export const load = (source: string, playbookDirectories: readonly string[]): Lo
       vars,
       ...varsIn('host_vars', [name]),
     ]
-    return { name, at, groups: own.map((group) => group.name), vars: layered(layers) }
+    const readable = layers.filter((layer): layer is Vars => !(layer instanceof InventoryError))
+    const locked = layers.find((layer) => layer instanceof InventoryError)
+    return { name, at, groups: own.map((group) => group.name), vars: layered(readable), locked }
   })
   const listed = [...graph.groups.values()].flatMap((group) =>
     group === all ? [] : [[group.name, [...(members.get(group) ?? [])]]],
@@ -65,9 +62,24 @@ export const load = (source: string, playbookDirectories: readonly string[]): Lo
     hosts,
     written: [...graph.hosts.keys()],
     groups: Object.fromEntries(listed),
-    vaults,
     warnings: graph.warnings,
   }
+}
+
+const graphOf = (source: string): Graph => {
+  const graph = newGraph()
+  if (existsSync(source)) addPath(graph, source)
+  else if (source.includes('/'))
+    throw wrong(source, 'does not exist', 'put several inventories into one directory, and name that')
+  else
+    for (const host of source.split(','))
+      if (host.trim()) addHosts(graph, groupIn(graph, 'ungrouped'), host.trim(), new Map(), '--inventory')
+  if (graph.hosts.size === 0)
+    throw new InventoryError(`${source}: there is no host in this inventory`, {
+      detail: graph.warnings.join('\n') || undefined,
+    })
+  complete(graph)
+  return graph
 }
 
 const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()
@@ -108,28 +120,42 @@ const addYaml = (graph: Graph, text: string, path: string): void => {
   addGroups(graph, entries ?? new Map())
 }
 
+/** The vars of a file, or the reason why it stays encrypted. */
+type Layer = Vars | InventoryError
+
 /** Reads group_vars and host_vars, each file once. Source: plugins/vars/host_group_vars.py */
-const varsFiles = (directories: readonly string[]) => {
-  const vaults: string[] = []
-  const known = new Map<string, readonly Vars[]>()
-  const read = (file: string): readonly Vars[] => {
-    const text = readText(file)
-    if (!isVault(text)) return [varsInYaml(text, file)]
-    vaults.push(file)
-    return []
-  }
-  const varsAt = (path: string): readonly Vars[] => {
-    const vars = known.get(path) ?? filesAt(YAML.map((ending) => path + ending).find(existsSync)).flatMap(read)
-    known.set(path, vars)
-    return vars
+const varsFiles = (directories: readonly string[], vault: Vault) => {
+  const known = new Map<string, readonly Layer[]>()
+  const layersAt = (path: string): readonly Layer[] => {
+    const layers = known.get(path) ?? filesOf(path).map((file) => layerOf(file, vault))
+    known.set(path, layers)
+    return layers
   }
   const there = new Set(
     directories.flatMap((one) => [join(one, 'group_vars'), join(one, 'host_vars')]).filter(isDirectory),
   )
-  const varsIn = (kind: 'group_vars' | 'host_vars', names: readonly string[]): readonly Vars[] =>
-    [...there].flatMap((folder) => (folder.endsWith(kind) ? names.flatMap((name) => varsAt(join(folder, name))) : []))
-  return { varsIn, vaults }
+  return (kind: 'group_vars' | 'host_vars', names: readonly string[]): readonly Layer[] =>
+    [...there].flatMap((folder) => (folder.endsWith(kind) ? names.flatMap((name) => layersAt(join(folder, name))) : []))
 }
+
+const layerOf = (file: string, vault: Vault): Layer => {
+  const text = readText(file)
+  try {
+    return varsInText(text, file, vault)
+  } catch (error) {
+    if (isVault(text) && error instanceof InventoryError) return error
+    throw error
+  }
+}
+
+/** The vars of a file or a directory, whose path lacks an ending such as `.yml`. @throws InventoryError */
+export const varsAt = (path: string, vault: Vault): readonly Vars[] =>
+  filesOf(path).map((file) => varsInFile(file, vault))
+
+/** @throws InventoryError */
+export const varsInFile = (file: string, vault: Vault): Vars => varsInText(readText(file), file, vault)
+
+const filesOf = (path: string): readonly string[] => filesAt(YAML.map((ending) => path + ending).find(existsSync))
 
 const filesAt = (path: string | undefined): readonly string[] => {
   if (path === undefined) return []
@@ -141,8 +167,10 @@ const filesAt = (path: string | undefined): readonly string[] => {
 }
 
 /** @throws InventoryError */
-export const varsInYaml = (text: string, file: string): Vars => {
-  const { entries, value, at } = parseAnsibleYaml(text, file)
-  if (entries === undefined && value) throw wrong(at, 'a file of vars must have keys and values, as in "key: value"')
-  return entries ?? new Map()
+export const varsInText = (text: string, file: string, vault: Vault): Vars => {
+  const isSecret = isVault(text)
+  const top = parseAnsibleYaml(isSecret ? vault(text, file) : text, file, isSecret)
+  if (top.entries === undefined && top.value)
+    throw wrong(top.at, 'a file of vars must have keys and values, as in "key: value"')
+  return entriesOf({ ...top, isSecret })
 }

@@ -1,4 +1,5 @@
 /** The two parsers of Python that give an INI inventory its meaning. Neither evaluates anything. */
+import { type Key, tuple as tupleOf, type Value } from '../../templates/jinja/values.ts'
 import { wrong } from './value.ts'
 
 const PIECE = /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^ \t\r\n'"\\#]+|#)/gsy
@@ -23,11 +24,11 @@ const TOKEN = new RegExp(
   String.raw`[ \t]*(?:#.*|([uUrR]?(?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|(?:${NUMBER})(?![\w.])|\w+|\S))`,
   'gy',
 )
-const WORDS: ReadonlyMap<string, unknown> = new Map(Object.entries({ True: true, False: false, None: null }))
+const WORDS: ReadonlyMap<string, Value> = new Map(Object.entries({ True: true, False: false, None: null }))
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', a: '\x07', b: '\b', f: '\f', v: '\v' }
 
 /** The value of a Python literal, such as `80`, `True` or `['a', 1]`. Other text stays text. Source: ast.literal_eval */
-export const literalOf = (text: string): unknown => {
+export const literalOf = (text: string): Value => {
   // reversed, so that the next token is the last
   const tokens = [...text.matchAll(TOKEN)].flatMap(([, token]) => token ?? []).reverse()
   const takes = (token: string | undefined): boolean =>
@@ -43,21 +44,19 @@ export const literalOf = (text: string): unknown => {
     }
     return { items, hasComma: true }
   }
-  const tuple = (end?: string): unknown => {
+  const tuple = (end?: string): Value => {
     const { items, hasComma } = list(end, one)
-    return hasComma ? items : items[0]
+    return hasComma ? tupleOf(items) : (items[0] as Value)
   }
-  const one = (): unknown => {
+  const one = (): Value => {
     if (takes('[')) return list(']', one).items
     if (takes('(')) return tuple(')')
-    if (takes('{')) return Object.fromEntries(list('}', () => [one(), takes(':') ? one() : fail()]).items)
+    if (takes('{')) return new Map(list('}', () => [one() as Key, takes(':') ? one() : fail()] as const).items)
     if (isString(tokens.at(-1))) return strings()
-    if (WORDS.has(tokens.at(-1) ?? '')) return WORDS.get(tokens.pop() ?? '')
+    if (WORDS.has(tokens.at(-1) ?? '')) return WORDS.get(tokens.pop() ?? '') as Value
     const sign = takes('-') ? -1 : 1
     if (sign > 0) takes('+')
-    const digits = tokens.pop() ?? ''
-    const isNumber = new RegExp(`^(?:${NUMBER})$`).test(digits) && !/^0[\d_]*[1-9][\d_]*$/.test(digits)
-    return isNumber ? 0 + sign * Number(digits.replaceAll('_', '')) : fail()
+    return numberOf(tokens.pop() ?? '', sign) ?? fail()
   }
   const strings = (): string => (isString(tokens.at(-1)) ? stringOf(tokens.pop() ?? '') + strings() : '')
   try {
@@ -66,6 +65,12 @@ export const literalOf = (text: string): unknown => {
     // also for brackets that are nested too deeply
     return text
   }
+}
+
+const numberOf = (token: string, sign: number): Value | undefined => {
+  if (!new RegExp(`^(?:${NUMBER})$`).test(token) || /^0[\d_]*[1-9][\d_]*$/.test(token)) return undefined
+  const digits = token.replaceAll('_', '')
+  return /^(0[xob]|\d+$)/i.test(digits) ? BigInt(sign) * BigInt(digits) : 0 + sign * Number(digits)
 }
 
 const isString = (token = ''): boolean => /^[uUrR]?['"]./.test(token)

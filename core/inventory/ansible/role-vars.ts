@@ -1,65 +1,84 @@
-/** Gives Ansible's vars to roles: `nginx_worker_count` and `nginx: { workerCount }` are both `workerCount` of `nginx`. */
+/** Resolves the vars for a role, and checks them with its schema. */
 import type { z } from 'zod'
-import { UnavailableError } from '../../declare/private-network.ts'
+import { FactsRequiredError, UnavailableError } from '../../declare/private-network.ts'
+import { CaravanError, InventoryError } from '../../errors.ts'
+import { isPlainObject } from '../../secrets/secret.ts'
+import { Missing } from '../../templates/jinja/values.ts'
 import { checkSchema, keysAt } from '../schema-problems.ts'
-import { type VarOverride, withValue } from '../vars.ts'
-import { entriesOf, isMap, obstacleIn, UNSAFE, unmarked, VAULT, type Value, type Vars } from './value.ts'
+import { withValue } from '../vars.ts'
+import { type Given, plainName, snakeName } from './given.ts'
+import { type Revealed, revealedData } from './resolve.ts'
+import type { HostScope } from './scope.ts'
+import { isComputed, unmarked } from './value.ts'
 import { scalarOf } from './yaml.ts'
 
-/** A value for a role, with the name of its var. */
-export type Given = Value & Readonly<{ name: string }>
+type Resolved = Given & Pick<Revealed, 'hidden'>
 
-const plain = (name: string): string => name.replaceAll(/[-_]/g, '').toLowerCase()
-const camel = (name: string): string => name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase())
-
-/** The vars that are for a role, by its keys. Of two spellings, the one with the higher precedence wins. */
-export const givenTo = (role: string, schema: z.ZodType, vars: Vars): ReadonlyMap<string, Given> => {
-  const keys = keysAt(schema, [])
-  const isOpen = keys.length === 0 && schema.def.type !== 'object'
-  const prefix = role.replaceAll('-', '_')
-  const given = new Map<string, Given>()
-  const add = (word: string, name: string, value: Value) => {
-    const key = isOpen ? camel(word) : keys.find((one) => plain(one) === plain(word))
-    if (key !== undefined) given.set(key, { ...value, name })
-  }
-  for (const [name, value] of vars) {
-    if (name.startsWith(`${prefix}_`) || name.startsWith(`${role}.`)) add(name.slice(role.length + 1), name, value)
-    if (name !== prefix && name !== role) continue
-    // any key may be in a map that is encrypted or computed
-    const isHidden = isMap(value.value) ? VAULT in value.value : obstacleIn(value.value) !== undefined
-    for (const key of isHidden ? keys : []) add(key, name, value)
-    for (const [key, inner] of entriesOf(value)) add(key, `${name}.${key}`, inner)
-  }
-  return given
+/** The value as plain data. Undefined: no var sets it after all. @throws CaravanError */
+const resolvedOf = (given: Given, scope: HostScope): Resolved | undefined => {
+  if (!given.isSecret && !isComputed(given.value)) return { ...given, value: unmarked(given.value), hidden: [] }
+  const { name, at, part, otherwise } = given
+  const whole = scope.resolve(name, given)
+  const entries = whole instanceof Map ? [...whole] : []
+  const isWhole = part === undefined || whole instanceof Missing
+  const value = isWhole ? whole : entries.find(([key]) => plainName(String(key)) === plainName(part))?.[1]
+  if (value === undefined) return otherwise && resolvedOf(otherwise, scope)
+  const { data, hidden } = revealedData(name, at, value)
+  return { name, at, value: data, hidden, ...(typeof data === 'number' && { source: String(data) }) }
 }
 
-export type Checked = Readonly<{ values: Readonly<Record<string, unknown>>; problems: ReadonlyMap<string, string> }>
+export type Checked = Readonly<{
+  values: Readonly<Record<string, unknown>>
+  problems: ReadonlyMap<string, CaravanError>
+  /** For each key, its var, and the texts and numbers in it that came from a vault. */
+  resolved: ReadonlyMap<string, Resolved>
+}>
 
-/** Validates what is given. `missing` describes a required var that is not. */
+/** Resolves and validates what is given. `missing` describes a required var that is not. */
 export const checkGiven = (
   schema: z.ZodType,
   given: ReadonlyMap<string, Given>,
+  scope: HostScope,
   missing: (key: string) => string,
 ): Checked => {
-  const problems = new Map<string, string>()
-  const values: Record<string, unknown> = {}
-  for (const [key, { name, at, value }] of given) {
-    const obstacle = obstacleIn(value)
-    if (obstacle === undefined) values[key] = unmarked(value)
-    else problems.set(key, `${at}: ${name} ${obstacle}`)
-  }
+  const problems = new Map<string, CaravanError>()
+  const resolved = new Map<string, Resolved>()
+  for (const [key, entry] of given)
+    try {
+      const found = withOverrides(resolvedOf(entry, scope), entry)
+      if (found !== undefined) resolved.set(key, found)
+    } catch (error) {
+      if (!(error instanceof CaravanError)) throw error
+      problems.set(key, error)
+    }
+  const values = Object.fromEntries([...resolved].map(([key, { value }]) => [key, value]))
   for (const { path } of checkSchema(schema, values).problems) {
-    const own = given.get(String(path[0]))
-    if (own !== undefined && path.length === 1) values[String(path[0])] = converted(own)
+    const entry = resolved.get(String(path[0]))
+    if (entry !== undefined && path.length === 1) values[String(path[0])] = converted(entry)
   }
   for (const { path, message } of checkSchema(schema, values).problems) {
     const key = String(path[0] ?? '')
-    const own = given.get(key)
+    const entry = resolved.get(key)
     const what = path.length === 1 ? message.replace(`${key}: `, '') : message
-    if (!problems.has(key)) problems.set(key, `${own === undefined ? missing(key) : `${own.at}: ${own.name}`}: ${what}`)
+    // a message may quote the value
+    const shown = entry?.hidden.length ? "its value from a vault does not fit the role's schema" : what
+    const where = entry === undefined ? missing(key) : `${entry.at}: ${entry.name}`
+    if (!problems.has(key)) problems.set(key, new InventoryError(`${where}: ${shown}`))
     delete values[key]
   }
-  return { values, problems }
+  return { values, problems, resolved }
+}
+
+/** @throws InventoryError with all of them */
+export const refuseProblems = (problems: Checked['problems']): void => {
+  const errors = [...problems.values()]
+  if (errors.length > 0) throw new InventoryError(errors.map(({ message }) => message).join('\n'), errors[0]?.details)
+}
+
+const withOverrides = (found: Resolved | undefined, { name, at, overrides = [] }: Given): Resolved | undefined => {
+  if (overrides.length === 0) return found
+  const value = overrides.reduce((whole, { below = [], value: part }) => withValue(whole, below, part), found?.value)
+  return { name, at, value, hidden: found?.hidden ?? [] }
 }
 
 /** Ansible converts where a value is used: `-e port=80` and `enabled=yes` in INI are text, and `version: 16` is not. */
@@ -67,43 +86,63 @@ const converted = ({ value, source }: Given): unknown => {
   if (typeof value === 'string')
     return /^(0|-?[1-9]\d*|-?\d+\.\d+|yes|no|true|false|on|off)$/i.test(value) ? scalarOf(value.toLowerCase()) : value
   // 0644 and 1.10 are other text in Ansible than in the file
-  return typeof value === 'number' && source === String(value) ? source : unmarked(value)
+  return typeof value === 'number' && source === String(value) ? source : value
 }
 
-const HINT =
-  'write the value itself, or pass it with -e. For a vault: npx caravan secrets import FILE (docs/ansible.md)'
+type RoleVars = Readonly<Record<string, unknown>>
 
 /** A role's vars on a host, with defaults. Reading an unusable one throws, so it fails only a run that needs it. */
 export const roleVarsOf = (
   role: string,
   schema: z.ZodType,
   given: ReadonlyMap<string, Given>,
-  overrides: readonly VarOverride[],
+  scope: HostScope,
   at: string,
-): Readonly<Record<string, unknown>> => {
-  const all = new Map(given)
-  for (const { key, below = [], value } of overrides.filter((one) => one.role === role)) {
-    // --vars is not Jinja
-    const whole = withValue(all.get(key)?.value, below, { [UNSAFE]: value })
-    const rest = below.length > 0 ? all.get(key) : undefined
-    all.set(key, { name: rest?.name ?? `${role}.${key}`, at: rest?.at ?? '--vars', value: whole })
-  }
-  const snake = (key: string) =>
-    [role, key]
-      .filter(Boolean)
-      .join('_')
-      .replaceAll('-', '_')
-      .replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-  const { values, problems } = checkGiven(schema, all, (key) => `${at}: ${snake(key)}`)
-  const vars = checkSchema(schema, values).data
-  if (problems.size === 0) return vars as Readonly<Record<string, unknown>>
+): Readonly<{ vars: RoleVars; requiresFacts: boolean }> => {
+  const checked = checkGiven(schema, given, scope, (key) => `${at}: ${snakeName(role, key)}`)
+  const vars = checkSchema(schema, checked.values).data as RoleVars | undefined
+  const problems = new Map([...exposed(role, vars, checked), ...checked.problems])
+  const errors = [...problems.values()]
+  const requiresFacts = errors.some((error) => error instanceof FactsRequiredError)
+  if (vars !== undefined && problems.size === 0) return { vars, requiresFacts }
   // without defaults, no other var can be trusted either
   const keys = new Set([...problems.keys(), ...(vars === undefined ? keysAt(schema, []) : [])])
-  const failing = { ...(vars as object) }
+  const first = errors.find((error) => !(error instanceof FactsRequiredError)) ?? errors[0]
+  const errorOf = (key: string) =>
+    problems.get(key) ?? first ?? new InventoryError(`${at}: the vars of ${role} are invalid`)
+  return { vars: unreadable(vars ?? {}, [...keys], errorOf), requiresFacts }
+}
+
+/** Errors for text from a vault that the schema would give to the role as plain text. */
+export const exposed = (
+  role: string,
+  vars: RoleVars | undefined,
+  { resolved }: Checked,
+): readonly (readonly [string, CaravanError])[] =>
+  [...resolved].flatMap(([key, { name, at, hidden }]) => {
+    const texts = hidden.length === 0 ? [] : textsIn(vars?.[key])
+    if (!hidden.some((secret) => texts.some((text) => text.includes(String(secret))))) return []
+    const hint = `give ${key} the schema secretText in the role ${role}, or move the value out of the vault (docs/ansible.md)`
+    return [
+      [
+        key,
+        new InventoryError(`${at}: ${name} holds a secret from a vault, and the role takes it as plain text`, { hint }),
+      ],
+    ]
+  })
+
+const textsIn = (value: unknown): readonly string[] => {
+  if (typeof value === 'string') return [value]
+  return Array.isArray(value) || isPlainObject(value) ? Object.values(value).flatMap(textsIn) : []
+}
+
+/** The vars with further keys, which throw their error when they are read. */
+export const unreadable = (vars: object, keys: readonly string[], errorOf: (key: string) => CaravanError): RoleVars => {
+  const failing = { ...vars }
   for (const key of keys) {
-    const message = problems.get(key) ?? [...problems.values()].join('\n')
     const get = () => {
-      throw new UnavailableError(message, { hint: /Jinja|vault/.test(message) ? HINT : undefined })
+      const error = errorOf(key)
+      throw error instanceof UnavailableError ? error : new UnavailableError(error.message, error.details)
     }
     Object.defineProperty(failing, key, { enumerable: true, get })
   }

@@ -1,10 +1,11 @@
 /** Settings of Caravan that Ansible has no var for. Each is a var `caravan_…`, with the value that inventory.yaml takes. */
 import { isDeepStrictEqual } from 'node:util'
-import { InventoryError } from '../../errors.ts'
 import { didYouMean } from '../../text/nearest.ts'
 import { hostSchema, inventorySchema } from '../schema.ts'
+import { givenTo } from './given.ts'
 import type { LoadedHost } from './load.ts'
-import { checkGiven, givenTo } from './role-vars.ts'
+import { checkGiven, refuseProblems } from './role-vars.ts'
+import type { HostScope } from './scope.ts'
 import { type Vars, wrong } from './value.ts'
 
 const ofAll = inventorySchema.pick({ cluster: true, people: true, versions: true, downloads: true })
@@ -18,12 +19,12 @@ const NAMES = Object.keys(schema.shape).map(
 export const isSetting = (name: string): boolean => NAMES.includes(name)
 
 /** @throws InventoryError */
-export const settingsOf = (vars: Vars) => {
+export const settingsOf = (vars: Vars, scope: HostScope) => {
   const own = new Map([...vars].filter(([name]) => name.startsWith('caravan_')))
   for (const [name, { at }] of own)
     if (!isSetting(name)) throw wrong(at, `unknown var ${name}${didYouMean(name, NAMES)}`)
-  const { values, problems } = checkGiven(schema, givenTo('caravan', schema, own), String)
-  if (problems.size > 0) throw new InventoryError([...problems.values()].join('\n'))
+  const { values, problems } = checkGiven(schema, givenTo('caravan', schema, own), scope, String)
+  refuseProblems(problems)
   return { ...schema.parse(values), written: (values.cluster ?? {}) as Readonly<{ name?: string; network?: string }> }
 }
 

@@ -1,9 +1,14 @@
 import { InventoryError } from '../../errors.ts'
+import type { Value as Exact } from '../../templates/jinja/values.ts'
 
 /** A value with its place, `file:line`. */
 export type Value = Readonly<{
   /** As in Ansible's JSON: `!vault` is `{ __ansible_vault }`, and `!unsafe` is `{ __ansible_unsafe }`. */
   value: unknown
+  /** The value as Python has it: 1.0 stays a float, and keys keep their type and order. Default: like `value`. */
+  exact?: Exact
+  /** True: it is from an encrypted file. */
+  isSecret?: boolean
   at: string
   /** The text of a scalar without quotes, such as `0644` for 420. */
   source?: string
@@ -27,8 +32,11 @@ export const layered = (layers: readonly Vars[]): Vars => {
 export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> => value?.constructor === Object
 
 /** The entries of a map. Those of an INI value all have its line. */
-export const entriesOf = ({ value, at, entries }: Value): Vars =>
-  entries ?? new Map(Object.entries(isMap(value) ? value : {}).map(([key, inner]) => [key, { value: inner, at }]))
+export const entriesOf = ({ value, at, entries, isSecret }: Value): Vars => {
+  const inner =
+    entries ?? Object.entries(isMap(value) ? value : {}).map(([key, item]) => [key, { value: item, at }] as const)
+  return new Map([...inner].map(([key, item]) => [key, isSecret ? { ...item, isSecret } : item]))
+}
 
 export const VAULT = '__ansible_vault'
 export const UNSAFE = '__ansible_unsafe'
@@ -36,12 +44,11 @@ export const UNSAFE = '__ansible_unsafe'
 export const isVault = (text: string): boolean => text.startsWith('$ANSIBLE_VAULT;')
 export const hasJinja = (text: string): boolean => /\{[{%#]/.test(text)
 
-/** Why Caravan cannot use a value as it stands. It never quotes the value, which may be a password. */
-export const obstacleIn = (value: unknown): string | undefined => {
-  if (typeof value === 'string') return hasJinja(value) ? 'holds Jinja, which Caravan does not evaluate' : undefined
-  if (isMap(value) && VAULT in value) return 'is encrypted with ansible-vault'
-  if (typeof value !== 'object' || value === null || UNSAFE in value) return undefined
-  return Object.entries(value).flat().map(obstacleIn).find(Boolean)
+/** Whether a value holds Jinja or `!vault`. */
+export const isComputed = (value: unknown): boolean => {
+  if (typeof value === 'string') return hasJinja(value)
+  if (typeof value !== 'object' || value === null || UNSAFE in value) return false
+  return VAULT in value || Object.values(value).some(isComputed)
 }
 
 /** The value without its `!unsafe` marks. */

@@ -1,8 +1,8 @@
 /** Reads the secrets of ansible-vault, in memory only. Source: docs.ansible.com, "Protecting sensitive data" */
 import { basename } from 'node:path'
-import { Vault } from 'ansible-vault'
 import { readText } from './load.ts'
 import { hasJinja, isMap, isVault, UNSAFE, VAULT, type Value, wrong } from './value.ts'
+import type { Vault } from './vault-password.ts'
 import { parseAnsibleYaml } from './yaml.ts'
 
 export type Vaulted = Readonly<{
@@ -13,7 +13,7 @@ export type Vaulted = Readonly<{
 }>
 
 /** All vars of an encrypted file, or the `!vault` values of a plain one. @throws InventoryError */
-export const readVault = async (file: string, askPassword: () => Promise<string>): Promise<Vaulted> => {
+export const readVault = async (file: string, openVault: () => Promise<Vault>): Promise<Vaulted> => {
   const text = readText(file)
   const isWhole = isVault(text)
   const encrypted = isWhole
@@ -21,37 +21,20 @@ export const readVault = async (file: string, askPassword: () => Promise<string>
     : leavesOf('', parseAnsibleYaml(text, file, true)).filter(([, { value }]) => isMap(value) && VAULT in value)
   if (!isWhole && encrypted.length === 0)
     throw wrong(file, 'is not encrypted with ansible-vault, and has no !vault value')
-  const vault = new Vault({ password: await askPassword() })
-  const open = (content: unknown, at: string): string => {
-    const plain = decrypted(vault, String(content), at)
-    if (plain.includes('\uFFFD')) throw wrong(at, 'the content is not text, and a secret must be')
-    return plain
-  }
+  const open = await openVault()
   const values = new Map<string, string>()
   const skipped: string[] = []
   for (const [name, { value, source, at }] of isWhole ? varsIn(open(text, file), file) : encrypted) {
     if (values.has(name)) throw wrong(at, `${name} is given twice`)
-    if (isMap(value)) values.set(name, VAULT in value ? open(value[VAULT], at) : String(value[UNSAFE]))
+    if (isMap(value)) values.set(name, VAULT in value ? open(String(value[VAULT]), at) : String(value[UNSAFE]))
     else if (value === null || value === '') skipped.push(`${name} is empty`)
-    else if (hasJinja(String(value))) skipped.push(`${name} holds Jinja, which Caravan does not evaluate`)
+    else if (hasJinja(String(value))) skipped.push(`${name} holds Jinja, which import does not evaluate`)
     // Ansible hands out 0123 as 83, so a host may have either
     else if (typeof value !== 'string' && source !== String(value))
       skipped.push(`${name} is not text: write it in quotes`)
     else values.set(name, String(value))
   }
   return { values, skipped }
-}
-
-const decrypted = (vault: Vault, content: string, at: string): string => {
-  try {
-    return vault.decryptSync(content.trim().replaceAll(/^[ \t]+|[ \t]+$/gm, ''), undefined) ?? ''
-  } catch (error) {
-    const isPassword = /Integrity|password/.test((error as Error).message)
-    throw wrong(
-      at,
-      isPassword ? 'the vault password is wrong, or the content was changed' : 'this is not a valid vault',
-    )
-  }
 }
 
 type Leaf = readonly [name: string, value: Value]

@@ -13,3 +13,11 @@ export const directoryWith = (t: ExecutionContext, files: Readonly<Record<string
   }
   return directory
 }
+
+/** Sets environment variables until the test ends. The test must be serial. */
+export const withVariables = (t: ExecutionContext, variables: Readonly<Record<string, string>>): void => {
+  Object.assign(process.env, variables)
+  t.teardown(() => {
+    for (const name of Object.keys(variables)) delete process.env[name]
+  })
+}

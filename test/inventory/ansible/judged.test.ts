@@ -1,5 +1,4 @@
 // The real Ansible decides what an inventory and a pattern mean.
-import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { selectHosts } from '../../../commands/shared/selection.ts'
@@ -9,22 +8,14 @@ import { fileNeeds } from '../../programs/needs.ts'
 import fc from '../../property.ts'
 import { directoryWith } from './files.ts'
 import { FLEET, generated, PATTERNS } from './generated.ts'
+import { askAnsible, run } from './real.ts'
 
 const test = fileNeeds('ansible-inventory', 'python3')
 
-const env = { ...process.env, LC_ALL: 'C.UTF-8', ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: 'true' }
-const run = (program: string, words: readonly string[], input = '') =>
-  execFileSync(program, words, { input, env, encoding: 'utf8', stdio: 'pipe', maxBuffer: 2 ** 28 })
-
 type Case = Readonly<{ source: string; playbooks: string; patterns: readonly string[] }>
 
-/** The Python that has Ansible. */
-let python: string | undefined
-
-const judge = (cases: readonly Case[]): readonly { vars: object; groups: object; limited: readonly string[][] }[] => {
-  python ??= /python version = .*\((.+)\)/.exec(run('ansible-inventory', ['--version']))?.[1] ?? 'python3'
-  return JSON.parse(run(python, [join(import.meta.dirname, 'judge.py')], JSON.stringify(cases)))
-}
+const judge = (cases: readonly Case[]): readonly { vars: object; groups: object; limited: readonly string[][] }[] =>
+  askAnsible(join(import.meta.dirname, 'judge.py'), cases)
 
 const ours = (source: string, playbooks: readonly string[] = []) => {
   const { hosts, groups } = load(source, playbooks)

@@ -7,6 +7,7 @@ import { InventoryError } from '../../../core/errors.ts'
 import { defineRole, file, play, z } from '../../../core/index.ts'
 import { type AnsibleOptions, readAnsible } from '../../../core/inventory/ansible/index.ts'
 import { defaultInventory, isAnsible } from '../../../core/inventory/source.ts'
+import { quote } from '../../../core/local/quote.ts'
 import { resourcesOf } from '../../../testing/index.ts'
 import { runHere } from '../../commands/in-process.ts'
 import { directoryWith } from './files.ts'
@@ -43,15 +44,20 @@ test('--extra-vars win, in each form', (t) => {
   const extraVars = ['nginx_worker_count=3 typo=1', '{"nginx": {"motd": "a b"}}', `@${file}`]
   const { inventory, warnings } = read(t, { hosts: 'a nginx_worker_count=8' }, { extraVars })
   t.deepEqual(inventory.hosts[0]?.vars.nginx, { workerCount: 3, tls: true, motd: 'a b' })
-  t.deepEqual(warnings, ['--extra-vars: typo has no effect, because no role has this var'])
+  t.deepEqual(warnings, [
+    '--extra-vars: typo is not a var of a role, so it has no effect unless a template or another var uses it',
+  ])
 })
 
 for (const [text, message] of [
-  ['nginx_motd: "{{ ansible_hostname }}"', 'nginx_motd holds Jinja'],
-  ['nginx: "{{ settings }}"', 'nginx holds Jinja'],
-  ['nginx: { motd: "{% if x %}" }', 'nginx.motd holds Jinja'],
-  ['nginx_motd: !vault x', 'nginx_motd is encrypted with ansible-vault'],
-  ['nginx: !vault x', 'nginx is encrypted with ansible-vault'],
+  ['nginx_motd: "{{ unknown }}"', 'nginx_motd: unknown is undefined'],
+  ['nginx: "{{ settings }}"', 'nginx: settings is undefined'],
+  ['nginx: { motd: "{% if x %}" }', 'nginx.motd: a block is not closed'],
+  ['nginx_motd: "{{ nginx_motd }}"', 'nginx_motd: nginx_motd refers to itself'],
+  [`nginx_motd: "{{ lookup('pipe', 'id') | default(1) }}"`, 'nginx_motd: the lookup pipe is not supported'],
+  ['nginx_motd: "{{ omit }}"', 'nginx_motd: omit is not supported'],
+  ['nginx_motd: !vault x', 'is encrypted with ansible-vault, and there is no vault password'],
+  ['nginx: !vault x', 'is encrypted with ansible-vault, and there is no vault password'],
   ['nginx_worker_count: auto', 'nginx_worker_count: must be a number'],
   ['nginx_motd: 0644', 'nginx_motd: must be text'],
 ] as const)
@@ -62,6 +68,14 @@ for (const [text, message] of [
     t.true(error?.message.includes(`group_vars/old.yml:2: ${message}`), error?.message)
     t.throws(() => ({ ...inventory.hosts[1]?.vars.nginx }), { instanceOf: InventoryError })
   })
+
+test('refuses the hosts of an encrypted file that it cannot read, and gives their roles no defaults', (t) => {
+  const { inventory } = read(t, { hosts: 'a\nb', 'host_vars/b.yml': '$ANSIBLE_VAULT;1.1;AES256\n3132' })
+  const message = /host_vars\/b\.yml: is encrypted/
+  t.notThrows(() => refuseUnusableVars([play(nginx, { on: 'a' })], inventory.hosts, inventory))
+  t.throws(() => refuseUnusableVars([play(nginx)], inventory.hosts, inventory), { message })
+  t.regex(inventory.hosts[1]?.ssh.refused?.message ?? '', message)
+})
 
 test('reads the connection settings, and never shows the sudo password', (t) => {
   const hosts = `a:2200 ansible_host=198.51.100.1 ansible_user=ada ansible_ssh_private_key_file=/k ansible_become=yes ansible_become_pass=hunter2
@@ -82,8 +96,8 @@ for (const [setting, message] of [
   ['ansible_become_user=postgres', 'ansible_become_user: postgres is not supported'],
   ['ansible_become=false', 'ansible_become: false is not supported'],
   ['ansible_password=hunter2', 'ansible_password is not supported'],
-  ['ansible_become_pass="{{ hunter2 }}"', 'ansible_become_pass holds Jinja'],
-  ['ansible_host="{{ ip }}"', 'ansible_host holds Jinja'],
+  ['ansible_become_pass="hunter2{{ pin }}"', 'ansible_become_pass: pin is undefined'],
+  ['ansible_host="{{ ip }}"', 'ansible_host: ip is undefined'],
   ['ansible_host=-oProxyCommand=id', 'ansible_host: must be an address'],
   ['ansible_port=ssh', 'ansible_port: must be a number'],
   [`ansible_ssh_extra_args="-o 'ProxyCommand touch x'"`, 'ansible_ssh_extra_args: ProxyCommand is not supported'],
@@ -95,13 +109,48 @@ for (const [setting, message] of [
     t.notRegex(JSON.stringify(hosts), /hunter2/)
   })
 
-test('a role cannot read an address that holds Jinja', (t) => {
+test('a role cannot read an address whose Jinja fails', (t) => {
   const { hosts, cluster } = read(t, { hosts: 'a\ndb ansible_host="{{ ip }}"' }).inventory
   const app = defineRole('app', z.strictObject({}), ({ hosts }) => [
     file('/etc/db', { content: `${hosts[1]?.address}` }),
   ])
-  t.throws(() => resourcesOf(app, { hosts, cluster }), { message: /hosts:2: ansible_host holds Jinja/ })
+  t.throws(() => resourcesOf(app, { hosts, cluster }), { message: /hosts:2: ansible_host: ip is undefined/ })
 })
+
+for (const [words, ssh] of [
+  ['-o ProxyCommand="ssh -p22 -W %h:%p -q ops@gate"', { jump: 'ops@gate:22' }],
+  [`-o ProxyCommand="ssh '-o Port 22' -q ops@gate -W %h:%p"`, { jump: 'ops@gate:22' }],
+  ['-o "ProxyCommand ssh gate -l ops nc %h %p"', { jump: 'ops@gate' }],
+  [
+    '-4 -oUser=ada -o Port=2222 -i /k',
+    { user: 'ada', port: 2222, identityFile: '/k', options: ['AddressFamily=inet'] },
+  ],
+  ['-o HostKeyAlgorithms=+ssh-rsa -o ControlPersist=5m', { options: ['HostKeyAlgorithms=+ssh-rsa'] }],
+  [
+    '-o ProxyCommand="ssh -i ~/k -o StrictHostKeyChecking=no -qW [%h]:%p {{ gate }}"',
+    {
+      options: [
+        `ProxyCommand=ssh -o ${quote('IdentityFile=~/k')} -o ${quote('StrictHostKeyChecking=no')} -W '[%h]:%p' -- ${quote('g')}`,
+      ],
+    },
+  ],
+] as const)
+  test(`takes the ssh arguments ${words}`, (t) => {
+    const vars = JSON.stringify({ gate: 'g', ansible_ssh_common_args: words })
+    t.like(read(t, { hosts: 'a', 'host_vars/a.json': vars }).inventory.hosts[0]?.ssh, { ...ssh, refused: undefined })
+  })
+
+for (const command of [
+  'ssh -W %h:%p gate; id',
+  'ssh -W %h:%p $(id)',
+  'ssh -o ProxyCommand=id -W %h:%p gate',
+  'ssh -F c -W %h:%p gate',
+])
+  test(`rejects the ProxyCommand ${command}`, (t) => {
+    const vars = JSON.stringify({ ansible_ssh_common_args: `-o ProxyCommand="${command}"` })
+    const [host] = read(t, { hosts: 'a', 'host_vars/a.json': vars }).inventory.hosts
+    t.regex(host?.ssh.refused?.message ?? '', /ProxyCommand is not supported/)
+  })
 
 const BOMB = Array.from({ length: 30 }, (_, at) => `a${at + 1}: &a${at + 1} { <<: [*a${at}, *a${at}] }`).join('\n')
 

@@ -1,0 +1,32 @@
+/** What a role uses to reach the vars and vaults of Ansible. */
+import { z } from 'zod'
+import type { Host, HostWithFacts } from '../declare/host.ts'
+import { onDemand } from '../local/on-demand.ts'
+import { Secret } from '../secrets/secret.ts'
+
+export type AnsibleVarsInput = Readonly<{ host: Host & Partial<HostWithFacts>; hosts: readonly Host[] }>
+
+/** Paths start in the project. Among several, a later one wins. */
+export type AnsibleVarsOptions = Readonly<{
+  /** Directories of Ansible's roles. Their `defaults/` rank below the inventory, and their `vars/` above it. */
+  roles?: readonly string[]
+  /** Files of vars, as in `vars_files`. They rank above the inventory. */
+  files?: readonly string[]
+}>
+
+/**
+ * The data for a `.j2` template: the vars and facts of the host, under Ansible's names. Pass the role's input. Keys that
+ * are added to the result, as in `{ ...vars, item }`, rank above all but `--extra-vars`.
+ * @throws InventoryError if a file is missing or invalid
+ */
+export const ansibleVars = (
+  input: AnsibleVarsInput,
+  options: AnsibleVarsOptions = {},
+): Readonly<Record<string, unknown>> =>
+  onDemand<{ templateVars: typeof ansibleVars }>('core/inventory/ansible/template-vars').templateVars(input, options)
+
+/** The schema of a var whose text the role gets as a secret. Text from a vault requires it. */
+export const secretText = z
+  .string()
+  .min(1)
+  .transform((text) => Secret.of('of a var', text))

@@ -1,0 +1,79 @@
+/** Resolves the Jinja and the vaults in the value of a var. */
+import { InventoryError } from '../../errors.ts'
+import { onDemand } from '../../local/on-demand.ts'
+import { Secret } from '../../secrets/secret.ts'
+import {
+  fail,
+  fromData,
+  type Hidden,
+  hide,
+  JinjaError,
+  mapItems,
+  mapScalars,
+  orFailed,
+  type Scope,
+  toData,
+  type Value,
+} from '../../templates/jinja/values.ts'
+import { hasJinja, UNSAFE, VAULT, type Value as Written } from './value.ts'
+import type { Vault } from './vault-password.ts'
+
+type Jinja = typeof import('../../templates/jinja/index.ts')
+
+/** The most scalars of one var, because vars that repeat each other can multiply. */
+const MOST_VALUES = 200_000
+
+/** A part that fails is a `Missing`, so that the other parts stay usable. @throws JinjaError past the limit */
+export const resolved = (name: string, written: Written, scope: Scope, vault: Vault): Value => {
+  const secret = (scalar: Value): Value =>
+    scalar instanceof Object || scalar === '' ? scalar : hide(scalar, [Secret.of(name, String(scalar))])
+  const known = new Map<Value, Value>()
+  const inner = (value: Value, isUnsafe: boolean): Value => {
+    if (typeof value === 'string' && !isUnsafe && hasJinja(value))
+      return orFailed(() => rendered(value, written.at, scope))
+    if (value instanceof Map && value.has(VAULT))
+      return orFailed(() => secret(vault(String(value.get(VAULT)), written.at)))
+    if (value instanceof Map && value.has(UNSAFE)) return inner(value.get(UNSAFE) as Value, true)
+    if (!Array.isArray(value) && !(value instanceof Map)) return value
+    if (!known.has(value))
+      known.set(
+        value,
+        mapItems(value, (item) => inner(item, isUnsafe)),
+      )
+    return known.get(value) as Value
+  }
+  const value = inner(written.exact === undefined ? fromData(written.value, name) : written.exact, false)
+  if (sizeOf(value, new Map()) > MOST_VALUES) fail(`${name} has more than ${MOST_VALUES} values, which is the limit`)
+  return written.isSecret ? mapScalars(value, secret) : value
+}
+
+const rendered = (text: string, at: string, scope: Scope): Value =>
+  onDemand<Jinja>('core/templates/jinja/index').renderJinja({ text, placeOf: () => at }, scope)
+
+const sizeOf = (value: Value, known: Map<Value, number>): number => {
+  if (!Array.isArray(value) && !(value instanceof Map)) return 1
+  const size = known.get(value) ?? [...value.values()].reduce<number>((sum, item) => sum + sizeOf(item, known), 1)
+  known.set(value, size)
+  return size
+}
+
+export type Revealed = Readonly<{
+  data: unknown
+  /** The texts and numbers in it that are secrets. */
+  hidden: readonly unknown[]
+}>
+
+/** A resolved value as plain data. @throws CaravanError with the var's place */
+export const revealedData = (name: string, at: string, value: Value): Revealed => {
+  const hidden: unknown[] = []
+  const reveal = ({ value: plain }: Hidden) => {
+    hidden.push(typeof plain === 'bigint' ? Number(plain) : plain)
+    return hidden.at(-1)
+  }
+  try {
+    return { data: toData(value, reveal), hidden }
+  } catch (error) {
+    if (!(error instanceof JinjaError)) throw error
+    throw new InventoryError(`${at}: ${name}: ${error.message}${error.at && error.at !== at ? ` (${error.at})` : ''}`)
+  }
+}

@@ -1,0 +1,62 @@
+/** Jinja as Ansible renders it. Load this file with `onDemand`, so that a run without Jinja does not load the folder. */
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { DeclarationError } from '../../errors.ts'
+import { projectRoot } from '../../local/project.ts'
+import { Secret } from '../../secrets/secret.ts'
+import { str } from './python.ts'
+import { renderJinja } from './render.ts'
+import { fromData, Hidden, JinjaError, MORE_VARS, type Scope, type TemplateData, withSecrets } from './values.ts'
+
+export { renderJinja }
+
+/** Renders `templates/<name>` of the project, or else `<name>`. It is a secret if it prints one. @throws DeclarationError */
+export const renderTemplate = (name: string, data: TemplateData): string | Secret => {
+  const path = [resolve(projectRoot, 'templates', name), resolve(projectRoot, name)].find(existsSync)
+  if (path === undefined)
+    throw new DeclarationError(`template ${name}: it is neither in templates/ nor a path in the project`)
+  try {
+    const source = {
+      text: readTemplate(path),
+      placeOf: (line: string) => `${path}:${line}`,
+      directories: searchPath(path),
+    }
+    if (/<%[=-]/.test(source.text) && !/\{[{%]/.test(source.text))
+      throw new JinjaError('it is EJS, so its name must end in .ejs')
+    const result = withSecrets([renderJinja(source, scopeOf(data)) ?? ''], ([value = '']) => str(value))
+    return result instanceof Hidden ? Secret.of(name, String(result.value), result.secrets) : String(result)
+  } catch (error) {
+    if (!(error instanceof JinjaError)) throw error
+    const at = error.at ?? path
+    throw new DeclarationError(`template ${name}: ${error.message}`, {
+      at: at.startsWith(projectRoot) ? relative(projectRoot, at) : at,
+    })
+  }
+}
+
+const readTemplate = (path: string): string => {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(readFileSync(path))
+  } catch {
+    throw new JinjaError('it is not a readable text in UTF-8')
+  }
+}
+
+const scopeOf = (data: TemplateData): Scope => {
+  const own: Scope = (name) =>
+    Object.hasOwn(data, name) && data[name] !== undefined ? fromData(data[name], name) : undefined
+  const scope = data[MORE_VARS]?.(own) ?? own
+  return (name) => {
+    const value = scope(name)
+    return value === undefined && name === 'ansible_managed' ? 'Ansible managed' : value
+  }
+}
+
+/** The role that has the template, the project, and the template's own directory. */
+const searchPath = (path: string): readonly string[] =>
+  [roleOf(dirname(path)) ?? [], projectRoot, dirname(path)].flat().flatMap((base) => [join(base, 'templates'), base])
+
+const roleOf = (directory: string): string | undefined => {
+  if (basename(directory) === 'templates') return dirname(directory)
+  return dirname(directory) === directory ? undefined : roleOf(dirname(directory))
+}

@@ -1,0 +1,59 @@
+import { join, relative } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { DeclarationError } from '../../../core/errors.ts'
+import { isSecret, Secret } from '../../../core/secrets/secret.ts'
+import { template } from '../../../core/templates/template.ts'
+import { directoryWith } from '../../inventory/ansible/files.ts'
+
+const password = Secret.of('db', 'hunter2')
+const data = { name: 'a', password, users: [{ name: 'ada', password }] }
+
+const rendered = (t: ExecutionContext, source: string): string | Secret =>
+  template(join(directoryWith(t, { 'x.j2': source, 'part.j2': '\n\n{{ nmae }}' }), 'x.j2'), data)
+
+for (const [source, message, at] of [
+  ['a\n{{ nmae }}', 'nmae is undefined', 'x.j2:2'],
+  ['{% if false %}\n{% elif nmae %}\n{% endif %}', 'nmae is undefined', 'x.j2:2'],
+  ['#jinja2: trim_blocks: True\n{{ users[0].uid }}', 'this dict has no item uid', 'x.j2:2'],
+  ['{% include "part.j2" %}', 'nmae is undefined', 'part.j2:3'],
+  ['\n{{ name name }}', 'this Jinja is not valid', 'x.j2:2'],
+  ['{{ name | ipaddr | default(1) }}', 'the filter ipaddr is not supported', 'x.j2:1'],
+  ['{{ name | indent(wdith=2) }}', 'indent: the argument wdith is not supported', 'x.j2:1'],
+  ['{{ lookup("pipe", "id") }}', 'the lookup pipe is not supported', 'x.j2:1'],
+  ['{{ name.constructor.constructor("return 1")() }}', 'this str has no item constructor', 'x.j2:1'],
+  ['{{ 3 > 2 > 1 }}', 'a comparison of a comparison is not supported', 'x.j2:1'],
+  ['{{ name * 10 ** 9 }}', 'more than 4000000', 'x.j2:1'],
+  ['{% for a in range(2000) %}{% for b in range(2000) %}{% endfor %}{% endfor %}', 'more than 1000000 steps', 'x.j2:1'],
+  ['{% macro again() %}{{ again() }}{% endmacro %}{{ again() }}', 'calls itself', 'x.j2:1'],
+  ['{{ {password: 1} }}', 'a secret cannot be the key of a dict', 'x.j2:1'],
+  ['{{ users[0][password] }}', 'this dict has no such item', 'x.j2:1'],
+] as const)
+  test(`rejects ${JSON.stringify(source)} with its line`, (t) => {
+    const error = t.throws(() => rendered(t, source), { instanceOf: DeclarationError })
+    t.true(error.message.includes(message), error.message)
+    t.true(error.details.at?.endsWith(at), error.details.at)
+  })
+
+for (const [source, text] of [
+  ['={{ password }}', '=hunter2'],
+  ['{{ password | b64encode }}', 'aHVudGVyMg=='],
+  ['{% set copy = "x" ~ password %}{{ copy[1:4].upper() }}', 'HUN'],
+  ['{{ users | to_json }}', '[{"name": "ada", "password": "hunter2"}]'],
+  ['{{ users | map(attribute="password") | join }}', 'hunter2'],
+  ['{% for letter in password %}{{ letter }}{% endfor %}', 'hunter2'],
+  ['{{ password[-1] | int + 1 }}', '3'],
+] as const)
+  test(`returns a secret for ${source}`, (t) => {
+    const result = rendered(t, source)
+    t.deepEqual(isSecret(result) && [result.reveal(), result.parts], [text, [password]])
+  })
+
+test('returns plain text when it prints no secret', (t) => {
+  const source = '{% if password is defined and password %}{{ users | map(attribute="name") | join }}{% endif %}'
+  t.is(rendered(t, source), 'ada')
+})
+
+test('renders a template that was ported to EJS under its old name', (t) => {
+  const path = join(directoryWith(t, { 'x.j2': '<%= it.name %> {{ name }}' }), 'x.j2')
+  t.is(template(relative('templates', path), { name: 'a' }), 'a {{ name }}')
+})
