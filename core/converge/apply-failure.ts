@@ -10,12 +10,18 @@ export const detailsOf = ({ works }: Fragment) => {
   return { role: first?.role, resource, at: first?.resource.at }
 }
 
-// Kernel error messages, which read the same in every program. Source: errno(3)
+// Error messages that read the same in every program. Source: errno(3)
 const remedies: readonly (readonly [RegExp, string])[] = [
   [/No space left on device/, 'df -h and df -i on the host show which file system is full'],
   [/Disk quota exceeded/, 'quota on the host shows whose limit it is'],
   [/Read-only file system/, LOCKED['read-only'][1]],
   [/Operation not permitted/, LOCKED.immutable[1]],
+  [/the plan could not list/, 'run again: the next plan will show it'],
+  // Source: loginctl(1), enable-linger
+  [
+    /Failed to connect to (user scope )?bus.*(No medium found|XDG_RUNTIME_DIR)/,
+    "the user's systemd does not run: declare a command before it that runs loginctl enable-linger USER && systemctl start user@$(id -u USER)",
+  ],
 ]
 
 /** The most useful line: usually the last, but apt and dpkg print the cause first and a summary last. */

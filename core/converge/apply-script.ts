@@ -1,7 +1,9 @@
 import { describe, NOT_NEEDED, Unknown } from '../declare/resource.ts'
+import { FIRST_CHANGE } from '../declare/stamps.ts'
 import { checkLease } from '../remote/lease.ts'
 import { quote } from '../remote/shell.ts'
 import { prelude } from './frames.ts'
+import { recordSecret } from './held-secrets.ts'
 import { PATH_USERS } from './path-users.ts'
 import type { Planned } from './plan.ts'
 
@@ -27,7 +29,7 @@ export const applyScript = (
     "trap '' PIPE HUP",
     'mkdir -p -m 0700 /run/caravan || exit 71',
     'uploads=',
-    ...(fragments.some(hasChange) ? [hold(run)] : []),
+    ...(fragments.some(hasChange) ? [hold(run), MARK_FIRST_CHANGE] : []),
     `base=/run/caravan/${quote(run)} log=$base.log out=$base.output made=$base.made`,
     '(umask 077; : >>"$log"; : >"$out"; : >"$made")',
     FINISH,
@@ -63,6 +65,9 @@ const hasChange = ({ works }: Fragment): boolean => works.some(isChange)
 const hold = (run: string): string =>
   `exec 9>>/run/caravan/lock\nflock -w 600 9 || exit 75\n${checkLease(run)}\nuploads=${UPLOADS}`
 
+// a full disk must not stop the change that would free it
+const MARK_FIRST_CHANGE = `[ -e ${FIRST_CHANGE} ] || install -D -m 644 /dev/null ${FIRST_CHANGE} 2>/dev/null`
+
 /** A wait releases the lock, since a deployment may take an hour. The next change takes it again. */
 const lockFor = (fragments: readonly Fragment[], index: number, run: string): readonly string[] => {
   const [before, own] = [fragments[index - 1], fragments[index]].map((one) => one !== undefined && hasChange(one))
@@ -84,7 +89,7 @@ const framed = (index: number, text: string, works: readonly Planned[], run: str
   [
     `frame ${index} begin`,
     // POSIX sh ignores `set -e` in a subshell whose status is tested, so read the status from $?.
-    `(\ntrap - PIPE HUP\nset -e\n${text}\n) </dev/null >"$out" 2>&1 9>&-`,
+    `(\ntrap - PIPE HUP\nset -e\n${works.map(({ resource }) => recordSecret(resource)).join('')}${text}\n) </dev/null >"$out" 2>&1 9>&-`,
     'status=$?',
     `{ printf '%s\\n' ${quote(`== ${works.map(nameOf).join(', ')}`)}; [ ! -s "$out" ] || cat "$out"; } >>"$log"`,
     `if [ $status != 0 ]; then frame ${index} output; tail -c 4000 "$out"; frame ${index} end $((status == ${UNCHANGED} ? 1 : status)); finish; fi`,

@@ -1,15 +1,16 @@
-import { createHash } from 'node:crypto'
-import { type Resource, type ResourceType, stamped, stampOf, Unknown } from '../declare/resource.ts'
+import { type ResourceType, Unknown } from '../declare/resource.ts'
 import { ApplyError, asCaravanError, ChangedSincePlanError } from '../errors.ts'
 import { leaseLost } from '../remote/lease.ts'
 import type { Transport } from '../remote/transport.ts'
 import { detailsOf, failure } from './apply-failure.ts'
-import { applyScript, CHANGED_SINCE, type Fragment, isChange, UNCHANGED, UPLOADS } from './apply-script.ts'
+import { applyScript, CHANGED_SINCE, type Fragment, isChange, UNCHANGED } from './apply-script.ts'
 import type { Entry } from './compile.ts'
 import { arm, confirmed } from './dead-man.ts'
 import { frameReader, newNonce, prelude } from './frames.ts'
 import type { Planned } from './plan.ts'
 import { onlyRoot } from './root-alone.ts'
+import { stamping } from './stamping.ts'
+import { uploadContent, uploadStream } from './upload.ts'
 
 /** One step of an apply script: a planned change or a wait. */
 export type Work = Planned
@@ -134,16 +135,21 @@ const reporter = (fragments: readonly Fragment[], progress: Progress) => {
 
 /** Joins consecutive works into one fragment if their type has `applyAll`. */
 const fragmentsOf = async (works: readonly Work[], transport: Transport): Promise<readonly Fragment[]> => {
-  const uploadFor = (work: Work) => (content: Uint8Array) =>
-    uploadContent(transport, content).catch((error) => {
+  const uploadsFor = (work: Work) => {
+    const blame = (error: unknown): never => {
       throw asCaravanError(error).with(detailsOf({ works: [work], text: '' }))
-    })
+    }
+    return {
+      upload: (content: Uint8Array) => uploadContent(transport, content).catch(blame),
+      uploadStream: (content: AsyncIterable<Uint8Array>) => uploadStream(transport, content).catch(blame),
+    }
+  }
   const fragments: Fragment[] = []
   for (const group of groupsOf(works)) {
     const type = group[0]?.resource.type as ResourceType<unknown, unknown>
     const inputs = group.map((work) => {
       const { resource, have, changes } = work
-      return { id: resource.id, want: resource.want, have, changes, upload: uploadFor(work) }
+      return { id: resource.id, want: resource.want, have, changes, ...uploadsFor(work) }
     })
     try {
       const [first] = inputs
@@ -166,10 +172,6 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
   return fragments
 }
 
-// Before the change, so that no failure hides it from those who restart on it.
-const stamping = ({ type, id }: Resource): string =>
-  type.restarts?.inputs === stamped ? `stamp=${stampOf(id)}; mkdir -p "\${stamp%/*}"; date +%s.%N >"$stamp"\n` : ''
-
 const groupsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
   const groups: Work[][] = []
   for (const work of works) {
@@ -179,14 +181,4 @@ const groupsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
     else groups.push([work])
   }
   return groups
-}
-
-// Check the size: an interrupted upload looks complete, and may end during the next run's upload.
-const uploadContent = async (transport: Transport, content: Uint8Array): Promise<string> => {
-  const path = `${UPLOADS}/${createHash('sha256').update(content).digest('hex')}`
-  const whole = `[ "$(wc -c <${path}.$$)" -eq ${content.length} ]`
-  const command = `umask 077; mkdir -p ${UPLOADS} && cat >${path}.$$ && ${whole} && mv -f ${path}.$$ ${path}`
-  const { code, stderr } = await transport.send(command, content, { timeout: 3600 })
-  if (code !== 0) throw new ApplyError(`the upload failed: ${stderr.trim()} (exit ${code})`)
-  return path
 }

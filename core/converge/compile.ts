@@ -77,10 +77,16 @@ export const compile = (
   }
   conflicts.push(...misplaced(host.name, [...merged.values()]))
   if (conflicts.length > 0) throw joined(conflicts)
+  const declared = [...merged.values()].map(({ resource }) => resource)
   return [...chosen].map(([identity, play]) => {
-    const { resource } = merged.get(identity) as Entry
+    const resource = adapted((merged.get(identity) as Entry).resource, declared)
     return { play, role: plays[play]?.role.name ?? '', identity, resource, ...(!wanted.has(identity) && { off: true }) }
   })
+}
+
+const adapted = (resource: Resource, declared: readonly Resource[]): Resource => {
+  const want = resource.type.paths?.among?.(resource, declared)
+  return want === undefined ? resource : amended(resource, { want })
 }
 
 const isOff = ({ role }: Play, hosts: readonly Host[], { cluster }: Inventory): boolean =>

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import type { Facts, Host } from '../declare/host.ts'
+import type { Address, DefaultAddress, Facts, Host } from '../declare/host.ts'
 import type { Vitals } from '../declare/role.ts'
 import { ProbeError } from '../errors.ts'
 import { LAST_APPLIED } from '../remote/lease.ts'
@@ -17,6 +17,18 @@ hosts=kept
     /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d/*.cfg /var/lib/cloud/instance/*cloud-config.txt /etc/hosts || hosts=template
 echo "hosts $hosts"`
 
+/**
+ * Prints the host's names and default addresses, as Ansible finds them. `ip route get` sends no packet.
+ * Source: Python's socket.getfqdn, Ansible's module_utils/facts/network/linux.py
+ */
+const identityFragment = `
+read -r v </proc/sys/kernel/hostname; printf 'name %s\\n' "$v"
+found=$(timeout 1 getent ahosts "$v") && found=$(timeout 1 getent hosts "\${found%% *}")
+[ $? = 124 ] || printf 'names %s\\n' "$found"
+[ ! -f /etc/debian_version ] || { read -r v </etc/debian_version; printf 'release %s\\n' "$v"; }
+printf 'route4 %s\\n' "$(ip -o -4 route get 8.8.8.8 2>/dev/null)"
+printf 'route6 %s\\n' "$(ip -o -6 route get 2404:6800:400a:800::1012 2>/dev/null)"`
+
 /** Prints a host's facts, one per line, the clock first. Source: os-release(5), proc(5), ip-address(8), ssh(1) */
 export const factsFragment = `
 date '+time %s.%N'
@@ -31,7 +43,11 @@ v=$(systemctl --version 2>/dev/null); v=\${v#systemd }; printf 'systemd %s\\n' "
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo 'cgroup 2'; else echo 'cgroup 1'; fi
 if [ -x /lib/systemd/systemd-resolved ]; then echo 'resolved yes'; else echo 'resolved no'; fi
 ${hostsTemplateFragment}
-ip -o -4 addr show | while read -r n name family address more; do printf 'address %s %s\\n' "$name" "\${address%/*}"; done
+ip -o addr show | while read -r n name family address more; do
+  [ "$family" = inet ] || printf v6
+  printf 'address %s %s %s\\n' "$name" "\${address%/*}" "\${address#*/}"
+done
+${identityFragment}
 for d in /sys/class/net/*; do read -r mtu <"$d/mtu" && printf 'mtu %s %s\\n' "\${d##*/}" "$mtu"; done
 for v in 4 6; do
   route=$(ip -o -$v route show default | sed -n "s/^default .*dev \\([^ ]*\\).*/default \\1 $v/p")
@@ -100,6 +116,7 @@ export const parseFacts = (output: string, host: Host): ObservedFacts => {
     publicInterface: all('default')[0]?.[0],
     ipv6Only: all('default')[0]?.[1] === '6',
     sshPort: connection?.port,
+    ...identityIn(all),
   })
   return {
     facts,
@@ -108,6 +125,31 @@ export const parseFacts = (output: string, host: Host): ObservedFacts => {
     timeSynchronised: one('synchronised')[0] === 'yes',
     applied: one('applied')[0] ?? '',
     connection,
+  }
+}
+
+const identityIn = (all: (key: string) => readonly (readonly string[])[]): Partial<Facts> => {
+  const listed = (key: string): readonly Address[] =>
+    all(key).map(([name = '', address = '', prefix = '']) => {
+      // a point-to-point address has no prefix
+      const length = /^\d+$/.test(prefix) ? Number(prefix) : address.includes(':') ? 128 : 32
+      return { interface: name, address, prefix: length }
+    })
+  const defaultOf = (route: string, addresses: readonly Address[]): DefaultAddress | undefined => {
+    const words = all(route)[0] ?? []
+    const after = (word: string) => (words.includes(word) ? words[words.indexOf(word) + 1] : undefined)
+    const [found, gateway] = [addresses.find(({ address }) => address === after('src')), after('via')]
+    return found && { ...found, interface: after('dev') ?? found.interface, ...(gateway !== undefined && { gateway }) }
+  }
+  const hostname = all('name')[0]?.[0]
+  const names = all('names')[0]?.slice(1).filter(Boolean)
+  return {
+    hostname,
+    fqdn: names && (names.find((name) => name.includes('.')) ?? names[0] ?? hostname),
+    ipv4: defaultOf('route4', listed('address')),
+    ipv6: defaultOf('route6', listed('v6address')),
+    addresses: listed('address'),
+    pointRelease: all('release')[0]?.[0],
   }
 }
 

@@ -14,6 +14,7 @@ import type { Entry } from './compile.ts'
 import { type Api, countingFetch } from './controller.ts'
 import type { ObservedFacts } from './facts.ts'
 import type { FactsCache } from './facts-cache.ts'
+import type { Strain } from './overload.ts'
 import type { Planned } from './plan.ts'
 import type { Haves } from './probe.ts'
 
@@ -32,6 +33,8 @@ export type RunInput = Readonly<{
   check: boolean
   /** True: change nothing if a host has already left the run. Default: the other hosts continue. */
   together?: boolean
+  /** Whether a check beside the probe failed on this host. An overloaded host then leaves the run. */
+  failedBeside?: (host: Host) => boolean
   /** Maximum number of hosts to work on in parallel. */
   forks: number
   /** Seconds to wait for another run that holds a host. */
@@ -72,6 +75,8 @@ export type HostRun = {
   stale: boolean
   applied: string
   connection: ObservedFacts['connection']
+  /** Set if the host was overloaded during its first probe. */
+  overload?: Strain
   changed: number
   failures: CaravanError[]
   readonly seconds: { connect: number; probe: number; apply: number; wait: number }

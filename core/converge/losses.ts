@@ -1,9 +1,11 @@
+import { dirname } from 'node:path/posix'
+import { describe } from '../declare/resource.ts'
 import { asCaravanError, CaravanError } from '../errors.ts'
 import type { Emit } from '../events/schema.ts'
 import { words } from '../remote/shell.ts'
-import { age, size } from '../text/layout.ts'
+import { age, count, size } from '../text/layout.ts'
 import { eachActive, type HostRun, type RunInput } from './host-run.ts'
-import type { Plan } from './plan.ts'
+import type { Plan, Planned } from './plan.ts'
 
 export type Loss = Readonly<{
   /** Such as `/opt/consul` or `5 tables in CrateDB`. */
@@ -48,22 +50,40 @@ export const beforeLoss = async ({ losses, agree, safety = [] }: Precautions, em
   return true
 }
 
-/** Reports the directories that a plan deletes recursively. Runs before the approval prompt. */
+/** Every path that a planned change destroys. */
+export const lostPaths = ({ resource: { type, id, want }, changes }: Planned): readonly string[] => [
+  ...(type.paths?.loses?.(id, want) ?? []),
+  ...changes.flatMap(({ loses = [] }) => loses),
+]
+
+/** The most paths of one resource that get a line of their own. The plan's data has all of them. */
+const SHOWN = 10
+
+/** The paths that are not inside another one. */
+const topmost = (paths: readonly string[]): readonly string[] => {
+  const lost = new Set(paths)
+  return [...lost].filter((path) => !lost.has(dirname(path)))
+}
+
+/** Reports what a plan destroys. Runs before the approval prompt. */
 export const reportPlannedLosses = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<void> => {
-  const pathsOf = ({ host }: HostRun): readonly string[] => [
-    ...new Set(
-      (plan.get(host.name)?.planned ?? []).flatMap(
-        ({ resource: { type, id, want } }) => type.paths?.loses?.(id, want) ?? [],
-      ),
-    ),
-  ]
   const losses: Loss[] = []
+  const losing = ({ host }: HostRun) =>
+    (plan.get(host.name)?.planned ?? []).filter((work) => lostPaths(work).length > 0)
   await eachActive(
-    hostRuns.filter((one) => pathsOf(one).length > 0),
+    hostRuns.filter((hostRun) => losing(hostRun).length > 0),
     input,
-    async (one) => {
-      const { stdout } = await one.transport.run(measure(pathsOf(one)), { timeout: 60 })
-      losses.push(...lossesIn(stdout.toString(), pathsOf(one)).map((loss) => ({ ...loss, host: one.host.name })))
+    async (hostRun) => {
+      const host = hostRun.host.name
+      const lists = losing(hostRun).map((work) => ({ resource: work.resource, paths: topmost(lostPaths(work)) }))
+      const shown = [...new Set(lists.flatMap(({ paths }) => paths.slice(0, SHOWN)))]
+      const { stdout } = await hostRun.transport.run(measure(shown), { timeout: 60 + shown.length })
+      losses.push(...lossesIn(stdout.toString(), shown).map((loss) => ({ ...loss, host })))
+      for (const { resource, paths } of lists.filter(({ paths }) => paths.length > SHOWN))
+        losses.push({
+          host,
+          what: `${count(paths.length - SHOWN, 'more path')} of ${describe(resource)} (--diff or --json lists them)`,
+        })
     },
   )
   reportLosses(losses, input.emit)
@@ -76,7 +96,7 @@ const MEASURING = 30
 const measure = (paths: readonly string[]): string => `
 index=0
 for path in ${words(paths)}; do
-  if [ -e "$path" ]; then
+  if [ -e "$path" ] || [ -L "$path" ]; then
     { timeout ${Math.max(1, Math.floor(MEASURING / paths.length))} find "$path" -xdev -printf '%b %T@\\n'; [ $? -eq 124 ] || echo end; } 2>/dev/null |
       awk -v index_="$index" '/end/ { whole = 1; next } { blocks += $1; if ($2 > last) last = $2 }
         END { if (whole) printf "%d %.0f %.0f\\n", index_, blocks * 512, last * 1000; else print index_ }'

@@ -10,10 +10,24 @@ import { compile, type Entry, inputFor } from './compile.ts'
 import { controllerFacts, probeApis } from './controller.ts'
 import type { ObservedFacts } from './facts.ts'
 import { sameFacts } from './facts-cache.ts'
-import { eachActive, type HostRun, leaveRun, type RunInput, refuseStopped } from './host-run.ts'
+import { active, eachActive, type HostRun, leaveRun, type RunInput, refuseStopped } from './host-run.ts'
+import { type OtherFacts, otherFacts } from './other-facts.ts'
+import { isOverloaded } from './overload.ts'
 import { type Haves, type Probe, probe, probeAgain } from './probe.ts'
+import { questionsOf, withAnswers } from './questions.ts'
+import { lenient } from './unselected.ts'
 
-export const observeAll = async (hostRuns: readonly HostRun[], input: RunInput): Promise<void> => {
+type Observing = RunInput &
+  Readonly<{
+    others: OtherFacts
+    /** The facts that each host reported. */
+    facts: Map<HostRun, Facts>
+    /** For each host, the errors of unselected roles in its last compilation. */
+    leftOut: Map<HostRun, Map<string, string>>
+  }>
+
+export const observeAll = async (hostRuns: readonly HostRun[], given: RunInput): Promise<void> => {
+  const input: Observing = { ...given, others: otherFacts(given), facts: new Map(), leftOut: new Map() }
   const { fleet, forks, emit } = input
   const byHost = new Map(hostRuns.map((hostRun) => [hostRun.host, hostRun]))
   const runOf = (host: Host) => byHost.get(host) as HostRun
@@ -32,10 +46,13 @@ export const observeAll = async (hostRuns: readonly HostRun[], input: RunInput):
   const opening = { connect, ask: fleet.ask, forks, failed }
   const hosts = hostRuns.flatMap(({ api, host }) => (api === undefined ? [host] : []))
   await openHosts(hosts, opening, (host) => observe(runOf(host), cached.get(host), askers, input))
+  await confirmOthers(hostRuns, input)
   await observeUnanswered(hostRuns, askers, input)
   // API resources may depend on the SSH connections, so the controller comes last.
   const controllers = hostRuns.flatMap(({ api, host }) => (api === undefined ? [] : [host]))
   await openHosts(controllers, opening, (host) => observeController(runOf(host), input))
+  for (const message of new Set([...input.leftOut.values()].flatMap((errors) => [...errors.values()])))
+    emit({ event: 'warning', message, hint: 'this run does not check it for conflicts with the selected roles' })
   // Check before planning: a plan with the wrong secrets would describe another cluster.
   const kept = hostRuns.map(({ host, haves }) => [host.name, keptSecrets(haves)] as const)
   await input.secretsFile?.refuseStale(new Map(kept.filter((one): one is [string, string] => one[1] !== undefined)))
@@ -62,8 +79,24 @@ const timed = async <T>(
   }
 }
 
-const observeController = async (hostRun: HostRun, input: RunInput): Promise<void> => {
-  compileAs(hostRun, controllerFacts(), input)
+/** Compiles and observes a host again if it has used missing or stale facts of another host. */
+const confirmOthers = async (hostRuns: readonly HostRun[], input: Observing): Promise<void> => {
+  const unconfirmed = () => active(hostRuns).filter(input.others.isUnconfirmed)
+  // each round settles at least one more host
+  while (unconfirmed().length > 0) {
+    await input.others.fetchFor(unconfirmed())
+    await eachActive(unconfirmed(), input, async (hostRun) => {
+      if (compileAs(hostRun, input.facts.get(hostRun) as Facts, input))
+        hostRun.haves = await probeMember(hostRun, hostRun.compiled, 'probe', input)
+    })
+  }
+}
+
+const observeController = async (hostRun: HostRun, input: Observing): Promise<void> => {
+  while (!compileAs(hostRun, controllerFacts(), input) || input.others.isUnconfirmed(hostRun)) {
+    await input.others.fetchFor([hostRun])
+    refuseStopped(input)
+  }
   hostRun.haves = await probeMember(hostRun, hostRun.compiled, 'probe', input)
 }
 
@@ -71,22 +104,33 @@ const observeController = async (hostRun: HostRun, input: RunInput): Promise<voi
 type Askers = Map<string, HostRun>
 
 /** Compiles a host from its cached facts. Hosts come in inventory order, so the first candidate is the asker. */
-const prepare = (hostRun: HostRun, askers: Askers, input: RunInput): Facts | undefined => {
+const prepare = (hostRun: HostRun, askers: Askers, input: Observing): Facts | undefined => {
   const cached = input.cache.get(hostRun.host)
   if (cached === undefined) return undefined
-  compileAs(hostRun, cached, input)
+  try {
+    if (!compileAs(hostRun, cached, input)) return undefined
+  } catch {
+    // The cached facts may be the cause. If not, the fresh ones bring the error back.
+    return undefined
+  }
   for (const { identity, resource } of hostRun.compiled)
     if (resource.one && !askers.has(identity)) askers.set(identity, hostRun)
   return cached
 }
 
 /** Observes a host's facts and selected resources: one round trip if the cached facts are current, else two. */
-const observe = async (hostRun: HostRun, cached: Facts | undefined, askers: Askers, input: RunInput): Promise<void> => {
+const observe = async (
+  hostRun: HostRun,
+  cached: Facts | undefined,
+  askers: Askers,
+  input: Observing,
+): Promise<void> => {
   const own = () =>
     hostRun.compiled.filter(({ identity, resource }) => !resource.one || (askers.get(identity) ?? hostRun) === hostRun)
   const seen = await timedProbe(hostRun, own(), cached === undefined ? 'facts' : 'probe', input)
   if (cached !== undefined && sameFacts(seen.observed.facts, cached)) return settle(hostRun, seen, input)
-  compileAs(hostRun, seen.observed.facts, input)
+  input.others.report(hostRun.host, seen.observed.facts)
+  if (!compileAs(hostRun, seen.observed.facts, input)) return settle(hostRun, seen, input)
   settle(hostRun, await timedProbe(hostRun, own(), 'probe', input), input)
 }
 
@@ -115,10 +159,23 @@ export const observeAgain = async (
   hostRun.haves = new Map([...hostRun.haves, ...haves])
 }
 
-const compileAs = (hostRun: HostRun, facts: Facts, input: RunInput): void => {
-  hostRun.compiled = compile(input.plays, input.selected, { ...hostRun.host, facts }, input.inventory, input.providers)
+/** False: it failed with facts of other hosts that are not confirmed yet, so the host has no resources for now. */
+const compileAs = (hostRun: HostRun, facts: Facts, input: Observing): boolean => {
+  const host = { ...hostRun.host, facts, factsOf: input.others.readerFor(hostRun) }
+  const leftOut = new Map<string, string>()
+  input.leftOut.set(hostRun, leftOut)
+  const plays = input.plays.map((play, index) => (input.selected.has(index) ? play : lenient(play, leftOut)))
+  try {
+    hostRun.compiled = compile(plays, input.selected, host, input.inventory, input.providers)
+  } catch (error) {
+    hostRun.compiled = []
+    if (input.others.isUnconfirmed(hostRun)) return false
+    throw error
+  } finally {
+    hostRun.entries = hostRun.compiled
+  }
   input.conceal?.(hostRun.compiled.map(({ resource }) => resource.want))
-  hostRun.entries = hostRun.compiled
+  return true
 }
 
 const probeMember = async (
@@ -142,14 +199,18 @@ const timedProbe = (
   input: RunInput,
 ): Promise<Probe> => {
   const resources = entries.map(({ resource }) => resource)
-  const work = () => probe(hostRun.host, hostRun.transport, resources)
+  const questions = questionsOf(input.plays, hostRun.host, input.inventory)
+  const work = async () =>
+    withAnswers(await probe(hostRun.host, hostRun.transport, [...resources, ...questions]), questions)
   return timed(hostRun, phase, input, work, undefined, ({ parts }) => parts)
 }
 
-const settle = (hostRun: HostRun, { observed, vitals, haves }: Probe, input: RunInput): void => {
+const settle = (hostRun: HostRun, { observed, vitals, strain, haves }: Probe, input: Observing): void => {
   verifyInventory(hostRun.host, observed)
-  input.cache.put(hostRun.host, observed.facts)
+  input.others.report(hostRun.host, observed.facts)
+  input.facts.set(hostRun, observed.facts)
   hostRun.haves = haves
+  if (isOverloaded(strain)) hostRun.overload = strain
   hostRun.applied = observed.applied
   hostRun.connection = observed.connection
   const host = { ...hostRun.host, facts: observed.facts }

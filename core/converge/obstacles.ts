@@ -38,7 +38,8 @@ look() {
   while [ -n "$at" ] && [ ! -e "$at" ] && [ ! -L "$at" ]; do at=\${at%/*} missing=$((missing + 1)); done
   if [ -d "$at/" ]; then lock "$at/"; else how=file; fi
   echo "$kind $own $how $missing"
-}`
+}
+follow() { if [ -L "$1" ] && [ -f "$1" ]; then look "$(realpath -- "$1")" "$2"; else look "$@"; fi; }`
 
 const pathsOf = (resources: readonly Resource[]): readonly string[] => [
   ...new Set(resources.flatMap(writtenBy).map(({ path }) => path)),
@@ -51,7 +52,9 @@ export const probePlaces = (resources: readonly Resource[]): string => {
   // a host may have hundreds of mounts
   const known = heredoc(paths.map(escapeField).join('\n'))
   const mounts = `mounted() { cut -d ' ' -f 5 /proc/self/mountinfo | grep -axF -f /dev/fd/3; } 3${known}mounts=$nl$(mounted)$nl`
-  return [LOOK, mounts, ...paths.map((path) => `look ${words([path, escapeField(path)])}`)].join('\n')
+  const followed = new Set(resources.flatMap(writtenBy).flatMap(({ path, follows }) => (follows ? path : [])))
+  const looks = paths.map((path) => `${followed.has(path) ? 'follow' : 'look'} ${words([path, escapeField(path)])}`)
+  return [LOOK, mounts, ...looks].join('\n')
 }
 
 /** Parses the output of `probePlaces`. Returns a lookup of each resource's places, in order. @throws ProbeError */

@@ -12,6 +12,9 @@ export const WHY = 'root writes only where nobody else can put a link'
  * - `missing`: it does not exist, below a sticky directory.
  * - `many`: no single user can be named.
  *
+ * A directory that a group can change is shared, such as a web root. Its user is the owner of the last directory on the
+ * way. A link never changes the user, because its owner could then choose anybody.
+ *
  * Source: namei(1), path_resolution(7), inode(7)
  */
 export const OTHERS = `
@@ -37,9 +40,11 @@ others() {
       else if (who == "") { who = user; why = reason }
     }
     function answer() {
+      if (!many) many = ownerless
       if (asked++) print many ? "many " many : who != "" ? "user:" who " " why : open ? (gone ? "missing " : "sticky ") open : "-"
     }
-    /^f: / { answer(); many = who = open = gone = at = ""; next }
+    /^f: / { answer(); many = who = open = gone = at = shared = linked = ownerless = ""; next }
+    /^-[-rwxsStT]+ / { next }
     !/^[dl][-rwxsStT]+ / { gone = 1; next }
     {
       name = $0
@@ -47,12 +52,20 @@ others() {
       if (/^d/) at = name == "/" ? "" : at "/" name
       else sub(/ -> .*/, "", name)
       place = /^l/ ? at "/" name : at ? at : "/"
-      if ($2 != "root" && $2 != me) note($2, place " belongs to " $2)
-      else if (/^l/ && open) note(",", open)
-      if (/^l/) next
+      is_users = $2 != "root" && $2 != me
+      if (is_users && /^d/ && shared && !linked && $2 != who) who = ""
+      if (is_users && /^d/ && !linked) ownerless = ""
+      if (is_users) note($2, place " belongs to " $2)
+      else if (/^l/ && open && (who == "" || !shared)) note(",", open)
+      if (/^l/) { linked = who ownerless != ""; next }
       member = /^d.......w/ ? "," : /^d....w/ ? member_of($3) : ""
       open = member == "" ? "" : place " can be changed by " (/^d.......w/ ? "everybody" : "the group " $3)
-      if (open && !/^d........[tT]/) note(member, open)
+      if (!open || /^d........[tT]/) next
+      if (/^d.......w/) { note(",", open); next }
+      shared = 1
+      if (is_users) next
+      if (member == ",") ownerless = open
+      else note(member, open)
     }
     END { answer() }'
 }`
@@ -102,7 +115,10 @@ give() (
   # chmod comes last, because chown drops set-user-ID; only five digits clear that of a directory
   both='[ -z "$2" ] || chown -h -- "$2" "$1" && { [ -z "$3" ] || chmod "0$3" -- "$1"; }'
   if [ "$how" = - ]; then eval "$both"; exit; fi
-  if [ -n "$actor" ] && as_user "$actor" sh -c "$both" sh "$@" 2>/dev/null; then exit; fi
+  # chmod silently drops set-group-ID for a user outside the group
+  if [ -n "$actor" ] && as_user "$actor" sh -c "$both" sh "$@" 2>/dev/null; then
+    case $3 in [2367]???) ! as_user "$actor" test -g "$1" || exit 0 ;; *) exit 0 ;; esac
+  fi
   pin "\${1%/*}"
   if [ -z "$3" ] && [ -L "./$name" ]; then chown -h -- "$2" "./$name"; exit; fi
   [ -f "./$name" ] || [ -d "./$name" ] || refuse_path "$1 is neither a file nor a directory"

@@ -10,7 +10,9 @@ import type { Entry } from './compile.ts'
 import { applyApis } from './controller.ts'
 import { asApproved, withEarlyPackages } from './early-packages.ts'
 import { active, eachActive, type HostRun, leaveRun, type RunInput } from './host-run.ts'
+import { reportWait, stateOfWait } from './long-wait.ts'
 import { lookAhead } from './look-ahead.ts'
+import { lostPaths } from './losses.ts'
 import { observeAgain } from './observe.ts'
 import { makePlan, type Plan, type Planned } from './plan.ts'
 import { startPrefetch } from './prefetch.ts'
@@ -132,19 +134,27 @@ const replan = (hostRun: HostRun, play: number): readonly Planned[] => {
 }
 
 /** An approval covers one specific change, not every change to that resource. */
-const covers = (approved: Planned | undefined, { kind, changes, resource }: Planned): boolean =>
-  approved !== undefined &&
-  (approved.kind === 'provisional' ||
-    kind === 'provisional' ||
-    approved.mayAppear === true ||
-    changes.every((change) =>
-      approved.changes.some(
-        ({ property, from, to }) =>
-          property === change.property &&
-          to === change.to &&
-          (from === change.from || resource.type.restarts?.reasons?.includes(property)),
-      ),
-    ))
+const covers = (approved: Planned | undefined, planned: Planned): boolean =>
+  approved !== undefined && coversChanges(approved, planned) && coversLosses(approved, planned)
+
+// Even a provisional change is no approval for a loss that the plan did not list.
+const coversLosses = (approved: Planned, planned: Planned): boolean => {
+  const listed = new Set(lostPaths(approved))
+  return lostPaths(planned).every((path) => listed.has(path))
+}
+
+const coversChanges = (approved: Planned, { kind, changes, resource }: Planned): boolean =>
+  approved.kind === 'provisional' ||
+  kind === 'provisional' ||
+  approved.mayAppear === true ||
+  changes.every((change) =>
+    approved.changes.some(
+      ({ property, from, to }) =>
+        property === change.property &&
+        to === change.to &&
+        (from === change.from || resource.type.restarts?.reasons?.includes(property)),
+    ),
+  )
 
 // A change that was not approved is never applied.
 const holdToPlan = async (hostRun: HostRun, unapproved: readonly Planned[], input: RunInput): Promise<void> => {
@@ -171,28 +181,27 @@ const applyPlay = async (
   const works = withEarlyPackages(workOf(play, hostRun.entries, planned), play, hostRun, input)
   const began = Date.now()
   const waitedBefore = hostRun.seconds.wait
+  let endReports = () => {}
   try {
     hostRun.begun.add(play)
     hostRun.touched ||= works.some(({ kind }) => kind !== 'wait')
     const progress: Progress = (work, state, seconds) => {
       const kind = work.kind === 'wait' || state === 'unchanged' ? 'wait' : 'change'
-      const place = {
-        host: hostRun.host.name,
-        play: name,
-        role: work.role,
-        resource: describe(work.resource),
-        kind,
-      } as const
-      if (state === 'begin') return emit({ event: 'applying', ...place })
+      const place = { host: hostRun.host.name, play: name, role: work.role, resource: describe(work.resource) }
+      endReports()
+      if (state === 'begin' && kind === 'wait')
+        endReports = reportWait(place, () => stateOfWait(hostRun, work.resource), emit)
+      if (state === 'begin') return emit({ event: 'applying', ...place, kind })
       if (state !== 'failed') done.add(work.resource)
       if (kind === 'wait') hostRun.seconds.wait += seconds
       else if (state === 'done') hostRun.changed++
       if (state === 'unchanged') hostRun.unchanged++
-      emit({ event: 'applied', ...place, ok: state !== 'failed', seconds })
+      emit({ event: 'applied', ...place, kind, ok: state !== 'failed', seconds })
     }
     if (hostRun.api === undefined) await apply(input.id, works, hostRun.transport, progress)
     else await applyApis(works, hostRun.api, progress)
   } finally {
+    endReports()
     hostRun.seconds.apply += (Date.now() - began) / 1000 - (hostRun.seconds.wait - waitedBefore)
   }
 }

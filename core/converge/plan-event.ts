@@ -4,6 +4,7 @@ import { changeEvent } from '../events/change.ts'
 import type { ForeignEvent, PlannedEvent } from '../events/schema.ts'
 import { closedGates } from './cluster/gates.ts'
 import type { HostRun, RunInput } from './host-run.ts'
+import { lostPaths } from './losses.ts'
 import type { Foreign, Plan, Planned } from './plan.ts'
 
 export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInput): void => {
@@ -27,10 +28,10 @@ export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInp
   input.emit({ event: 'plan', hosts: Object.fromEntries(entries), unchanged, roles, ...foreign })
 }
 
-const plannedEvent = (planned: Planned, play: string): PlannedEvent => ({
-  ...foreignEvent(planned, play),
-  kind: planned.kind,
-})
+const plannedEvent = (planned: Planned, play: string): PlannedEvent => {
+  const losses = lostPaths(planned)
+  return { ...foreignEvent(planned, play), kind: planned.kind, ...(losses.length > 0 && { losses }) }
+}
 
 const foreignEvent = ({ role, resource, changes }: Foreign, play: string): ForeignEvent => ({
   play,

@@ -11,7 +11,7 @@ import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../
 import type { Entry } from './compile.ts'
 import { refuseObstacles } from './obstacles.ts'
 import { WHY } from './path-users.ts'
-import { type Haves, placesIn } from './probe.ts'
+import { type Haves, heldSecretIn, placesIn } from './probe.ts'
 import { hintFor } from './root-alone.ts'
 
 /** The plan for one resource. `provisional`: it depends on an earlier change, so the result may differ. */
@@ -89,13 +89,15 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
     const earlier = before.changes || progress.changed.size > 0
     const replaced = entry.resource.type.order?.asksProgram === true && (before.replaces || progress.replaces)
     const have = state.haves.get(entry.identity)
+    const heldSecret = heldSecretIn(state.haves, entry.identity)
     try {
       const planned =
-        planEntry(entry, have, earlier, replaced, progress) ?? recheck(entry, have, progress.changed.size > atStart)
+        planEntry(entry, have, { earlier, replaced, before, heldSecret }, progress) ??
+        recheck(entry, have, progress.changed.size > atStart, progress)
       if (planned !== undefined)
         refuseObstacles(planned, placesIn(state.haves, entry.identity), { hiding: progress.hiding, earlier })
       if (planned === undefined) takeRight(entry, have, replaced, progress)
-      else takePlanned(planned, progress)
+      else takePlanned(withInstalled(planned, progress), progress)
       const changes = foreignTo(entry, have)
       if (changes.length > 0) progress.foreign.push({ ...entry, changes })
     } catch (error) {
@@ -118,21 +120,33 @@ const takePlanned = (planned: Planned, progress: Progress): void => {
   progress.installs ||= installs === 'package'
 }
 
+const ifInstalled = ({ resource: { type, want }, off }: Entry, have: unknown, { installs }: Progress) =>
+  installs && !off && !Unknown.is(have) ? (type.order?.ifInstalled?.(want, have) ?? []) : []
+
+/** A resource that changes may need further changes after an earlier install. */
+const withInstalled = (planned: Planned, progress: Progress): Planned => {
+  const further = ifInstalled(planned, planned.have, progress).filter(
+    (change) => !planned.changes.some(({ property }) => property === change.property),
+  )
+  return further.length === 0 ? planned : { ...planned, kind: 'provisional', changes: [...planned.changes, ...further] }
+}
+
 /** An up-to-date resource may need changes after an earlier install. This alone restarts no service. */
 const takeRight = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
-  const { type, want } = entry.resource
-  const changes = progress.installs && !entry.off ? (type.order?.ifInstalled?.(want) ?? []) : []
+  const changes = ifInstalled(entry, have, progress)
   if (changes.length > 0) progress.planned.push({ ...entry, kind: 'provisional', changes, have })
   else progress.unchanged++
   if (replaced) progress.unconfirmed.push(entry)
 }
 
+/** `earlier`: any change precedes the resource. `replaced`: such a change replaces the program that it asks. */
+type Situation = Readonly<{ earlier: boolean; replaced: boolean; before: Before; heldSecret: boolean }>
+
 const planEntry = (
   entry: Entry,
   have: unknown,
-  earlier: boolean,
-  replaced: boolean,
-  { changed, installs }: Progress,
+  { earlier, replaced, before, heldSecret }: Situation,
+  { changed, installs, planned }: Progress,
 ): Planned | undefined => {
   const { type, want } = entry.resource
   if (Unknown.is(have)) {
@@ -148,7 +162,13 @@ const planEntry = (
       ({ property }) => !resource.type.restarts?.ignores?.includes(property),
     )
   try {
-    const changes = type.diff(want, have, { triggersRestart, nothingBefore: !earlier })
+    const changes = type.diff(want, have, {
+      follows: followsIn(planned),
+      triggersRestart,
+      nothingBefore: !earlier,
+      nothingBeforePlay: !before.changes,
+      heldSecret,
+    })
     if (changes.length === 0) return undefined
     const mayAppear = installs && changes.some(({ property, from }) => property === 'state' && from === 'absent')
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
@@ -166,10 +186,16 @@ const planEntry = (
 
 const RECHECK: Change = { property: 'state', from: '(as declared, before the changes above)', to: 'checked again' }
 
-const recheck = (entry: Entry, have: unknown, followsChange: boolean): Planned | undefined =>
-  followsChange && entry.resource.type.order?.rechecks?.(entry.resource.want)
-    ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true }
-    : undefined
+const followsIn = (planned: readonly Planned[]) => (test: (earlier: Resource) => boolean) =>
+  planned.some(({ kind, resource }) => kind !== 'wait' && test(resource))
+
+const recheck = (entry: Entry, have: unknown, followsChange: boolean, { planned }: Progress): Planned | undefined => {
+  const { type, want } = entry.resource
+  const { rechecks, outdatedBy } = type.order ?? {}
+  const isOutdated =
+    (followsChange && rechecks?.(want)) || (outdatedBy && followsIn(planned)((earlier) => outdatedBy(want, earlier)))
+  return isOutdated ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true } : undefined
+}
 
 const notYet = (entry: Entry, why: string, have: Unknown): Planned => {
   const kind = entry.resource.type.waits ? 'wait' : 'provisional'

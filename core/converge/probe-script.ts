@@ -2,6 +2,7 @@ import type { Resource, ResourceType } from '../declare/resource.ts'
 import { fetchAll } from '../remote/requests.ts'
 import { waitForDeadMen } from './dead-man.ts'
 import { prelude } from './frames.ts'
+import { LIST_RECORDS } from './held-secrets.ts'
 import { probePlaces } from './obstacles.ts'
 import { inParts, probeDirectories } from './root-alone.ts'
 
@@ -20,7 +21,7 @@ if [ -f /run/caravan/lock ]; then
   exec 9<&-
 fi`
 
-/** The names of the script's frames. One extra frame holds their timings. */
+/** The names of the script's frames. One extra frame holds their timings and the host's load. */
 export const frameNames = (batches: readonly Batch[]): readonly string[] => [
   'facts',
   ...batches.map(({ type }) => type.name),
@@ -43,7 +44,7 @@ const beside = (earlier: string, later: string): string =>
 export const probeScript = (nonce: string, facts: string, batches: readonly Batch[]): string => {
   const all = batches.flatMap(({ resources }) => resources)
   const observing = batches.map(({ type, resources }) => type.probe(resources))
-  const fragments = [facts, ...observing, probeDirectories(all), probePlaces(all)]
+  const fragments = [facts, ...observing, probeDirectories(all), `${LIST_RECORDS}\n${probePlaces(all)}`]
   const timers = `
 caravan_began() { read -r caravan_from _ </proc/uptime; }
 caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} output; echo "$1 $caravan_from $caravan_to"; }`
@@ -54,7 +55,8 @@ caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} o
   const lane = (number: number) => framed.filter((_, index) => laneOf(batches[index - 1]?.type) === number).join('')
   const fetching = fetchAll(all.flatMap(({ type, id, want }) => type.batches?.requests?.(id, want) ?? []))
   const asking = `${fetching && timed(fragments.length, fetching)}${beside(lane(1), lane(2))}`
-  return [prelude(nonce), waitForApply, waitForDeadMen, timers, beside(lane(0), asking)].join('\n')
+  const load = `read -r caravan_load _ </proc/loadavg; frame ${fragments.length} output; echo "load $caravan_load"`
+  return [prelude(nonce), waitForApply, waitForDeadMen, timers, beside(lane(0), asking), load].join('\n')
 }
 
 /** Parses the last frame into seconds per frame name. The host's clock has a resolution of 10 ms. */
@@ -67,3 +69,6 @@ export const parseTimes = (output: string, names: readonly string[]): Readonly<R
   }
   return times
 }
+
+/** Source: proc_loadavg(5) */
+export const parseLoad = (output: string): number => Number(/^load (\d{1,6}\.\d+)$/m.exec(output)?.[1] ?? 0)

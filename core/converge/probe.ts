@@ -5,8 +5,10 @@ import { ProbeError } from '../errors.ts'
 import type { ScriptResult, Transport } from '../remote/transport.ts'
 import { factsFragment, type ObservedFacts, parseFacts, vitalsOf } from './facts.ts'
 import { type Frame, frameReader, newNonce } from './frames.ts'
+import { parseRecords } from './held-secrets.ts'
 import { type Place, parsePlaces } from './obstacles.ts'
-import { type Batch, batchesOf, frameNames, parseTimes, probeScript } from './probe-script.ts'
+import type { Strain } from './overload.ts'
+import { type Batch, batchesOf, frameNames, parseLoad, parseTimes, probeScript } from './probe-script.ts'
 import { parseDirectories } from './root-alone.ts'
 
 export type Haves = ReadonlyMap<string, unknown>
@@ -16,9 +18,14 @@ const placesIdentity = (identity: string): string => `places of ${identity}`
 export const placesIn = (haves: Haves, identity: string): readonly Place[] =>
   (haves.get(placesIdentity(identity)) as readonly Place[] | undefined) ?? []
 
+const secretIdentity = (identity: string): string => `secret of ${identity}`
+
+export const heldSecretIn = (haves: Haves, identity: string): boolean => haves.has(secretIdentity(identity))
+
 export type Probe = Readonly<{
   observed: ObservedFacts
   vitals: Vitals
+  strain: Strain
   haves: Haves
   /** Seconds on the host, by resource type. */
   parts: Readonly<Record<string, number>>
@@ -27,9 +34,10 @@ export type Probe = Readonly<{
 /** Observes facts and resources of a host in one round trip. @throws ProbeError; ConnectError */
 export const probe = async (host: Host, transport: Transport, resources: readonly Resource[]): Promise<Probe> => {
   const batches = batchesOf(resources)
-  const { frames, result, parts, sent, arrived } = await send(host, transport, factsFragment, batches)
+  const { frames, result, parts, load, sent, arrived } = await send(host, transport, factsFragment, batches)
   const observed = parseFacts(completed(frames.get(0), 'facts', result.stderr), host)
-  return { observed, vitals: vitalsOf(observed, sent, arrived), parts, haves: havesIn(frames, batches, result) }
+  const strain = { load, cpus: observed.facts.cpus, seconds: Date.now() / 1000 - sent }
+  return { observed, vitals: vitalsOf(observed, sent, arrived), strain, parts, haves: havesIn(frames, batches, result) }
 }
 
 /** Like `probe`, without the facts. A run reads those only at its start. */
@@ -71,8 +79,15 @@ const send = async (host: Host, transport: Transport, facts: string, batches: re
       host: host.name,
       hint: 'wait for it to end, then run again',
     })
-  const parts = parseTimes(frames.get(names.length)?.output ?? '', names)
-  return { frames, result, parts, sent, arrived: arrived ?? sent }
+  const measured = frames.get(names.length)?.output ?? ''
+  return {
+    frames,
+    result,
+    parts: parseTimes(measured, names),
+    load: parseLoad(measured),
+    sent,
+    arrived: arrived ?? sent,
+  }
 }
 
 const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], result: ScriptResult): Haves => {
@@ -80,7 +95,9 @@ const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], 
   // Same order as in the script.
   const asked = batches.flatMap(({ resources: batch }) => batch)
   const instead = parseDirectories(directories, asked)
-  const placesOf = parsePlaces(completed(frames.get(batches.length + 2), 'paths', result.stderr), asked)
+  const [records = '', ...places] = completed(frames.get(batches.length + 2), 'paths', result.stderr).split('\n')
+  const heldSecret = parseRecords(records)
+  const placesOf = parsePlaces(places.join('\n'), asked)
   const haves = new Map<string, unknown>()
   for (const [index, { type, resources: batch }] of batches.entries()) {
     const output = completed(frames.get(index + 1), type.name, result.stderr)
@@ -88,6 +105,7 @@ const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], 
     for (const [position, resource] of batch.entries()) {
       haves.set(identityOf(resource), instead(resource) ?? found[position])
       haves.set(placesIdentity(identityOf(resource)), placesOf(resource))
+      if (heldSecret(resource)) haves.set(secretIdentity(identityOf(resource)), true)
     }
   }
   return haves

@@ -1,7 +1,7 @@
 import { ANY_USER, describe, type Resource, Unknown, type Written, writtenBy } from '../declare/resource.ts'
 import { ConflictError, ProbeError } from '../errors.ts'
 import { AS_USER, SHELL_OF_8 } from '../remote/as-user.ts'
-import { heredoc, words } from '../remote/shell.ts'
+import { heredoc, quote, words } from '../remote/shell.ts'
 import { OTHERS, WHY } from './path-users.ts'
 
 /** The directory in which a path is written. */
@@ -49,8 +49,23 @@ export const onlyRoot = (resource: Resource): string => {
   return directories.length === 0 ? '' : `only_root ${words(directories)}\n`
 }
 
+/** What `others` is asked about. The path of a followed file has a `@` before it. */
+const questionOf = (written: Written): string => (written.follows ? `@${written.path}` : directoryOf(written))
+
+/** Asks about all in their order. A followed file stands for its directory, unless it is a link. */
+const ask = (questions: readonly string[]): string => {
+  const links = questions.flatMap((question, index) => {
+    const path = question.slice(1)
+    return question.startsWith('@')
+      ? `at_${index}=${quote(path)}; [ -L "$at_${index}" ] || at_${index}=${quote(parentOf(path) || '/')}\n`
+      : []
+  })
+  const all = questions.map((question, index) => (question.startsWith('@') ? `"$at_${index}"` : quote(question)))
+  return `${links.join('')}answers=$(others ${all.join(' ')})`
+}
+
 const allOf = (resources: readonly Resource[]): readonly string[] => [
-  ...new Set(resources.flatMap(writtenBy).map(directoryOf)),
+  ...new Set(resources.flatMap(writtenBy).map(questionOf)),
 ]
 
 /** The most resources in one probe fragment. A shell's loops over its arguments take quadratic time. */
@@ -59,17 +74,17 @@ const PART = 200
 export const inParts = <T>(all: readonly T[]): readonly (readonly T[])[] =>
   Array.from({ length: Math.ceil(all.length / PART) }, (_, index) => all.slice(index * PART, (index + 1) * PART))
 
-type Group = Readonly<{ directory: string; all: readonly Resource[] }>
+type Group = Readonly<{ written: Written; all: readonly Resource[] }>
 
 /** The resources that their directory's user would observe, by type and directory. */
 const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
   const able = resources.flatMap((resource) => {
     const [written, ...more] = writtenBy(resource)
-    return written?.user === ANY_USER && more.length === 0 ? [{ resource, directory: directoryOf(written) }] : []
+    return written?.user === ANY_USER && more.length === 0 ? [{ resource, written }] : []
   })
-  return [...Map.groupBy(able, ({ resource, directory }) => `${resource.type.name} ${directory}`).values()]
+  return [...Map.groupBy(able, ({ resource, written }) => `${resource.type.name} ${questionOf(written)}`).values()]
     .flatMap(inParts)
-    .map((group) => ({ directory: group[0]?.directory ?? '', all: group.map(({ resource }) => resource) }))
+    .map((group) => ({ written: group[0]?.written as Written, all: group.map(({ resource }) => resource) }))
 }
 
 // The user may change what its shell prints, so that output is limited and encoded.
@@ -92,13 +107,16 @@ const NOT_WRITABLE = 73
 export const probeDirectories = (resources: readonly Resource[]): string => {
   const all = allOf(resources)
   if (all.length === 0) return ':'
-  const lines = new Map(all.map((directory, index) => [directory, index + 1]))
-  const again = groupsOf(resources).map(({ directory, all: own }, index) => {
-    const isWritable = `d=${words([directory])}; [ ! -e "$d" ] || { [ -w "$d" ] && [ -x "$d" ]; } || exit ${NOT_WRITABLE}`
-    return `as_them ${index} ${lines.get(directory)} 8${heredoc(`${isWritable}\n${own[0]?.type.probe(own)}`)}`
+  const lines = new Map(all.map((question, index) => [question, index + 1]))
+  const again = groupsOf(resources).map(({ written, all: own }, index) => {
+    const directory = written.follows
+      ? `$(realpath -m -- ${quote(written.path)}); d=\${d%/*}/`
+      : quote(directoryOf(written))
+    const isWritable = `d=${directory}; [ ! -e "$d" ] || { [ -w "$d" ] && [ -x "$d" ]; } || exit ${NOT_WRITABLE}`
+    return `as_them ${index} ${lines.get(questionOf(written))} 8${heredoc(`${isWritable}\n${own[0]?.type.probe(own)}`)}`
   })
   return `${OTHERS}
-answers=$(others ${words(all)})
+${ask(all)}
 printf '%s\\n' "$answers"
 case $answers in *user:*) ${AS_THEM}\n${again.join('')};; esac`
 }
@@ -113,27 +131,28 @@ export const parseDirectories = (output: string, resources: readonly Resource[])
   const answers = lines.filter((line) => !line.startsWith('='))
   if (answers.length !== all.length)
     throw new ProbeError(`the probe of directories was not understood: ${answers.length} answers about ${all.length}`)
-  const found = new Map(all.map((directory, index) => [directory, answers[index] as string]))
+  const found = new Map(all.map((question, index) => [question, answers[index] as string]))
   const groups = answers.length === lines.length ? [] : groupsOf(resources)
   const theirs = new Map(
     lines.flatMap((line) => {
       const [, index, base64 = ''] = /^=(\d+) (\S*)$/.exec(line) ?? []
       const group = groups[Number(index)]
-      return group === undefined ? [] : havesOf(group, found.get(group.directory) ?? '', base64)
+      return group === undefined ? [] : havesOf(group, found.get(questionOf(group.written)) ?? '', base64)
     }),
   )
   return (resource: Resource): unknown => {
-    const refusals = writtenBy(resource).map((written) => refusalOf(written, found.get(directoryOf(written)) ?? ''))
+    const refusals = writtenBy(resource).map((written) => refusalOf(written, found.get(questionOf(written)) ?? ''))
     return refusals.find((one) => one !== undefined) ?? theirs.get(resource)
   }
 }
 
-const havesOf = ({ directory, all }: Group, answer: string, base64: string) => {
+const havesOf = ({ written, all }: Group, answer: string, base64: string) => {
   const text = Buffer.from(base64, 'base64').toString()
   const user = answer.slice('user:'.length, answer.indexOf(' '))
   const each = (haves: readonly unknown[]) => all.map((resource, index) => [resource, haves[index]] as const)
   const unknown = (why: string) => each(all.map(() => new Unknown(why)))
   const status = Number(text.slice(-3))
+  const directory = written.follows ? 'the directory of the file' : directoryOf(written)
   if (status === NOT_WRITABLE)
     return unknown(`${user} works in ${directory} in place of root, and needs to be its owner`)
   if (status !== 0) return unknown(`${user} reads it in place of root, and is not allowed to`)

@@ -23,6 +23,7 @@ import { judgePlanned } from './judge.ts'
 import { takeLeases } from './leases.ts'
 import { reportPlannedLosses } from './losses.ts'
 import { observeAgain, observeAll } from './observe.ts'
+import { tooSlow } from './overload.ts'
 import { runPlays } from './perform.ts'
 import { hasChanges, hasWaits, makePlan, type Plan } from './plan.ts'
 import { emitPlan, notConverged } from './plan-event.ts'
@@ -74,7 +75,7 @@ export const run = async (asked: RunInput): Promise<Exit> => {
 const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise<Exit> => {
   await observeAll(hostRuns, input)
   assignOwners(active(hostRuns))
-  const plan = planFor(active(hostRuns))
+  const plan = planForJudged(hostRuns, input)
   for (const hostRun of active(hostRuns)) takePlan(hostRun, plan, input)
   if (!hasChanges(plan)) await Promise.all(clustersOf(active(hostRuns), input).map(awaitElection))
   // Shown with the plan, before the approval prompt.
@@ -115,6 +116,20 @@ const planFor = (hostRuns: readonly HostRun[], earlier = false): Plan =>
     hostRuns.map(({ host, entries, haves }) => ({ host: host.name, entries, haves })),
     earlier,
   )
+
+/** Plans without the overloaded hosts on which anything failed. The others can still get a change that relieves them. */
+const planForJudged = (hostRuns: readonly HostRun[], input: RunInput): Plan => {
+  const plan = planFor(active(hostRuns))
+  const hasFailed = ({ host }: HostRun) => {
+    const { problems = [], planned = [] } = plan.get(host.name) ?? {}
+    const onlyWaits = planned.length > 0 && planned.every(({ kind }) => kind === 'wait')
+    return problems.length > 0 || (input.check && onlyWaits) || input.failedBeside?.(host) === true
+  }
+  const slow = active(hostRuns).filter((hostRun) => hostRun.overload !== undefined && hasFailed(hostRun))
+  const strains = slow.flatMap(({ overload }) => overload ?? [])
+  for (const hostRun of slow) leaveRun(hostRun, tooSlow(strains), input.emit)
+  return slow.length === 0 ? plan : planFor(active(hostRuns))
+}
 
 const takePlan = (hostRun: HostRun, plan: Plan, { emit }: RunInput): void => {
   const own = plan.get(hostRun.host.name)

@@ -31,6 +31,8 @@ export type HealthCheck = Readonly<{
   ofOthers?: boolean
   /** True: a failure cuts the host off from the cluster, which explains failures on every host. Default false. */
   isolates?: boolean
+  /** True: a failure is reported even if another check of the role fails too. Default false. */
+  standsAlone?: boolean
   /** True: a failure is a warning. `status` prints its problem and remedy, and still exits with 0. Default false. */
   warns?: boolean
   /** Returns whether the check passes. `answer` is trimmed. `status` is the exit status of `ask`. */

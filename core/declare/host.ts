@@ -1,6 +1,12 @@
 import type { People } from './people.ts'
 
-/** Facts that a host reports about itself. They affect only that host's own resources. */
+/** An address on an interface. `prefix` is the length of its network, such as 24. */
+export type Address = Readonly<{ interface: string; address: string; prefix: number }>
+
+/** The address from which a host reaches the internet, and the router that it uses. */
+export type DefaultAddress = Address & Readonly<{ gateway?: string | undefined }>
+
+/** Facts that a host reports about itself (docs/facts.md). */
 export type Facts = Readonly<{
   /** Debian's name for the architecture: `amd64`, `arm64`. */
   arch: string
@@ -30,6 +36,19 @@ export type Facts = Readonly<{
   ipv6Only: boolean
   /** The port on which sshd accepted Caravan's connection. Undefined without SSH. */
   sshPort?: number | undefined
+  /** The kernel's host name, as `hostname` prints it. */
+  hostname?: string | undefined
+  /** The first name with a dot that the host's own address resolves to, or else its name. Undefined: DNS timed out. */
+  fqdn?: string | undefined
+  /** Undefined without a default route of that family. */
+  ipv4?: DefaultAddress | undefined
+  ipv6?: DefaultAddress | undefined
+  /** All IPv4 addresses. */
+  addresses?: readonly Address[] | undefined
+  /** From /etc/debian_version, such as `12.7`. */
+  pointRelease?: string | undefined
+  /** The answers to the questions of roles, for `answerOf`. Null: the question failed. */
+  answers?: Readonly<Record<string, string | null>> | undefined
 }>
 
 /** An inventory host without its facts. Roles see other hosts in this form. */
@@ -47,7 +66,15 @@ export type Host = Readonly<{
    * Vars per role, merged: all < group < host < command line. The playbook's roles get validated vars with defaults.
    */
   vars: Readonly<Record<string, Readonly<Record<string, unknown>>>>
+  /** Only for a host of an Ansible inventory. */
+  ansible?: Readonly<{
+    /** A role's vars once facts are known. Undefined: they use no fact, so `vars` has them. */
+    varsWith: (role: string, facts: Facts, factsOf?: FactsOf) => Readonly<Record<string, unknown>> | undefined
+  }>
 }>
+
+/** Returns the facts of another host. */
+export type FactsOf = (host: Pick<Host, 'name'>) => Facts
 
 /** How to reach a host. Undefined settings come from the user's ssh configuration. */
 export type SshSettings = Readonly<{
@@ -63,6 +90,8 @@ export type SshSettings = Readonly<{
   sudoPassword?: () => string
   /** The jump hosts, as for `ssh -J`. */
   jump?: string
+  /** Further lines of ssh_config, as `Ciphers=aes256-ctr`. */
+  options?: readonly string[]
   /** True: an unknown host key is accepted and recorded. */
   acceptsNewKey?: boolean
   /** Why Caravan cannot connect as the inventory asks. */
@@ -72,7 +101,12 @@ export type SshSettings = Readonly<{
 }>
 
 /** A host with its facts, as its own roles see it. */
-export type HostWithFacts = Host & Readonly<{ facts: Facts }>
+export type HostWithFacts = Host &
+  Readonly<{ facts: Facts /** Set by a run, for the function `factsOf`. */; factsOf?: FactsOf }>
+
+/** The vars of a role on a host. Jinja in them can use facts once the host has them. */
+export const varsOn = (host: Host | HostWithFacts, role: string): unknown =>
+  ('facts' in host ? host.ansible?.varsWith(role, host.facts, host.factsOf) : undefined) ?? host.vars[role]
 
 /** Settings for the whole cluster. */
 export type Cluster = Readonly<{

@@ -5,6 +5,9 @@ import type { Cluster, Host } from './host.ts'
 /** A role read a setting that the inventory lacks, or has in an unusable form. An unselected role is left out. */
 export class UnavailableError extends InventoryError {}
 
+/** A value needs facts that no host has reported yet. */
+export class FactsRequiredError extends UnavailableError {}
+
 /** A host's private address. Undefined if it has none, where `host.privateIp` would throw. */
 export const privateIpOf = (host: Pick<Host, 'privateIp'>): string | undefined =>
   Object.getOwnPropertyDescriptor(host, 'privateIp')?.value || undefined

@@ -10,6 +10,8 @@ export type Change = Readonly<{
   from: string
   to: string
   diff?: Readonly<{ from: string; to: string }>
+  /** Every path whose undeclared content the change deletes or overwrites. `apply` destroys nothing else. */
+  loses?: readonly string[]
 }>
 
 /** `name`: for `acceptWarnings`. `orphan`: a thing that nothing declares any more, and that `hint` removes. */
@@ -57,10 +59,16 @@ export type Observed<Have> = readonly (Have | Unknown)[]
 
 /** The host's plan up to the resource that is being compared. */
 export type PlanSoFar = Readonly<{
+  /** Whether a resource that passes this test has an earlier change on the host. */
+  follows?: (test: (earlier: Resource) => boolean) => boolean
   /** Whether the resource changes in this or an earlier play, ignoring its type's `restarts.ignores`. */
   triggersRestart: (resource: Resource) => boolean
   /** True if the run has no earlier change, so anything missing now will still be missing at apply. */
   nothingBefore?: boolean
+  /** True if no earlier play has a change. Earlier resources of this play may have one. */
+  nothingBeforePlay?: boolean
+  /** True if a run once wrote a secret to this thing, so its old values must stay hidden. See `recordsSecret`. */
+  heldSecret?: boolean
 }>
 
 /** A path that `apply` writes, and its resulting kind. */
@@ -71,6 +79,10 @@ export type Written = Readonly<{
   becomes: 'a file' | 'a directory' | 'a mount' | 'nothing' | 'as it is'
   /** True: missing parent directories are created. */
   parents?: boolean
+  /** True: only a part of an existing file is changed. */
+  edits?: boolean
+  /** True: if the path is a link, its target is written. */
+  follows?: boolean
   /** The user who may control its directory, because the type then works as that user. Default: only root may. */
   user?: string
   /** What is declared of its owner, group and mode. */
@@ -80,7 +92,7 @@ export type Written = Readonly<{
 /** For `Written.user`: any single user. The probe then runs once more, as that user. */
 export const ANY_USER = '*'
 
-/** The file that a run rewrites before each change of a resource whose `restarts.inputs` is `stamped`. */
+/** A path for the records of an id. Stamps of an older Caravan are there, and are still read. See stamps.ts. */
 export const stampOf = (id: string): string => `/var/lib/caravan/changed/${hash('sha256', id).slice(0, 32)}`
 
 /** `restarts.inputs` of a type that has no file with its state. */
@@ -95,6 +107,8 @@ export type ApplyInput<Want, Have> = Readonly<{
   changes: readonly Change[]
   /** Uploads content that is too large for a script, before the script runs. Returns its path on the host. */
   upload: (content: Uint8Array) => Promise<string>
+  /** Like `upload`, in constant memory. Only a run provides it. */
+  uploadStream?: (content: AsyncIterable<Uint8Array>) => Promise<string>
 }>
 
 /** A host's planned changes before a resource. `others` are those that cannot be staged. */
@@ -142,6 +156,8 @@ export type ResourceType<Want, Have> = Readonly<{
   apply: (input: ApplyInput<Want, Have>) => string | Promise<string>
   /** True if `want` holds a secret. Contents and values are then never shown. */
   sensitive?: (want: Want) => boolean
+  /** True: the host records that a sensitive want was applied, because `diff` could show it later as an old value. */
+  recordsSecret?: true
   /** Advice about the observed state. Each plan prints it, and it changes nothing. */
   warnings?: (want: Want, have: Have) => readonly Warning[]
   /** For resources behind a vendor's API. They are declared in a play on `controller` and have no fragments. */
@@ -150,7 +166,7 @@ export type ResourceType<Want, Have> = Readonly<{
   paths?: Paths<Want>
   guards?: Guards<Want, Have>
   restarts?: Restarts<Want>
-  order?: Order<Want>
+  order?: Order<Want, Have>
   batches?: Batches<Want, Have>
   waits?: Waits<Want, Have>
 }>
@@ -177,6 +193,8 @@ type Paths<Want> = Readonly<{
   opens?: (id: string, want: Want) => string | undefined
   /** The paths that are deleted recursively. A run reports their size and age before it asks for approval. */
   loses?: (id: string, want: Want) => readonly string[]
+  /** Adapts the want of a type that fills a directory to all resources of its host, in their order. @throws ConflictError */
+  among?: (resource: Resource<Want>, resources: readonly Resource[]) => Want
 }>
 
 /** Checks that stop a change before it is made. */
@@ -209,15 +227,17 @@ type Restarts<Want> = Readonly<{
 }>
 
 /** How earlier changes of a run outdate what was observed. */
-type Order<Want> = Readonly<{
+type Order<Want, Have> = Readonly<{
   /** A `program` that probes query, or a `package`, which also brings files and units that no role declares. */
   installs?: (changes: readonly Change[]) => 'program' | 'package' | undefined
   /** True: the probe queries a program. If an earlier change installs one, the result is provisional. */
   asksProgram?: true
-  /** The changes to make if an earlier package installs something that must be absent or off. Default: none. */
-  ifInstalled?: (want: Want) => readonly Change[]
+  /** The changes to make if an earlier package installs or starts something. Default: none. */
+  ifInstalled?: (want: Want, have: Have) => readonly Change[]
   /** True if any earlier change of its role may outdate it. `apply` then runs, and may print `NOT_NEEDED` alone. */
   rechecks?: (want: Want) => boolean
+  /** Like `rechecks`, for a change of this earlier resource in any play. */
+  outdatedBy?: (want: Want, earlier: Resource) => boolean
 }>
 
 type Eventually<T> = T | Promise<T>

@@ -5,7 +5,7 @@ import type { SecretKind } from '../secrets/kinds.ts'
 import { callSite } from '../text/call-site.ts'
 import { checkedResources } from './checked-resources.ts'
 import type { HealthCheck, HealthInput } from './health.ts'
-import type { Cluster, Facts, Host, HostWithFacts } from './host.ts'
+import { type Cluster, type Facts, type Host, type HostWithFacts, varsOn } from './host.ts'
 import { checkOptions, type Known } from './options.ts'
 import type { Port } from './ports.ts'
 import { strictly } from './private-network.ts'
@@ -18,7 +18,7 @@ import { noteOwner } from './vars-of.ts'
 export type RoleInput<Vars> = Readonly<{
   /** The host that the resources are for, with its facts. */
   host: HostWithFacts
-  /** All inventory hosts, regardless of `--limit`, without their facts. */
+  /** All inventory hosts, regardless of `--limit`, without their facts. `factsOf` returns those. */
   hosts: readonly Host[]
   cluster: Cluster
   /** Validated with the role's schema, including defaults. */
@@ -117,6 +117,8 @@ export type Role<Vars = any> = Readonly<{
   images: (vars: Vars) => readonly string[]
   /** Schemas of other roles' vars that this role reads with `varsOf`. They are validated with its own vars. */
   reads: readonly z.ZodType[]
+  /** Scripts by name that only read. Each run asks them with the facts, and `answerOf` returns what they print. */
+  questions?: Readonly<Record<string, string>>
   /** True: if a project has its own role with this name, the vars under this name belong to that role. */
   yieldsName?: boolean
   /** Whether the inventory disables the role. `status` then does not show it as healthy. Default: never. */
@@ -142,6 +144,7 @@ export type RoleOptions<Vars> = Partial<
     | 'products'
     | 'images'
     | 'reads'
+    | 'questions'
     | 'yieldsName'
     | 'isOff'
   > & {
@@ -178,6 +181,7 @@ const OPTIONS: Known<RoleOptions<unknown> & Role> = {
   ...{ preflight: 'function', propose: 'function', health: 'function', access: 'function', ports: 'function' },
   ...{ spares: 'function', handsOver: 'function', canStop: 'function', beforeStop: 'function', isOff: 'function' },
   ...{ products: 'function', images: 'function', uses: 'function', builtOn: 'list', reads: 'list' },
+  questions: 'any',
   ...{ sizing: 'any', secrets: 'any', secretsOf: 'function', yieldsName: 'flag' },
 }
 
@@ -223,4 +227,4 @@ export const secretsWith = <Vars>({ name, secrets, secretsOf }: Role<Vars>, vars
 
 /** The vars of a role on a host, checked and with their defaults. */
 export const ownVarsOf = <Vars>({ name, vars }: Role<Vars>, host: Host): Vars =>
-  (host.vars[name] as Vars | undefined) ?? vars.parse({})
+  (varsOn(host, name) as Vars | undefined) ?? vars.parse({})

@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { DeclarationError } from '../errors.ts'
 import { callSite } from '../text/call-site.ts'
-import type { Host } from './host.ts'
+import { type Host, varsOn } from './host.ts'
 
 /** The names of the roles that were defined with a schema. */
 const owners = new WeakMap<z.ZodType, ReadonlySet<string>>()
@@ -25,7 +25,7 @@ export const ownerOf = (schema: z.ZodType): string => {
 /** The vars of another role on a host, with defaults. List its schema in `reads`. @throws DeclarationError */
 export const varsOf = <Schema extends z.ZodType>(host: Host, schema: Schema): z.infer<Schema> => {
   const name = ownerOf(schema)
-  const vars = host.vars[name]
+  const vars = varsOn(host, name)
   if (vars === undefined)
     throw new DeclarationError(`the vars of ${name} were not read`, {
       at: callSite(),

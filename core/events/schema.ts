@@ -31,6 +31,7 @@ const planned = foreign.extend({
   kind: z
     .enum(['firm', 'provisional', 'wait'])
     .describe('`firm`: will be made; `provisional`: depends on an earlier change; `wait`: is waited for'),
+  losses: z.array(z.string()).exactOptional().describe('every path whose content is deleted or overwritten for good'),
 })
 
 const hostSummary = z.object({
@@ -122,6 +123,12 @@ export const runEvent = z.discriminatedUnion('event', [
     hosts: names.describe('the hosts with work in it'),
   }),
   event('applying', 'A resource is being changed, or waited for.', { host, ...place, kind }),
+  event('waiting', 'A wait still lasts. It is emitted about every 30 seconds.', {
+    host,
+    ...place,
+    seconds: seconds.describe('how long it has lasted'),
+    reason: z.string().describe('the current state of what is waited for; empty if unknown'),
+  }),
   event('applied', 'A resource was changed, or is no longer waited for.', {
     host,
     ...place,

@@ -26,5 +26,8 @@ const projectAbove = (directory: string): string | undefined => {
 /** The user's project: its inventory, secrets, records, roles and templates. */
 export const projectRoot = projectOf(process.argv.slice(1), process.cwd())
 
-/** A file that a role names. A relative path starts in the working directory, or else in the project. */
-export const sourcePath = (path: string): string => (existsSync(path) ? resolve(path) : resolve(projectRoot, path))
+/** A file that a role names. A relative path starts in the project, or else in the working directory. */
+export const sourcePath = (path: string): string => {
+  const inProject = resolve(projectRoot, path)
+  return existsSync(inProject) || !existsSync(path) ? inProject : resolve(path)
+}

@@ -6,9 +6,19 @@ import { heredoc, quote } from './shell.ts'
 /** The exit status of a script whose user does not exist. Source: sysexits.h, EX_NOUSER */
 export const NO_USER = 67
 
+/** Adds the variables of /etc/environment that are not set yet, and runs its arguments. Source: pam_env(8) */
+const WITH_ENVIRONMENT = `while read -r line || [ -n "$line" ]; do
+  line=\${line#export } line=\${line%%#*} name=\${line%%=*} value=\${line#*=}
+  case $name in "$line" | "" | [0-9]* | *[!A-Za-z0-9_]* | LANGUAGE | line | name | value) continue ;; esac
+  case $value in [\\"\\']*) value=\${value#?} value=\${value%[\\"\\']} ;; esac
+  eval "[ \\"\\\${$name+set}\\" ]" || export "$name=$value"
+done </etc/environment
+exec "$@"`
+
 /**
  * `as_user USER PROGRAM…` runs a program with that user's groups, and with nothing of root's environment or open files.
- * A number needs no account. Source: setpriv(1)
+ * Like a login, it has /etc/environment and finds the user's own systemd. A number needs no account.
+ * Source: setpriv(1), pam_systemd(8)
  */
 export const AS_USER = `
 as_user() (
@@ -21,12 +31,30 @@ as_user() (
   ids=\${entry#*:*:} rest=\${entry#*:*:*:*:*:}
   uid=\${ids%%:*} ids=\${ids#*:}
   [ "$uid" = "$(id -u)" ] || set -- setpriv --reuid "$uid" --regid "\${ids%%:*}" $groups -- "$@"
+  [ ! -s /etc/environment ] || [ ! -r /etc/environment ] || set -- sh -c ${quote(WITH_ENVIRONMENT)} sh "$@"
+  [ ! -d "/run/user/$uid" ] || set -- XDG_RUNTIME_DIR="/run/user/$uid" "$@"
+  [ ! -S "/run/user/$uid/bus" ] || set -- DBUS_SESSION_BUS_ADDRESS="unix:path=/run/user/$uid/bus" "$@"
   exec env -i PATH="$PATH" LC_ALL="\${LC_ALL-}" HOME="\${rest%%:*}" SHELL="\${rest#*:}" USER="\${entry%%:*}" \\
     LOGNAME="\${entry%%:*}" "$@" 3<&- 4<&- 5<&- 6<&- 9<&-
 )`
 
+const SCRIPT_OF_8 = `-c 'caravan_script=$(cat <&8) || exit; exec 8<&-; eval "$caravan_script"'`
+
 /** A shell that reads its script from descriptor 8, so that stdin stays free and no process list shows the script. */
-export const SHELL_OF_8 = `sh -c 'caravan_script=$(cat <&8) || exit; exec 8<&-; eval "$caravan_script"'`
+export const SHELL_OF_8 = `sh ${SCRIPT_OF_8}`
+
+/**
+ * Like `SHELL_OF_8`, but a failed line or stage of a pipe ends the script. It is bash, because the dash of Debian 12 and
+ * Ubuntu 24.04 lacks `pipefail`. Its `echo` expands backslashes, as that of dash does. Source: bash(1)
+ */
+const strictShell = (options: string): string => `bash --norc -e -o pipefail -O xpg_echo ${options}${SCRIPT_OF_8}`
+
+/** The strict shells: for the commands of roles, with the `set -u` of zx, and with dash's `set -e` inside `$(…)`. */
+export const STRICT = {
+  command: strictShell(''),
+  zx: strictShell('-u '),
+  type: strictShell('-O inherit_errexit '),
+} as const
 
 /** Who runs a script, where, and with which variables. */
 export type Surroundings = Readonly<{
@@ -41,22 +69,31 @@ export type Surroundings = Readonly<{
 /** The kinds of `Surroundings`, for `checkOptions`. */
 export const SURROUNDINGS = { user: 'text', cwd: 'text', env: 'any' } as const
 
-/** The script in these surroundings. It is a secret if it holds one. @throws DeclarationError */
-export const surrounded = (what: string, script: string | Secret, { user, cwd, env = {} }: Surroundings) => {
+/**
+ * The script in these surroundings, in `shell` if that is given. It is a secret if it holds one.
+ * @throws DeclarationError
+ */
+export const surrounded = (what: string, script: string | Secret, surroundings: Surroundings, shell?: string) => {
+  const { user, cwd, env = {} } = surroundings
   checkEnvironment(what, env)
   const lines = [
     ...(cwd === undefined ? [] : [`cd -- ${quote(cwd)} || exit 1`]),
     ...Object.entries(env).map(([name, value]) => `export ${name}=${quote(String(revealed(value)))}`),
     revealed(script) as string,
   ].join('\n')
-  const text = user === undefined ? lines : asUser(user, lines)
+  const asRoot = shell === undefined ? lines : `${shell} 8${heredoc(lines)}`
+  const text = user === undefined ? asRoot : asUser(user, lines, shell)
   const secrets = secretsIn([script, env])
   if (text === revealed(script)) return script
   return secrets.length === 0 ? text : Secret.of(what, text, secrets)
 }
 
-export const asUser = (user: string, script: string): string =>
-  `${AS_USER}\nas_user ${quote(user)} ${SHELL_OF_8} 8${heredoc(script)}`
+/** Like `surrounded`, but the first failed line or stage of a pipe ends the script. @throws DeclarationError */
+export const strictScript = (what: string, script: string | Secret, surroundings: Surroundings) =>
+  surrounded(what, script, surroundings, STRICT.command)
+
+export const asUser = (user: string, script: string, shell = SHELL_OF_8): string =>
+  `${AS_USER}\nas_user ${quote(user)} ${shell} 8${heredoc(script)}`
 
 const checkEnvironment = (resource: string, env: object): void => {
   if (!isPlainObject(env)) throw new DeclarationError('env must be an object', { resource, at: callSite() })

@@ -1,11 +1,11 @@
 /** A command on a host, as a process of zx. zx is given a `spawn` that streams through the host's transport. */
 import { EventEmitter } from 'node:events'
-import { createWriteStream, WriteStream } from 'node:fs'
 import { PassThrough, type Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { $, type Options, type ProcessOutput, type ProcessPromise } from 'zx/core'
 import type { Limit } from './limiter.ts'
+import { withPipes } from './pipes.ts'
 import type { Transport } from './transport.ts'
 
 export type HostProcess = Readonly<{
@@ -126,25 +126,15 @@ type Parts = Readonly<{
 }>
 
 const adapted = (process: ProcessPromise, { result, stop, sinks, streams }: Parts): ProcessPromise => {
-  const { pipe: zxPipe, [Symbol.asyncIterator]: iterate } = process
-  const pipe = (to: unknown, ...values: unknown[]) => {
-    const target = typeof to === 'string' ? createWriteStream(to) : to
-    const piped = (zxPipe as (...all: unknown[]) => Writable | ProcessPromise)(target, ...values)
-    sinks.push(() => (piped instanceof Promise ? (piped as ProcessPromise).stdin : (target as Writable)))
+  const { [Symbol.asyncIterator]: iterate } = process
+  const onPipe = (sink: () => Writable | undefined) => {
+    sinks.push(sink)
     streams()
-    if (!(target instanceof WriteStream)) return piped
-    // zx's own resolves before the file is written, and also if the command fails
-    const written = finished(target).catch((error) => {
-      stop.abort()
-      throw error
-    })
-    return Promise.all([result, written]).then(([output]) => output)
   }
-  return Object.defineProperties(process, {
+  return Object.defineProperties(withPipes(process, { stages: [result], onPipe, stop: () => stop.abort() }), {
     // biome-ignore lint/suspicious/noThenProperty: it is a promise already
     then: { value: result.then.bind(result) },
     kill: { value: async () => stop.abort() },
-    pipe: { value: Object.assign(pipe, zxPipe, { stdout: pipe }) },
     [Symbol.asyncIterator]: {
       value: () => {
         streams()

@@ -5,7 +5,7 @@ import { checkOptions } from '../declare/options.ts'
 import { CaravanError, DeclarationError, UsageError } from '../errors.ts'
 import { isSecret, revealed, type Secret, secretsIn } from '../secrets/secret.ts'
 import { callSite } from '../text/call-site.ts'
-import { SURROUNDINGS, type Surroundings, surrounded } from './as-user.ts'
+import { STRICT, SURROUNDINGS, type Surroundings, surrounded } from './as-user.ts'
 import { hostProcess } from './host-process.ts'
 import type { Limit } from './limiter.ts'
 import { quote } from './shell.ts'
@@ -32,9 +32,9 @@ type Value = Word | readonly Word[]
 type Tag = (pieces: TemplateStringsArray, ...values: (Value | PromiseLike<Value>)[]) => ProcessPromise
 
 /**
- * zx's `$` on a host: `` await host.$`systemctl is-active ${unit}` ``. The command runs as root in `sh`. Each value is
- * quoted as one word, and an array as several. Another command's output is also a valid value. As in zx, it can be
- * piped and iterated, and resolves or rejects with a `ProcessOutput`.
+ * zx's `$` on a host: `` await host.$`systemctl is-active ${unit}` ``. The command runs as root, in bash with
+ * `set -euo pipefail`. Each value is quoted as one word, and an array as several. Another command's output is also a
+ * valid value. As in zx, it can be piped and iterated, and resolves or rejects with a `ProcessOutput`.
  * Options come first: `` host.$({ readOnly: true })`uptime` ``.
  */
 export type HostShell = Tag & ((options: HostShellOptions) => Tag)
@@ -56,7 +56,7 @@ export const hostShell = (
           ...place,
           hint: 'mark it if it only reads: host.$({ readOnly: true })`…`',
         })
-      return revealed(surrounded('host.$', command, { user, cwd, env })) as string
+      return revealed(surrounded('host.$', command, { user, cwd, env }, STRICT.zx)) as string
     })
     return hostProcess(pieces.join('…'), {
       ...{ transport, limit, script, timeout },
@@ -96,7 +96,6 @@ const commandOf = (pieces: TemplateStringsArray, values: readonly unknown[], pla
   return pieces.map((piece, index) => piece + (index < values.length ? words(values[index], place) : '')).join('')
 }
 
-// zx's own `quote` writes `$'…'`, which only bash understands.
 const words = (value: unknown, place: Origin): string =>
   [value]
     .flat()

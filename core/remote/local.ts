@@ -12,7 +12,9 @@ export type LocalOptions = Readonly<{
   env?: Readonly<Record<string, string>>
   /** The working directory of scripts. Default: this process's. */
   cwd?: string
-  /** Starts `sh`. Default: this process does. */
+  /** A program with its arguments that runs `sh`, such as nsenter. Default: none. */
+  through?: readonly [string, ...string[]]
+  /** Starts a script that does not stream. Default: this process does. */
   start?: Start | undefined
 }>
 
@@ -20,13 +22,14 @@ export type LocalOptions = Readonly<{
 export const localTransport = (options: LocalOptions = {}): Transport => {
   let roundTrips = 0
   const closed = new AbortController()
+  const [command, ...before] = options.through === undefined ? ['sh'] : [...options.through, 'sh']
   const sh = async (args: readonly string[], input: Uint8Array, run: RunOptions = {}): Promise<ScriptResult> => {
     roundTrips++
     const signal = run.signal ? AbortSignal.any([run.signal, closed.signal]) : closed.signal
     const { ending, stdout, stderr } = await runProcess(
       {
-        command: 'sh',
-        args,
+        command,
+        args: [...before, ...args],
         env: options.env,
         cwd: options.cwd,
         start: options.start,

@@ -58,7 +58,7 @@ export const overSsh = async (route: Route, request: Request, options: RunOption
   return { stdout: ended.stdout, stderr, code }
 }
 
-/** Holds back the end of stderr for as long as it may be the beginning of the session's last mark. */
+/** Holds back the end of stderr for as long as it may be a prompt of sudo-rs, or the beginning of the session's last mark. */
 const withoutMarks = (clean: (text: string) => string, to: (piece: string) => void = () => {}) => {
   let held = ''
   const pass = (end: number): void => {
@@ -68,7 +68,7 @@ const withoutMarks = (clean: (text: string) => string, to: (piece: string) => vo
   }
   const write = (piece: string): void => {
     held += piece
-    pass(/\n(c[\w-]{0,40}( \d*\n?)?)?$/.exec(held)?.index ?? held.length)
+    pass(/\[sudo: caravan-.*\n?$|\n(c[\w-]{0,40}( \d*\n?)?)?$/.exec(held)?.index ?? held.length)
   }
   return { write, end: () => pass(held.length) }
 }

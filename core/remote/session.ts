@@ -35,6 +35,8 @@ export const session = (request: Request) => {
   const marks = { ready: `caravan-ready-${nonce}`, start: `caravan-start-${nonce}`, end: `caravan-end-${nonce}` }
   const prompt = `caravan-sudo-${nonce}:`
   const outcome = { ready: false, prompts: 0, late: false, banner: '' }
+  // sudo-rs puts the prompt into one of its own
+  const prompted = new RegExp(`\\[sudo: ${prompt}\\] [^:\\n]*: ?\\n?|${prompt}`, 'g')
   const ended = new RegExp(`\\n?${marks.end} (\\d+)\\n`)
   return {
     commandLine: commandLine(marks, request.password === undefined ? '-n' : `-S -p ${prompt}`),
@@ -46,7 +48,7 @@ export const session = (request: Request) => {
       return code === undefined ? undefined : Number(code)
     },
     /** stderr without Caravan's marks. */
-    clean: (stderr: string): string => stderr.replaceAll(prompt, '').replace(ended, ''),
+    clean: (stderr: string): string => stderr.replaceAll(prompted, '').replace(ended, ''),
   }
 }
 

@@ -44,6 +44,7 @@ const reaching = ({ name, ssh }: Host): string[] => {
   // Without IdentitiesOnly the keys of an agent are offered first, and sshd counts them.
   if (ssh.identityFile !== undefined) lines.push(`IdentityFile ${path(name, ssh.identityFile)}`, 'IdentitiesOnly yes')
   if (ssh.jump !== undefined) lines.push(`ProxyJump ${plain({ name }, 'jump host', ssh.jump, /^[\w[][\w.@:,[\]-]*$/)}`)
+  for (const option of ssh.options ?? []) lines.push(plain({ name }, 'option', option, /^\w+=\P{Cc}+$/u))
   return lines
 }
 

@@ -1,3 +1,4 @@
+import { howToHide } from '../local/modes.ts'
 import { quote } from '../local/quote.ts'
 
 export type Peer = Readonly<{
@@ -65,7 +66,7 @@ export const opening: readonly Rule[] = [
     /Permissions \d+ for '(.+)' are too open/,
     (_, [, file]) => ({
       message: `other users can read the key ${file}, so ssh does not use it`,
-      hint: `chmod 600 ${quote(file ?? '')}`,
+      hint: howToHide(file ?? ''),
     }),
   ],
   [

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream'
 import type { Host } from '../declare/host.ts'
 import { CaravanError } from '../errors.ts'
 import { withHome } from '../local/directories.ts'
+import { ignoresModes } from '../local/modes.ts'
 import { writeWholeSync } from '../local/write-whole.ts'
 import { type Connection, type Person, sshConnection } from './connection.ts'
 import { controlDirectory, privateDirectory, shortHash } from './control-path.ts'
@@ -54,7 +55,7 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
   const socket = ({ address, ssh }: Host) => join(sockets, shortHash([dir, address, ssh, own, ownTexts]))
 
   const knownHosts = join(dir, 'known_hosts')
-  const store = contentStore(join(dir, 'ssh'))
+  const store = contentStore(configDirectory(join(dir, 'ssh'), sockets))
   const pinned = store('pinned', pinnedKeys(hosts))
   const version = sshVersion()
   const configs = withUniqueAddresses(hosts).map((some) =>
@@ -106,11 +107,21 @@ const textOf = (path: string): string => {
   }
 }
 
+/** A project on a file system without modes keeps its generated configuration in `otherwise`. @throws CaravanError */
+const configDirectory = (wanted: string, otherwise: string): string => {
+  try {
+    return privateDirectory(wanted)
+  } catch (error) {
+    if (ignoresModes(wanted)) return otherwise
+    throw error
+  }
+}
+
 // Files are named by content, so that a parallel run with another inventory has its own.
 const contentStore =
   (directory: string) =>
   (name: string, content: string): string => {
-    const path = join(privateDirectory(directory), `${name}-${shortHash(content)}`)
+    const path = join(directory, `${name}-${shortHash(content)}`)
     if (textOf(path) === content) return path
     writeWholeSync(path, content, 0o600)
     return path

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises'
 import type { Host } from '../declare/host.ts'
 import { ConnectError } from '../errors.ts'
-import { quote } from '../local/quote.ts'
+import { howToHide } from '../local/modes.ts'
 
 /** The first line of the host's `sudoPasswordFile`, else the password of the inventory, if any. @throws ConnectError */
 export const sudoPasswordOf = async ({ name, ssh }: Host): Promise<string | undefined> => {
@@ -14,7 +14,7 @@ export const sudoPasswordOf = async ({ name, ssh }: Host): Promise<string | unde
   })
   try {
     const { mode } = await file.stat()
-    if ((mode & 0o077) !== 0) throw refused('other users may read it', `chmod 600 ${quote(path)}`)
+    if ((mode & 0o077) !== 0) throw refused('other users may read it', howToHide(path))
     const text = await file.readFile('utf8').catch((error: Error) => {
       throw refused(error.message, 'make it a file with mode 0600')
     })

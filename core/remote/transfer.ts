@@ -7,11 +7,14 @@ type Options = Pick<HostShellOptions, 'user' | 'cwd' | 'timeout'>
 
 /** Copies files between this computer and a host, in constant memory. A file appears whole or not at all. */
 export type Transfer = Readonly<{
-  /** The file gets the local mode, and belongs to `user`. Pass that for a user's directory. */
+  /** The file gets the local mode, but is never world-writable. It belongs to `user`. Pass that for a user's directory. */
   upload: (local: string, remote: string, options?: Options) => Promise<void>
   /** The file gets the mode `0600`. It also runs under `--check`. */
   download: (remote: string, local: string, options?: Options) => Promise<void>
 }>
+
+// A Windows drive under WSL reports 0777 for every file.
+const safeMode = (mode: number): number => mode & (mode & 0o002 ? 0o755 : 0o777)
 
 export const transferOf = ($: HostShell): Transfer => ({
   upload: async (local, remote, options) => {
@@ -19,7 +22,7 @@ export const transferOf = ($: HostShell): Transfer => ({
     await $({ ...options, input: createReadStream(local) })`set -e; tmp=$(mktemp -- ${`${remote}.XXXXXX`})
 trap 'rm -f -- "$tmp"' EXIT
 cat >"$tmp"; [ "$(wc -c <"$tmp")" -eq ${size} ]
-chmod ${(mode & 0o777).toString(8)} -- "$tmp"; mv -fT -- "$tmp" ${remote}`
+chmod ${safeMode(mode).toString(8)} -- "$tmp"; mv -fT -- "$tmp" ${remote}`
   },
   download: async (remote, local, options) => {
     const temporary = `${local}.${randomBytes(4).toString('hex')}`

@@ -2,6 +2,7 @@ import { mkdir, open, readFile, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { CaravanError } from '../errors.ts'
 import { configDirectory } from '../local/directories.ts'
+import { howToHide } from '../local/modes.ts'
 import { quote } from '../local/quote.ts'
 import { age } from './encryption.ts'
 
@@ -21,7 +22,7 @@ export const readIdentities = async (path: string): Promise<readonly string[] | 
   if (text === undefined) return undefined
   const { mode } = await stat(path)
   if ((mode & 0o077) !== 0)
-    throw new CaravanError(`the age identity ${path} can be read by other users`, { hint: `chmod 600 ${quote(path)}` })
+    throw new CaravanError(`the age identity ${path} can be read by other users`, { hint: howToHide(path) })
   const identities = text.split('\n').flatMap((line) => {
     const word = line.trim()
     return word === '' || word.startsWith('#') ? [] : [word]

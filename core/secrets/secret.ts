@@ -81,10 +81,16 @@ const isTorn = (value: string | Uint8Array): boolean => typeof value === 'string
 
 export const isSecret = (value: unknown): value is Secret => value instanceof Secret
 
+const withoutSecrets = new WeakSet<object>()
+
+/** Keeps `secretsIn` from reading a value that has none, and whose reads are watched. */
+export const markWithoutSecrets = (value: object): void => void withoutSecrets.add(value)
+
 /** All secrets in a value, at any depth. */
 export const secretsIn = (value: unknown, seen = new Set<unknown>()): readonly Secret[] => {
   if (isSecret(value)) return [value]
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || seen.has(value)) return []
+  if (withoutSecrets.has(value)) return []
   seen.add(value)
   // reading the source line of a resource is slow
   if ('want' in value && 'at' in value && Object.getOwnPropertyDescriptor(value, 'at')?.get)

@@ -3,6 +3,7 @@ import { count, duration, pad } from '../text/layout.ts'
 import { safeLine } from '../text/safe.ts'
 
 type Applied = Extract<RunEvent, { event: 'applied' }>
+type Waiting = Extract<RunEvent, { event: 'waiting' }>
 
 /** A log lists this many resources of one type for a host and a play, and counts the others. */
 const LISTED = 30
@@ -16,14 +17,16 @@ export const appliedLog = (hosts: () => readonly string[], verbose: boolean) => 
       const { unlisted, seconds } = alike.get(key) ?? { unlisted: -LISTED, seconds: 0 }
       if (!verbose)
         alike.set(key, { event, unlisted: unlisted + 1, seconds: unlisted < 0 ? 0 : seconds + event.seconds })
-      return unlisted < 0 ? [lineOf(event, hosts())] : []
+      return unlisted < 0 ? [lineOf(event, outcomeOf(event), hosts())] : []
     },
+    waiting: (event: Waiting): string =>
+      lineOf({ ...event, resource: [event.resource, event.reason].filter(Boolean).join(': ') }, 'waiting', hosts()),
     endPlay: (): readonly string[] => {
       const folded = [...alike.values()].filter(({ unlisted }) => unlisted > 0)
       alike.clear()
       return folded.map(({ event, unlisted, seconds }) => {
         const resource = `${count(unlisted, `more ${typeOf(event)}`)} (--verbose lists all)`
-        return lineOf({ ...event, resource, seconds }, hosts())
+        return lineOf({ ...event, resource, seconds }, outcomeOf(event), hosts())
       })
     },
   }
@@ -31,10 +34,11 @@ export const appliedLog = (hosts: () => readonly string[], verbose: boolean) => 
 
 const typeOf = ({ resource }: Applied): string => resource.split(' ', 1).join()
 
+const outcomeOf = ({ ok, kind }: Applied): string => (ok ? { change: 'changed', wait: 'met' }[kind] : 'failed')
+
 // `node-1  changed   1.6 s  base › package nftables`
-const lineOf = (event: Applied, hosts: readonly string[]): string => {
+const lineOf = (event: Applied | Waiting, outcome: string, hosts: readonly string[]): string => {
   const longest = Math.max(...hosts.map((name) => safeLine(name).length))
-  const outcome = event.ok ? { change: 'changed', wait: 'met' }[event.kind] : 'failed'
   const took = pad(duration(event.seconds), 6, 'left')
   const what = safeLine(`${event.role} › ${event.resource}`)
   return `${pad(safeLine(event.host), longest)}  ${pad(outcome, 7)}  ${took}  ${what}`

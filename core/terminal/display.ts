@@ -115,6 +115,9 @@ const handlersOf = (progress: Progress, screen: Screen, problems: Problems, opti
       if (!canMove) screen.print([...log.endPlay(), '', `${style.cyan(safeLine(play))} on ${hostNames(hosts)}`])
     },
     applying: () => screen.working(),
+    waiting: (event) => {
+      if (!canMove || !progress.applied) screen.print([log.waiting(event)])
+    },
     applied: (event) => {
       if (!canMove) screen.print(log.add(event))
     },

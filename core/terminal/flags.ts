@@ -45,7 +45,10 @@ export const flagName = (name: string): string => name.replaceAll(/[A-Z]/g, (let
 export type VarFlag = Readonly<{ role: string; key: string; below?: readonly string[]; value: unknown }>
 
 const parseVar = (text: string): VarFlag => {
-  const [, role, key, path = '', yaml] = /^([A-Za-z][\w-]*)\.([A-Za-z\d][\w/-]*)((?:\.[\w-]+)*)=(.*)$/s.exec(text) ?? []
+  // a key with a dot stands in double quotes
+  const [, role, plain, quoted, path = '', yaml] =
+    /^([A-Za-z][\w-]*)\.(?:([A-Za-z\d][\w/-]*)|"([A-Za-z\d][\w/.-]*)")((?:\.[\w-]+)*)=(.*)$/s.exec(text) ?? []
+  const key = plain ?? quoted
   if (role === undefined || key === undefined || yaml === undefined)
     throw new UsageError(`requires ROLE.KEY=VALUE, not ${safeLine(text)}`)
   try {
@@ -153,6 +156,13 @@ export const ansibleFlags = {
     short: 'K',
     summary: 'ask once for the sudo password of all hosts',
   },
+  vaultPasswordFile: {
+    with: 'inventory',
+    type: 'string',
+    value: 'PATH',
+    summary: "a file with the password of Ansible's vaults",
+  },
+  askVaultPass: { with: 'inventory', type: 'boolean', short: 'J', summary: "ask for the password of Ansible's vaults" },
   become: {
     with: 'inventory',
     type: 'boolean',

@@ -62,6 +62,7 @@ export const follow = (progress: Progress, event: RunEvent, now: number): void =
   else if (event.event === 'plan') takePlan(progress, event)
   else if (event.event === 'play') progress.play = event.play
   else if (event.event === 'applying') takeApplying(progress, event, now)
+  else if (event.event === 'waiting') takeWaiting(progress, event)
   else if (event.event === 'applied') takeApplied(progress, event, now)
   else if (event.event === 'stopping') progress.stopping = true
   else if (event.event === 'error') takeError(progress, event.error)
@@ -91,6 +92,12 @@ const takeApplying = (progress: Progress, event: Extract<RunEvent, { event: 'app
   progress.began ??= now
   host.open = [...host.open, { role: event.role, resource: event.resource }]
   host.doing = { text: placeOf(host.open), kind: event.kind, since: now }
+}
+
+const takeWaiting = (progress: Progress, event: Extract<RunEvent, { event: 'waiting' }>): void => {
+  const host = hostOf(progress, event.host)
+  if (host.doing !== undefined && event.reason !== '')
+    host.doing = { ...host.doing, text: `${placeOf([event])}: ${event.reason}` }
 }
 
 /** `base › package unzip`; `base › 4 packages: gnupg, iptables, bind9-dnsutils, unzip` */

@@ -2,12 +2,13 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { factsFragment, parseFacts } from '../../core/converge/facts.ts'
+import { needs } from '../programs/needs.ts'
 import { host } from '../remote/hosts.ts'
 import { sandbox } from '../resources/law.ts'
 import { fragment } from '../resources/sh.ts'
 import { systemctlIn } from '../stand-ins/systemctl.ts'
 
-test('reads the port on which sshd accepted the connection', async (t) => {
+needs('systemctl')('reads the port on which sshd accepted the connection', async (t) => {
   const portIn = async (connection: string) => {
     const { stdout } = await fragment(factsFragment, { env: { SSH_CONNECTION: connection } })
     return parseFacts(stdout, host('a', 'a')).facts.sshPort

@@ -5,6 +5,7 @@ import { PATH_USERS } from '../../core/converge/path-users.ts'
 import { user } from '../../core/resources/accounts/user.ts'
 import { directory } from '../../core/resources/files/directory.ts'
 import { file } from '../../core/resources/files/file.ts'
+import { needs } from '../programs/needs.ts'
 import { me, myName, sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
 import { note, planned, toyHost, toyRun } from './toy.ts'
@@ -64,8 +65,13 @@ test('fails the plan for a path that other users can redirect, whatever else cha
   t.is(run.exit, 1)
   t.deepEqual(run.errors, [`${open} can be changed by everybody: root writes only where nobody else can put a link`])
   t.deepEqual([existsSync(`${host.dir}/a`), existsSync(`${open}/x`)], [false, false])
+})
 
-  if (process.getuid?.() !== 0) return t.log('skipped: it takes root to give a directory to root')
+needs('root')('writes into an open directory that the same run closes first', async (t) => {
+  const host = toyHost(t)
+  const open = join(host.dir, 'open')
+  mkdirSync(open)
+  chmodSync(open, 0o777)
   const fixed = { first: () => [directory(open, me), file(`${open}/x`, { content: 'x', ...me })] }
   const second = await toyRun([host], fixed)
   t.deepEqual(planned(second), [`firm directory ${open}`, `provisional file ${open}/x`])

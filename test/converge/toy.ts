@@ -46,6 +46,7 @@ export const toyHost = (t: ExecutionContext, name = 'node-1', more: ToyOptions =
 export const toyHostIn = (dir: string, name = 'node-1', more: ToyOptions = {}): ToyHost => {
   systemctlIn(join(dir, 'bin'), { 'chrony.service': { ActiveState: 'active' } })
   writeFileSync(join(dir, 'boot'), 'first\n')
+  writeFileSync(join(dir, 'load'), '0.10 0.10 0.10 1/100 100\n')
   const local = localTransport({ start: more.start })
   const scripts: string[] = []
   let hook: (script: string, round: number) => void = () => {}
@@ -53,6 +54,7 @@ export const toyHostIn = (dir: string, name = 'node-1', more: ToyOptions = {}): 
     withFacts(script, join(dir, 'bin'))
       .replaceAll('/run/caravan', join(dir, 'run'))
       .replaceAll('/proc/sys/kernel/random/boot_id', join(dir, 'boot'))
+      .replaceAll('/proc/loadavg', join(dir, 'load'))
       .replaceAll('/var/lib/caravan', join(dir, 'lib'))
       .replace('PATH=', `PATH=${quote(join(dir, 'bin'))}:`)
   const transport: Transport = {

@@ -18,8 +18,8 @@ test('the example in docs/events.md is a recorded run, matches the schema and ha
     [...new Set(events.map(({ event }) => event))].sort(),
     runEvent.options
       .map(({ shape }) => shape.event.value)
-      // it comes where a person stops a run
-      .filter((name) => name !== 'stopping')
+      // these need a person who stops the run, and a wait of half a minute
+      .filter((name) => name !== 'stopping' && name !== 'waiting')
       .sort(),
   )
   t.deepEqual(events, recorded('example'))

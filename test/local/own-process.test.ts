@@ -1,11 +1,13 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test from 'ava'
 import { hasEnded, processName } from '../../core/local/own-process.ts'
 import { projectRoot } from '../../core/local/project.ts'
+import { needs } from '../programs/needs.ts'
+import { sandbox } from '../resources/law.ts'
 
 const execute = promisify(execFile)
 
@@ -20,34 +22,27 @@ test('identifies a process so that a reused pid gets another name', (t) => {
     t.false(hasEnded(elsewhere.join(':')), 'what is not of this computer may live')
 })
 
-test("treats another user's process as alive when /proc hides it", async (t) => {
-  const module = join(projectRoot, 'core/local/own-process.ts')
+needs('private-host')("treats another user's process as alive when /proc hides it", async (t) => {
+  // another user may have no access to the project, or to Node below it
+  const room = sandbox(t)
+  chmodSync(room, 0o755)
+  const [node, module] = [join(room, 'node'), join(room, 'own-process.ts')]
+  writeFileSync(node, '')
+  copyFileSync(join(projectRoot, 'core/local/own-process.ts'), module)
   const other = ['--reuid', '12345', '--regid', '12345', '--clear-groups']
-  const canRead = await execute('setpriv', [...other, 'test', '-r', module, '-a', '-x', process.execPath]).then(
-    () => true,
-    () => false,
-  )
-  if (!canRead) {
-    t.log('skipped: this needs root, and a project that other users can read')
-    return t.pass()
-  }
   const script = `const { hasEnded } = await import(${JSON.stringify(module)}); console.log(hasEnded(process.argv.at(-1)))`
   const ask = (name: string) =>
     execute('unshare', [
       ...['--mount', 'sh', '-c'],
-      'mount -t proc -o hidepid=2 proc /proc && exec setpriv "$@"',
-      ...['sh', ...other, process.execPath, '--input-type=module', '--eval', script, name],
+      `mount --bind "$0" ${node} && mount -t proc -o hidepid=2 proc /proc && exec setpriv "$@"`,
+      ...[process.execPath, ...other, node, '--input-type=module', '--eval', script, name],
     ])
   const own = processName() ?? ''
   t.is((await ask(own)).stdout, 'false\n')
   t.is((await ask(own.replace(/:\d+:(\d+)$/, ':999999:$1'))).stdout, 'true\n', 'there is no such process')
 })
 
-test('gets the same result from ps and sysctl without /proc, as on macOS', async (t) => {
-  if (process.getuid?.() !== 0) {
-    t.log('skipped: only root can hide /proc')
-    return t.pass()
-  }
+needs('private-host')('gets the same result from ps and sysctl without /proc, as on macOS', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'caravan-macos-'))
   t.teardown(() => rmSync(room, { recursive: true }))
   // what macOS prints; a process with another number than ours has ended

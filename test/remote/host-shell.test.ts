@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { $, ProcessOutput } from 'zx'
@@ -220,4 +220,51 @@ test('uploads and downloads files whole, and leaves nothing after a failure', as
   )
   await t.throwsAsync(download(`${at}/none`, `${at}/d`))
   t.deepEqual(readdirSync(at), ['a', 'c', "it's b"])
+})
+
+for (const script of ['false | gzip', 'cd /no/such; pwd', 'echo $NOT_SET', 'false || true', 'echo a | grep a'])
+  test(`exits as zx does: ${script}`, async (t) => {
+    const [here, there] = [$({ nothrow: true, quiet: true }), on({ nothrow: true })]
+    const pieces = Object.assign([script], { raw: [script] })
+    t.is((await there(pieces)).exitCode, (await here(pieces)).exitCode)
+  })
+
+test('continues after a failure with set +e, and keeps the echo of sh', async (t) => {
+  t.is((await on`set +e; false; echo -n 'a\\tb'`).stdout, 'a\tb')
+})
+
+const failures: Readonly<Record<string, (path: string) => PromiseLike<unknown>>> = {
+  'under --check': (path) => shellOf({ check: true })`echo new`.pipe(path),
+  'when the command fails': (path) => on`echo half; exit 1`.pipe(path),
+  'when it fails with nothrow': (path) => on({ nothrow: true })`echo half; exit 1`.pipe(path),
+  'when it times out': (path) => on({ timeout: 0.2 })`echo half; sleep 5`.pipe(path),
+  'when it fails before a local command': (path) => on`echo half; exit 1`.pipe($`cat`).pipe(path),
+  'when it fails before another host': (path) => on({ nothrow: true })`echo half; exit 1`.pipe(on`cat`).pipe(path),
+  'that would get stderr under --check': (path) => shellOf({ check: true })`echo new`.pipe.stderr(path),
+}
+for (const [title, pipe] of Object.entries(failures))
+  test(`keeps the old file of a pipe ${title}`, async (t) => {
+    const at = sandbox(t)
+    writeFileSync(`${at}/shop.sql`, 'old')
+    await Promise.allSettled([pipe(`${at}/shop.sql`)])
+    t.deepEqual([readdirSync(at), readFileSync(`${at}/shop.sql`, 'utf8')], [['shop.sql'], 'old'])
+  })
+
+test('replaces the file of a pipe through a link, and keeps its mode', async (t) => {
+  const at = sandbox(t)
+  writeFileSync(`${at}/dump`, 'old', { mode: 0o600 })
+  symlinkSync('dump', `${at}/latest`)
+  await on`echo new`.pipe($`tr a-z A-Z`).pipe(`${at}/latest`)
+  t.deepEqual([readFileSync(`${at}/dump`, 'utf8'), statSync(`${at}/dump`).mode & 0o777], ['NEW\n', 0o600])
+  t.deepEqual(readdirSync(at), ['dump', 'latest'])
+})
+
+test('writes the stderr of a failed command to a file, and pipes to a device', async (t) => {
+  const log = `${sandbox(t)}/log`
+  writeFileSync(log, 'old')
+  await t.throwsAsync(Promise.resolve(on`echo why >&2; exit 1`.pipe.stderr(log)), { instanceOf: ProcessOutput })
+  t.is(readFileSync(log, 'utf8'), 'why\n')
+  await on`echo a`.pipe('/dev/null')
+  t.true(statSync('/dev/null').isCharacterDevice())
+  await t.throwsAsync(Promise.resolve(on`echo a`.pipe(`${log}.d/file`)), { code: 'ENOENT' })
 })

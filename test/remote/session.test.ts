@@ -29,6 +29,8 @@ for try in 1 2 3; do
   echo 'Falsch!' >&2
 done
 exit 1`
+/** As sudo-rs 0.2.5. */
+const ASKING_IN_BRACKETS = `printf '[sudo: %s] Password: ' "$3" >&2; read -r _; echo >&2; shift 4; exec "$@"`
 const NOPASSWD = 'while [ "$1" != -- ]; do shift; done; shift; exec "$@"'
 
 const hold = async (sudo: string, password: string | undefined, command: string, input: Uint8Array, shell = 'sh') => {
@@ -54,6 +56,7 @@ for (const [name, sudo, password, prompts] of [
   ['sudo without a password', NOPASSWD, undefined, 0],
   ['a password that sudo does not want', NOPASSWD, 's3 cret\\', 0],
   ['a password that sudo wants', ASKING, 's3 cret\\', 1],
+  ['a password that sudo-rs wants', ASKING_IN_BRACKETS, 's3 cret\\', 1],
 ] as const) {
   test(`${name}: scripts and bytes arrive intact`, async (t) => {
     const script = await hold(sudo, password, 'exec sh -s', whole('echo "$#"; echo err >&2; exit 7'))

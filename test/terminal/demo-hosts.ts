@@ -24,7 +24,7 @@ export const demoHosts = (
   Promise.all(
     names.map(async (name, slot) => {
       const world = await privateHost(t)
-      const { inside } = world?.options ?? {}
+      const { inside } = world.options
       if (inside === undefined) throw new Error('runs are recorded on private hosts: that takes root and overlayfs')
       const run = async (script: string) => {
         const { code, stderr } = await sh(script, { inside })

@@ -1,0 +1,21 @@
+/** No answer is not a no. On a host that is too busy, any check can time out, and its remedy would be wrong. */
+import { ProbeError } from '../errors.ts'
+
+/** `load`: the average over the last minute, read at the end of the probe. `seconds`: the time that the probe took. */
+export type Strain = Readonly<{ load: number; cpus: number; seconds: number }>
+
+const LEAST = { loadPerCpu: 12, seconds: 5 }
+
+export const isOverloaded = ({ load, cpus, seconds }: Strain): boolean =>
+  load >= LEAST.loadPerCpu * cpus && seconds >= LEAST.seconds
+
+const TOO_SLOW = 'too slow to judge'
+
+/** One error for all overloaded hosts, so that it is printed once. */
+export const tooSlow = (strains: readonly Strain[]): ProbeError => {
+  const loads = strains.map(({ load }) => Math.round(load))
+  const range = [...new Set([Math.min(...loads), Math.max(...loads)])].join(' to ')
+  return new ProbeError(`${TOO_SLOW}, at a load of ${range}`, { hint: 'top shows what is busy there' })
+}
+
+export const isTooSlow = ({ message }: Readonly<{ message: string }>): boolean => message.startsWith(TOO_SLOW)

@@ -1,0 +1,34 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { precondition } from '../../core/index.ts'
+import { note, toyHost, toyRun } from './toy.ts'
+
+const hostAt = (t: ExecutionContext, name: string, load: number) => {
+  const host = toyHost(t, name)
+  writeFileSync(join(host.dir, 'load'), `${load}.00 1.00 1.00 1/100 100\n`)
+  return host
+}
+
+const slowly = (status: number) =>
+  precondition('no other Docker', { check: `sleep 5; echo found; exit ${status}`, hint: 'apt-get remove docker-ce' })
+
+test('reports overloaded hosts with their load, and without the remedy of a failed check', async (t) => {
+  const hosts = [hostAt(t, 'node-1', 9000), hostAt(t, 'node-2', 9500), hostAt(t, 'node-3', 1)]
+  const { exit, events } = await toyRun(hosts, { docker: () => [slowly(1)] }, { check: true })
+  const errors = events.flatMap((event) => (event.event === 'error' ? [event.error] : []))
+  t.is(exit, 1)
+  t.deepEqual(
+    errors.map(({ host, message, hint }) => `${host}: ${message}: ${hint}`),
+    [
+      'node-1: too slow to judge, at a load of 9000 to 9500: top shows what is busy there',
+      'node-2: too slow to judge, at a load of 9000 to 9500: top shows what is busy there',
+      'node-3: found: apt-get remove docker-ce',
+    ],
+  )
+})
+
+test('plans a change for an overloaded host whose checks pass', async (t) => {
+  const roles = { docker: (dir: string) => [slowly(0), note(join(dir, 'limit'), '1')] }
+  t.like(await toyRun([hostAt(t, 'node-1', 9000)], roles, { check: true }), { exit: 2, errors: [] })
+})
