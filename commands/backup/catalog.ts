@@ -30,7 +30,7 @@ const table = z.object({
   isCopy: z.boolean(),
   isPublished: z.boolean(),
   isSubscribed: z.boolean(),
-  /** Those of its generated columns. */
+  /** Those of its generated columns, defaults and CHECK constraints. */
   expressions: names,
   parts: z.array(part),
 })
@@ -67,6 +67,8 @@ export const catalog = z.object({
   settings: z.record(text, z.unknown()),
   /** Free bytes of each node. */
   available: z.array(z.number()),
+  /** True: `expressions` has the CHECK constraints. An older Caravan or CrateDB does not list them. */
+  hasChecks: z.boolean().optional(),
   /** False: the snapshot has only tables, because the state of one table prevented a full one. */
   hasMetadata: z.boolean().optional(),
 })

@@ -125,26 +125,34 @@ export const swapIn = (move: Move, prefix: string, backup: Catalog, live: Catalo
   ]
 }
 
-/** Closes the partitions that were closed in the backup, after tables were restored under their own names. */
+/** Closes the tables and partitions that were closed in the backup, after tables were restored under their own names. */
 export const closeAgain = (backup: Catalog): readonly Step[] =>
   backup.tables
-    .filter(({ parts }) => parts.some(({ closed }) => closed))
+    .filter((table) => [table, ...table.parts].some(({ closed }) => closed))
     .flatMap((table) => [...release(table.name, table), ...settle(table.name, table)])
 
-/** The functions that the generated columns of these tables call, and that the database lacks. */
+/** The functions that these tables call and the database lacks. All that it lacks, if the backup does not list the calls. */
 export const missingFunctions = (moves: readonly Move[], backup: Catalog, live: Catalog): SqlFunction[] => {
-  const calls = moves.flatMap(({ table }) => table.expressions).map((one) => one.replaceAll('"', ''))
+  const expressions = moves.flatMap(({ table }) => table.expressions).map((text) => text.replaceAll('"', ''))
+  // a CHECK keeps its text as it was written, so it may leave out the schema doc
+  const isCalled = ({ schema, name }: SqlFunction) =>
+    expressions.some((text) => text.includes(schema === 'doc' ? `${name}(` : `${schema}.${name}(`))
   return backup.functions.filter(
-    ({ schema, name, signature }) =>
-      calls.some((one) => one.includes(`${schema}.${name}(`)) &&
-      !live.functions.some((own) => own.schema === schema && own.signature === signature),
+    (saved) =>
+      (backup.hasChecks !== true || isCalled(saved)) &&
+      !live.functions.some(({ schema, signature }) => schema === saved.schema && signature === saved.signature),
   )
 }
 
-export const createFunction = ({ schema, name, signature, returns, language, body }: SqlFunction): Step => ({
+const signatureOf = ({ schema, name, signature }: SqlFunction): string =>
+  `${quoted(schema)}.${quoted(name)}${signature.slice(name.length)}`
+
+export const createFunction = (saved: SqlFunction): Step => ({
   statement: 'createFunction',
-  signature: `${quoted(schema)}.${quoted(name)}${signature.slice(name.length)}`,
-  returns,
-  language: quoted(language),
-  body: `'${body.replaceAll("'", "''")}'`,
+  signature: signatureOf(saved),
+  returns: saved.returns,
+  language: quoted(saved.language),
+  body: `'${saved.body.replaceAll("'", "''")}'`,
 })
+
+export const dropFunction = (saved: SqlFunction): Step => ({ statement: 'dropFunction', signature: signatureOf(saved) })

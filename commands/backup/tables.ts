@@ -33,23 +33,26 @@ export const replaceTables = async (
   const { database, backup, moves } = restoring
   // a name of its own, so that a second restore cannot put these copies in place while they are incomplete
   const prefix = `${steps.COPIES}${randomBytes(3).toString('hex')}_`
-  const dropCopies = async () => database.run({ steps: steps.dropCopies(await database.catalog()) })
+  // they come first, because CrateDB cannot read a copy without them
+  const functions = steps.missingFunctions(moves, backup, before)
+  const undo = async () =>
+    database.run({ steps: [...steps.dropCopies(await database.catalog()), ...functions.map(steps.dropFunction)] })
   await database.run({ steps: steps.dropCopies(before) })
   if (moves.length === 0) return void (await replacing())
   const tables = moves.map(({ table }) => table)
   const live = await database
-    .run(steps.startCopies(moves, prefix, backup, before))
+    .run({ steps: functions.map(steps.createFunction) })
+    .then(() => database.run(steps.startCopies(moves, prefix, backup, before)))
     .then(() => restored(database, tables, prefix))
     .catch(async (thrown) => {
-      // the next restore drops them if this fails too
-      await dropCopies().catch(() => undefined)
+      // the next restore drops the copies if this fails too
+      await undo().catch(() => undefined)
       const { message, details } = asCaravanError(thrown)
       throw new CaravanError(`no table was replaced: ${message}`, details)
     })
   await replacing()
   await database.run({
     steps: [
-      ...steps.missingFunctions(moves, backup, live).map(steps.createFunction),
       ...moves.flatMap((move) => steps.swapIn(move, prefix, backup, live)),
       ...steps.dropCopies({ ...live, tables: [] }),
     ],
@@ -84,7 +87,7 @@ const restored = async (database: Database, tables: readonly Table[], prefix: st
 
 /** Only a copy's rows can be compared exactly, because users may already write to a table under its own name. */
 const problemOf = ({ name, parts }: Table, copy: Table | undefined, isExact: boolean): string | undefined => {
-  if (copy === undefined) return `${name} is missing`
+  if (copy === undefined) return `${name} is missing, or a function that it calls`
   if (copy.parts.some(({ isBroken }) => isBroken)) return `${name} lacks a shard`
   const found = new Map(copy.parts.map(({ ident, docs }) => [ident, docs ?? 0]))
   const wrong = parts.find(({ ident, rows: [least, most] = [0, Number.POSITIVE_INFINITY] }) => {

@@ -22,6 +22,9 @@ export type Call = Staged & Readonly<{ cli: Cli; cwd: string; env: Readonly<Reco
 
 const [NO_SCRIPT, NO_AGENT] = [93, 94]
 
+/** The last line of the files that are copied back. */
+const COMPLETE = 'caravan-complete'
+
 const startScript = ({ cli, cwd, env, words }: Call): string => `files=\${0%/*}/files
 echo $$ >"\${0%/*}/pid"
 cd "$files"${quote(cwd)} || exit
@@ -47,12 +50,13 @@ ${[...files].map(put).join('')}mkfifo "$stage/run"
 printf %s ${quote(startScript(call))} >"$stage/run" 2>/dev/null &
 echo "caravan-stage $stage"
 set +e
-read -r _ || kill "$(cat "$stage/pid")"
+read -r status || kill "$(cat "$stage/pid")"
 kill $! 2>/dev/null
+[ "$status" = 0 ] || exit 0
 cd "$stage/files" && find . -type f -newermt @1 | while IFS= read -r path; do
   echo "caravan-wrote \${path#.}"
-  base64 -w 65536 "$path"
-done`
+  base64 -w 65536 "$path" || exit
+done && echo '${COMPLETE}'`
 }
 
 /** Stages a call on a host. The result runs it, and returns the CLI's exit status. @throws CaravanError */
@@ -76,8 +80,11 @@ export const openCall = async (call: Call, host: Host, fleet: Fleet): Promise<()
         stdio: 'inherit',
       })
       const [code] = await once(ssh, 'exit')
-      stager.stdin.end(code === null || code === 255 ? '' : 'done\n')
-      await bringBack(call, lines)
+      stager.stdin.end(code === null || code === 255 ? '' : `${code}\n`)
+      const rest: string[] = []
+      for await (const line of lines) rest.push(line)
+      // the file of a failed CLI may be short
+      if (code === 0) await bringBack(call, host, rest)
       return code ?? 1
     }
   }
@@ -85,9 +92,13 @@ export const openCall = async (call: Call, host: Host, fleet: Fleet): Promise<()
 }
 
 /** A host is not trusted, so it can write only the files that the arguments name. */
-const bringBack = async ({ cli, outputs }: Call, left: AsyncIterable<string>): Promise<void> => {
-  const lines: string[] = []
-  for await (const line of left) lines.push(line)
+const bringBack = async ({ cli, outputs }: Call, host: Host, printed: readonly string[]): Promise<void> => {
+  if (outputs.length > 0 && printed.at(-1) !== COMPLETE)
+    throw new ConnectError(`the copy from the host was cut off, so ${outputs.join(', ')} was not written`, {
+      host: host.name,
+      hint: 'run it again',
+    })
+  const lines = printed.filter((line) => line !== COMPLETE)
   const starts = lines.flatMap((line, at) => (line.startsWith('caravan-wrote ') ? [at] : []))
   for (const [index, at] of starts.entries()) {
     const path = lines[at]?.slice('caravan-wrote '.length) ?? ''

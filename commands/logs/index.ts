@@ -8,6 +8,7 @@ import { parseNumber } from '../../core/terminal/flags.ts'
 import { safeJson, safeLine, safeText } from '../../core/text/safe.ts'
 import { type BootLab, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
 import { type LogLine, logScript, parseLog } from './read.ts'
+import { allocationsOf, type Sizes } from './task-files.ts'
 
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, min: 60, h: 3600, d: 86_400 }
 
@@ -63,7 +64,7 @@ export const logs = (lab: BootLab): Promise<void> =>
     const first = await read(options.lines ?? (options.since === undefined ? 100 : MOST_LINES))
     if (!first.known && failing.size === 0)
       throw new CaravanError(`no host has a unit "${name}", or logs of such a job`, {
-        hint: 'Docker deletes the logs of a task that has ended. To keep them: vars: { logs: { enabled: true } }',
+        hint: 'Nomad deletes the logs of a task some hours after it has ended. To keep them: vars: { logs: { enabled: true } }',
       })
     let isOpen = await print(first.lines, input)
     // Polling leaves no process on a host, and resumes by itself after a lost connection.
@@ -78,28 +79,39 @@ export const logs = (lab: BootLab): Promise<void> =>
 const LATENCY = 500_000
 
 /** Each `read` returns the lines since the previous call. A failing host is reported once. */
-const logReader = (name: string, { hosts, fleet, options }: Input) => {
+const logReader = (name: string, { hosts, inventory, fleet, options }: Input) => {
   const printedUntil = new Map<Host, number>()
+  const sizesOf = new Map<Host, Sizes>()
   const failing = new Set<Host>()
   const failed = (host: Host, error: unknown) => {
     if (!failing.has(host)) printError(asCaravanError(error).with({ host: host.name }), options)
     failing.add(host)
   }
   const read = async (most: number) => {
+    // a server that is down would delay each reading
+    const asked = inventory.hosts.filter((host) => !failing.has(host))
+    const allocations = await allocationsOf(name, asked, fleet)
     const answers = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
       const since = printedUntil.get(host) ?? options.since ?? 0
       const { code, stdout, stderr } = await fleet
         .transport(host)
-        .run(logScript(name, since, most), { maxOutput: 2 ** 26 })
+        .run(logScript(name, since, most, { allocations, sizes: sizesOf.get(host) ?? new Map() }), {
+          maxOutput: 2 ** 26,
+        })
       if (code !== 0) throw new CaravanError(`the logs cannot be read: ${stderr.trim()}`)
       failing.delete(host)
       return { host, since, ...parseLog(stdout.toString()) }
     })
     // hold back the newest lines, because another host may still deliver older ones
     const until = options.follow ? Math.min(...answers.map(({ now }) => now)) - LATENCY : Number.POSITIVE_INFINITY
-    for (const { host, since } of answers) printedUntil.set(host, Math.max(since, until))
-    const lines = answers.flatMap(({ host, since, lines }) =>
-      lines.filter(({ time }) => time >= since && time < until).map((line): Line => ({ ...line, host: host.name })),
+    for (const { host, since, sizes } of answers) {
+      printedUntil.set(host, Math.max(since, until))
+      sizesOf.set(host, new Map([...(sizesOf.get(host) ?? []), ...sizes]))
+    }
+    const lines = answers.flatMap(({ host, since, lines, ended }) =>
+      [...ended, ...lines.filter(({ time }) => time >= since && time < until)].map(
+        (line): Line => ({ ...line, host: host.name }),
+      ),
     )
     if (lines.length >= MOST_LINES || answers.some((one) => one.lines.length >= MOST_LINES))
       process.stderr.write(`warning: only the last ${MOST_LINES} lines are shown\n`)

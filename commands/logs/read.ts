@@ -1,20 +1,29 @@
 import { ProbeError } from '../../core/errors.ts'
 import { quote } from '../../core/remote/shell.ts'
+import { type Sizes, type TaskFiles, taskFilesScript } from './task-files.ts'
 
 /** `time`: microseconds since the epoch. `source`: a program, or a task with its allocation. */
 export type LogLine = Readonly<{ time: number; source: string; message: string }>
 
-/** `now`: the host's time before reading. `known`: the unit or job exists on the host. */
-export type HostLog = Readonly<{ now: number; known: boolean; lines: readonly LogLine[] }>
+export type HostLog = Readonly<{
+  /** The host's time before reading. */
+  now: number
+  /** Whether the unit or job exists on the host. */
+  known: boolean
+  lines: readonly LogLine[]
+  /** Lines from Nomad's files, each with the time at which its run ended. */
+  ended: readonly LogLine[]
+  sizes: Sizes
+}>
 
 /**
  * Prints the last lines of a unit or job. Jobs log to the journal with the role `logs`, otherwise to Docker.
  * `since`: microseconds. Source: journalctl(1), docker-logs(1); Nomad's "Runtime environment"
  */
-export const logScript = (name: string, since: number, lines: number): string => {
+export const logScript = (name: string, since: number, lines: number, files: TaskFiles): string => {
   const seconds = Math.floor(since / 1e6)
   return `name=${quote(name)}
-date +'now %s%6N'
+date +'now %s%N' | sed 's/...$//'
 journal() {
   journalctl -qa -o json --output-fields=MESSAGE,SYSLOG_IDENTIFIER -r -n ${lines} --since @${seconds} "$@" || exit
 }
@@ -22,8 +31,8 @@ if systemctl cat -- "$name" >/dev/null 2>&1; then echo known; journal --unit="$n
 set -- "NOMAD_JOB_NAME=$name" + "NOMAD_JOB_PARENT_ID=$name"
 if [ -n "$(journalctl -q -n 1 -o json "$@")" ]; then echo known; journal "$@"; fi
 # a question would start a stopped Docker through its socket
-systemctl -q is-active docker.service || exit 0
-for id in $(docker ps -aq --filter label=com.hashicorp.nomad.alloc_id); do
+if systemctl -q is-active docker.service; then has_docker=true; else has_docker=false; fi
+for id in $($has_docker && docker ps -aq --filter label=com.hashicorp.nomad.alloc_id); do
   about=$(docker inspect -f '{{.HostConfig.LogConfig.Type}} {{.Name}}{{range .Config.Env}}{{printf "\\n%s" .}}{{end}}' "$id" 2>/dev/null)
   printf '%s\\n' "$about" | grep -qxF -e "NOMAD_JOB_NAME=$name" -e "NOMAD_JOB_PARENT_ID=$name" || continue
   echo known
@@ -31,7 +40,8 @@ for id in $(docker ps -aq --filter label=com.hashicorp.nomad.alloc_id); do
   printf 'container %s\\n' "$about" | head -n 1
   docker logs -t --tail ${lines} --since ${seconds} "$id" 2>&1 | sed 's/^/ /'
   echo
-done`
+done
+${taskFilesScript(files, seconds, lines)}`
 }
 
 /** `/web-0f3c9a1e-…` → `web-0f3c9a1e`, Nomad's short allocation ID. */
@@ -63,10 +73,19 @@ export const parseLog = (output: string): HostLog => {
     .filter((line) => line.startsWith('{'))
     .map(ofJournal)
     .reverse()
-  let source = ''
+  const ended: LogLine[] = []
+  const sizes = new Map<string, number>()
+  let [source, time] = ['', 0]
   for (const line of all) {
     if (line.startsWith('container ')) source = shortened(line.split(' ')[2] ?? '')
     else if (line.startsWith(' ')) lines.push(ofDocker(line, source, now))
+    else if (line.startsWith('|')) ended.push({ time, source, message: line.slice(1) })
+    else if (line.startsWith('file ')) {
+      const [, name = '', key = '', size, seconds] = line.split(' ')
+      source = shortened(name)
+      time = Math.floor(Number(seconds) * 1e6)
+      sizes.set(key, Number(size))
+    }
   }
-  return { now, known: all.includes('known'), lines }
+  return { now, known: all.includes('known'), lines, ended, sizes }
 }

@@ -9,13 +9,14 @@ import type { Thing } from '../../hetzner/things.ts'
 import { runInput } from '../reboot/index.ts'
 import { clustersNow, rolesOf } from '../shared/members.ts'
 import { inventoryPaths, type PlaybookInput, withInventory } from '../shared/runner.ts'
+import { refuseVolumes } from './volumes.ts'
 import { turnedOff } from './while-off.ts'
 
 /** Protects the clusters when a machine is turned off or deleted. */
 export type Clusters = Readonly<{
   /** Turns a host off once its clusters can lose it, then runs `work`. `work` must turn it on again. */
   whileOff: (host: string, work: () => Promise<void>) => Promise<void>
-  /** @throws CaravanError if one of these servers is still a voter. */
+  /** @throws CaravanError if one of these servers is still a voter, or a node of Nomad with a volume. */
   refuseVoters: (servers: readonly Thing<'servers'>[]) => Promise<void>
 }>
 
@@ -50,6 +51,7 @@ export const clustersOf = (options: Pick<CommonOptions, 'inventory' | 'yes'>, ui
                 hint: `put it back into the inventory, then ${commandOf('remove', options)} ${name}`,
               })
         }
+        if (plays.some(({ cluster }) => cluster?.name === 'nomad')) await refuseVolumes(servers, input)
       }),
   }
 }

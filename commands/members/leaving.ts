@@ -22,7 +22,7 @@ export type Leaving = Readonly<{
   /** @throws CaravanError if the host is not in the inventory. */
   find: (words: readonly string[], inventory: Inventory) => Host
   /** Plays that stop the host's services and remove it from the other hosts' state. */
-  leave: (host: Host) => readonly Play[]
+  leave: (host: Host, state: Readonly<{ isReachable: boolean }>) => readonly Play[]
   /** The change to the inventory. */
   edit: (host: Host, words: readonly string[]) => NamesEdit
 }>
@@ -54,12 +54,10 @@ const converge = async (
     change(readFileSync(paths.inventory, 'utf8'))
     const clusters = await clustersNow(plays, input)
     refuseNeeded(host, clusters, options)
-    const only = leave(host)
+    const hosts = await taking(host, input)
+    const only = leave(host, { isReachable: hosts.includes(host) })
     const beforeApply = () => leadElsewhere(host, clusters, input)
-    return runSite(
-      { playbook, plays: [...plays, ...only], only, beforeApply },
-      { ...input, hosts: await taking(host, input) },
-    )
+    return runSite({ playbook, plays: [...plays, ...only], only, beforeApply }, { ...input, hosts })
   })
   if (left !== 0 || options.check) return left
   await editNames(paths.inventory, change)

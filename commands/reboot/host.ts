@@ -1,6 +1,7 @@
-import { examine, type Health, type Question } from '../../core/converge/health.ts'
+import { examine, type Question } from '../../core/converge/health.ts'
 import type { HostRun, RunInput } from '../../core/converge/host-run.ts'
 import type { Leases } from '../../core/converge/leases.ts'
+import { reportWait } from '../../core/converge/long-wait.ts'
 import { declaredIn, hostsOfPlay } from '../../core/declare/play.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { ownVarsOf } from '../../core/declare/role.ts'
@@ -11,6 +12,7 @@ import { unseenShell } from '../../core/remote/shell.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 import { revealed, type Secret } from '../../core/secrets/secret.ts'
 import { questionsFor } from '../shared/questions.ts'
+import { evacuate } from './evacuate.ts'
 
 /** Seconds to wait until the cluster can lose the host, until the host is back, and until it is healthy again. */
 export type Timeouts = Readonly<{ spared: number; back: number; whole: number }>
@@ -18,7 +20,28 @@ export type Timeouts = Readonly<{ spared: number; back: number; whole: number }>
 /** `off`: power hosts off instead of rebooting. `whileOff`: runs while they are off, and must turn them on again. */
 export type How = Readonly<{ off: boolean; timeouts: Timeouts; whileOff?: () => Promise<void> }>
 
-/** Waits until the cluster can lose a host. Returns a function that reboots it and waits until it is healthy. */
+export const PLACE = { play: 'reboot', role: 'reboot', resource: 'host' } as const
+
+/** Seconds for an instance of a job to stop, and to become healthy on another host. */
+const MOVING = 600
+
+/** Runs `work`, and reports at intervals what it last passed to `waitsFor`. */
+const reporting = async <Result>(
+  { host }: HostRun,
+  { emit }: RunInput,
+  work: (waitsFor: (reason: string) => void) => Promise<Result>,
+): Promise<Result> => {
+  let reason = ''
+  const end = reportWait({ host: host.name, ...PLACE }, () => reason, emit)
+  return work((now) => {
+    reason = now
+  }).finally(end)
+}
+
+/**
+ * Waits until the cluster can lose a host, and moves its jobs. Returns a function that reboots it and waits until it is
+ * healthy.
+ */
 export const prepareReboot = async (
   hostRun: HostRun,
   leases: Leases,
@@ -27,16 +50,22 @@ export const prepareReboot = async (
 ): Promise<() => Promise<boolean>> => {
   const { host, transport } = hostRun
   const { inventory, plays, providers = noProviders, emit } = run
-  await waitUntilSpared(hostRun, scriptsOf('spares', hostRun, run), timeouts.spared)
+  const objections = scriptsOf('spares', hostRun, run)
+  await reporting(hostRun, run, (waitsFor) => waitUntilSpared(hostRun, objections, timeouts.spared, waitsFor))
   const questions = questionsFor(plays, inventory, host, providers).filter(({ check }) => check.deep !== true)
   const before = await examine(host.name, transport, questions)
+  const passed = questions.filter((_, index) => before[index]?.well === true)
+  const lastRequests = await reporting(hostRun, run, (waitsFor) => evacuate(hostRun, run, { waitsFor, within: MOVING }))
   return async () => {
+    // other hosts then stop sending requests to the instances that stay
+    if (lastRequests > 0)
+      await transport.run(`systemctl stop consul; sleep ${lastRequests}`, { timeout: lastRequests + 120 })
     await handOver(hostRun, scriptsOf('handsOver', hostRun, run), emit)
     const isBack = await leases.lapse(host, () => {
       if (whileOff !== undefined) return offAndOn(hostRun, timeouts.back, whileOff)
       return (off ? turnOff : rebootHost)(hostRun, timeouts.back)
     })
-    if (isBack) await waitUntilWhole(hostRun, questions, before, timeouts.whole)
+    if (isBack) await reporting(hostRun, run, (waitsFor) => waitUntilWhole(hostRun, passed, timeouts.whole, waitsFor))
     return isBack
   }
 }
@@ -81,12 +110,14 @@ const waitUntilSpared = async (
   { transport }: HostRun,
   objections: readonly Script[],
   within: number,
+  waitsFor: (reason: string) => void,
 ): Promise<void> => {
   for (const one of objections) {
     let reason = ''
     const spared = await poll(Date.now() + within * 1000, async () => {
       const { code, stdout, stderr } = await transport.run(scriptFor(one, 30))
       reason = (stdout.toString().trim() || stderr.trim()).slice(-500)
+      waitsFor(reason)
       return code === 0 ? true : undefined
     })
     if (spared === undefined)
@@ -147,22 +178,22 @@ const turnOff = async ({ transport }: HostRun, within: number): Promise<false> =
   return false
 }
 
-/** Waits until all checks that passed before pass again. @throws WaitError that names the failing checks. */
+/** Waits until the checks pass. @throws WaitError that names the failing checks. */
 const waitUntilWhole = async (
   { host, transport }: HostRun,
   questions: readonly Question[],
-  before: readonly Health[],
   within: number,
+  waitsFor: (reason: string) => void,
 ): Promise<void> => {
-  const wanted = questions.filter((_, index) => before[index]?.well === true)
-  let sick: readonly Health[] = []
+  let failing = ''
   const whole = await poll(Date.now() + within * 1000, async () => {
-    sick = (await examine(host.name, transport, wanted)).filter(({ well }) => !well)
-    return sick.length === 0 ? true : undefined
+    const failed = (await examine(host.name, transport, questions)).filter(({ well }) => !well)
+    failing = failed.map(({ role, check }) => `${role}: ${check.name}`).join(', ')
+    waitsFor(failing)
+    return failed.length === 0 ? true : undefined
   })
   if (whole === undefined)
-    throw new WaitError(
-      `the host is back, but these checks fail: ${sick.map(({ role, check }) => `${role}: ${check.name}`).join(', ')} (waited ${within} s)`,
-      { hint: 'npx zx playbooks/status.mjs shows the details; the remaining hosts were not rebooted' },
-    )
+    throw new WaitError(`the host is back, but these checks fail: ${failing} (waited ${within} s)`, {
+      hint: 'npx zx playbooks/status.mjs shows the details; the remaining hosts were not rebooted',
+    })
 }

@@ -20,7 +20,7 @@ import { secretsInputOf } from '../shared/opening-secrets.ts'
 import { lockFile } from '../shared/releases.ts'
 import { type Playbook, type PlaybookInput, runPlaybook, selectHosts } from '../shared/runner.ts'
 import { approval, runId, stopOnInterrupt } from '../site/index.ts'
-import { type How, prepareReboot, type Timeouts } from './host.ts'
+import { type How, PLACE, prepareReboot, type Timeouts } from './host.ts'
 
 const usage = {
   playbook: 'reboot',
@@ -111,7 +111,9 @@ export const runInput = async (
 }
 
 /** Written by unattended-upgrades and update-notifier-common. */
-const REASONS = '[ ! -e /run/reboot-required ] || { echo required by; sort -u /run/reboot-required.pkgs 2>/dev/null; }'
+const REASONS = `[ -e /run/reboot-required ] || exit 0
+echo required
+[ ! -s /run/reboot-required.pkgs ] || { echo by; sort -u /run/reboot-required.pkgs; }`
 
 /** The plan for each reachable host. */
 const dueAmong = async (
@@ -134,7 +136,6 @@ const dueAmong = async (
   return Object.fromEntries(found)
 }
 
-const PLACE = { play: usage.playbook, role: usage.playbook, resource: 'host' } as const
 const planned = (change: PlannedEvent['changes'][number]): PlannedEvent => ({
   ...{ ...PLACE, at: '', kind: 'firm' },
   changes: [change],

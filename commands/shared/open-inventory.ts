@@ -1,13 +1,12 @@
-import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Host } from '../../core/declare/host.ts'
+import { InventoryError } from '../../core/errors.ts'
 import { clusterNameIn } from '../../core/inventory/cluster-name.ts'
 import { type Inventory, type InventoryOptions, readInventory } from '../../core/inventory/read.ts'
 import { isAnsible } from '../../core/inventory/source.ts'
 import { withHome } from '../../core/local/directories.ts'
-import { quote } from '../../core/local/quote.ts'
-import { secretsPath } from '../../core/secrets/path.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
+import { askSecret } from '../../core/terminal/prompts.ts'
 import { count } from '../../core/text/layout.ts'
 import { hostsAtHetzner } from './hetzner-hosts.ts'
 
@@ -23,7 +22,10 @@ export type OpenedInventory = Readonly<{
   warnings: readonly Readonly<{ message: string; hint?: string }>[]
 }>
 
-type Given = Pick<CommonOptions, 'verbose' | 'extraVars' | 'remoteUser' | 'privateKey' | 'askBecomePass'>
+type Given = Pick<
+  CommonOptions,
+  'verbose' | 'extraVars' | 'remoteUser' | 'privateKey' | 'askBecomePass' | 'vaultPasswordFile' | 'askVaultPass'
+>
 
 export const loadAnsible = () => import('../../core/inventory/ansible/index.ts')
 
@@ -36,7 +38,11 @@ export const openInventory = async (
   const { inventory: file, dir, standsFor } = paths
   const identityFile = flags.privateKey && resolve(withHome(flags.privateKey))
   const login = { ...(flags.remoteUser && { user: flags.remoteUser }), ...(identityFile && { identityFile }) }
-  if (standsFor !== undefined || isAnsible(file)) return openAnsible(paths, { ...known, ...login }, flags)
+  const vault = {
+    vaultPasswordFile: flags.vaultPasswordFile,
+    vaultPassword: flags.askVaultPass ? await askVaultPassword() : undefined,
+  }
+  if (standsFor !== undefined || isAnsible(file)) return openAnsible(paths, { ...known, ...login, ...vault }, flags)
   const { hosts: found, warning } = await hostsAtHetzner(file, dir)
   const read = (options: InventoryOptions): Inventory => {
     const inventory = readInventory(file, { ...options, found })
@@ -46,8 +52,14 @@ export const openInventory = async (
   const { inventory, warnings } =
     flags.extraVars === undefined
       ? { inventory: read(known), warnings: [] }
-      : (await loadAnsible()).withExtraVars(flags.extraVars, known, read)
+      : (await loadAnsible()).withExtraVars(flags.extraVars, { ...known, ...vault }, read)
   return { inventory, warnings: [warning ?? [], warnings].flat().map((message) => ({ message })) }
+}
+
+export const askVaultPassword = (): Promise<string> => {
+  const { stdin, stdout, env } = process
+  const terminal = stdin.isTTY && stdout.isTTY ? stdout : undefined
+  return askSecret({ question: 'Vault password', hint: 'add --vault-password-file PATH' }, { stdin, terminal, env })
 }
 
 const openAnsible = async (
@@ -57,22 +69,26 @@ const openAnsible = async (
 ): Promise<OpenedInventory> => {
   const lab = standsFor === undefined ? undefined : readInventory(file, { roles: [], roleNames: known.roleNames })
   const options = { ...known, extraVars, asksSudo: askBecomePass, lab }
-  const { inventory, warnings, ignored, vaults } = (await loadAnsible()).readAnsible(standsFor ?? file, options)
-  // once there are secrets, the vaults were probably imported
-  const isUnimported = known.roles.length > 0 && !existsSync(secretsPath(inventory.home ?? '', inventory.cluster.name))
-  const unread = (verbose || isUnimported ? vaults : []).map((path) => ({
-    message: `${path} is encrypted, so its vars are not read`,
-    hint: `npx caravan secrets import ${quote(path)}`,
-  }))
+  const { inventory, warnings, ignored } = (await loadAnsible()).readAnsible(standsFor ?? file, options)
   const others =
     verbose && ignored.length > 0
-      ? [`ignored ${count(ignored.length, 'var')} that no role here has: ${ignored.join(', ')}`]
+      ? [`no schema of a role has ${count(ignored.length, 'var')}: ${ignored.join(', ')}`]
       : []
-  return { inventory, warnings: [...[...warnings, ...others].map((message) => ({ message })), ...unread] }
+  return { inventory, warnings: [...warnings, ...others].map((message) => ({ message })) }
 }
 
 /** The cluster's name, which a var of an Ansible inventory may set. Undefined: the inventory is unreadable. */
-export const clusterNameOf = async (file: string): Promise<string | undefined> =>
-  isAnsible(file)
-    ? (await loadAnsible()).readAnsible(file, { roles: [], roleNames: [] }).inventory.cluster.name
-    : clusterNameIn(file)
+export const clusterNameOf = async (file: string, vaultPasswordFile?: string): Promise<string | undefined> => {
+  if (!isAnsible(file)) return clusterNameIn(file)
+  const { inventory } = (await loadAnsible()).readAnsible(file, { roles: [], roleNames: [], vaultPasswordFile })
+  refuseUnnamed(inventory)
+  return inventory.cluster.name
+}
+
+/** @throws InventoryError if the inventory could be that of any cluster, so that it might get another one's secrets. */
+export const refuseUnnamed = ({ file, ansible }: Inventory): void => {
+  if (ansible?.isUnnamed)
+    throw new InventoryError(`secrets are required, and the inventory ${file} has no directory that selects them`, {
+      hint: `set caravan_cluster: { name: staging } for the group all, or pass -e '{caravan_cluster: {name: staging}}'. An inventory in the project's own directory has the name caravan`,
+    })
+}

@@ -9,18 +9,18 @@ import { identityPath } from '../../core/secrets/identity.ts'
 import type { SecretsInput } from '../../core/secrets/open.ts'
 import { secretsPath } from '../../core/secrets/path.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
+import { refuseUnnamed } from './open-inventory.ts'
 import type { PlaybookInput } from './runner.ts'
 
-/** Locates the secrets file and its key. The file is beside the inventory, also for the lab. */
-export const secretsPlace = ({
-  options,
-  inventory,
-  dir,
-  ui,
-}: PlaybookInput<Pick<CommonOptions, 'lab'>>): Pick<
-  SecretsInput,
-  'file' | 'cluster' | 'identity' | 'makesIdentity' | 'askPassphrase'
-> => {
+type Place = Pick<SecretsInput, 'file' | 'cluster' | 'identity' | 'makesIdentity' | 'askPassphrase'>
+
+/** Locates the secrets file and its key. The file is beside the inventory, also for the lab. @throws InventoryError */
+export const secretsPlace = (input: PlaybookInput<Pick<CommonOptions, 'lab'>>): Place => {
+  refuseUnnamed(input.inventory)
+  return placeOf(input)
+}
+
+const placeOf = ({ options, inventory, dir, ui }: PlaybookInput<Pick<CommonOptions, 'lab'>>): Place => {
   const cluster = options.lab ? undefined : inventory.cluster.name
   return {
     file: secretsPath(inventory.home ?? dirname(inventory.file), cluster),
@@ -96,12 +96,16 @@ export const secretsInputOf = (
   plays: readonly Play[],
   selected: ReadonlySet<number>,
   input: PlaybookInput<Pick<CommonOptions, 'lab' | 'forks'>>,
-): SecretsInput => ({
-  ...secretsPlace(input),
-  roles: secretsOfPlays(plays, input.inventory),
-  selected: secretsOfPlays(
+): SecretsInput => {
+  const ofSelected = secretsOfPlays(
     plays.filter((_, index) => selected.has(index)),
     input.inventory,
-  ),
-  established: () => establishedServer(plays, input),
-})
+  )
+  if (ofSelected.some(({ secrets }) => Object.keys(secrets).length > 0)) refuseUnnamed(input.inventory)
+  return {
+    ...placeOf(input),
+    roles: secretsOfPlays(plays, input.inventory),
+    selected: ofSelected,
+    established: () => establishedServer(plays, input),
+  }
+}

@@ -1,11 +1,11 @@
 import { FILES_OF_STAMP } from '../../core/converge/orphans.ts'
 import { markPath } from '../../core/declare/mark.ts'
-import { identityOf, pathIdentity, type Resource, writtenBy } from '../../core/declare/resource.ts'
+import { declare, identityOf, pathIdentity, type Resource, writtenBy } from '../../core/declare/resource.ts'
 import { quote } from '../../core/remote/shell.ts'
 import { artifactNameOf } from '../../core/resources/artifact/artifact.ts'
 import { STAMPS } from '../../core/resources/artifact/script.ts'
 import { absent } from '../../core/resources/files/absent.ts'
-import { markers, pathOf } from '../../core/resources/files/block.ts'
+import { blockType } from '../../core/resources/files/block.ts'
 import type { DirectoryWant } from '../../core/resources/files/directory.ts'
 import { json } from '../../core/resources/files/json.ts'
 import { NFT } from '../../core/resources/kernel/nft-table.ts'
@@ -57,7 +57,7 @@ const OPPOSITES: Readonly<
   // ownership is checked here too. Purging the data also removes the cluster mark.
   agent: (resource, _, purge) => (purge ? [resource, absent(markPath(resource.id))] : [resource]),
   artifact: ({ id }) => [withoutArtifact(artifactNameOf(id))],
-  block: ({ id }) => [withoutBlock(id)],
+  block: ({ id, want: { marker } }) => [declare(blockType, id, { marker, content: undefined })],
   json: ({ id, want: { stamp, owner, group, mode } }) =>
     stamp === undefined ? [] : [json(id, { merge: {}, stamp, owner, group, mode })],
   netplan: ({ id }) => [netplan(id, { nameservers: [] })],
@@ -118,19 +118,8 @@ const withoutArtifact = (name: string): Resource => {
   const [stamp, prefetched] = [`"${STAMPS}/${name}"`, `"${STAMPS}/.${name}.work"`]
   return command(`${name} is gone`, {
     unless: `[ ! -e ${stamp} ] && [ ! -e ${prefetched} ]`,
-    run: `${FILES_OF_STAMP} ${stamp} | while IFS= read -r path; do rm -f -- "$path"; done
+    run: `[ ! -e ${stamp} ] || ${FILES_OF_STAMP} ${stamp} | while IFS= read -r path; do rm -f -- "$path"; done
 rm -rf ${stamp} ${prefetched}`,
-    after: [],
-  })
-}
-
-const withoutBlock = (id: string): Resource => {
-  const path = quote(pathOf(id))
-  const { begin, end } = markers(id)
-  const line = (marker: string): string => `/^${marker.replaceAll('.', '\\.')}$/`
-  return command(`${id} is gone`, {
-    unless: `! grep -qxsF '${begin}' ${path}`,
-    run: `grep -qxF '${end}' ${path} && sed -i --follow-symlinks '${line(begin)},${line(end)}d' ${path}`,
     after: [],
   })
 }

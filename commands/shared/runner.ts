@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Play } from '../../core/declare/play.ts'
 import type { Role } from '../../core/declare/role.ts'
-import { InventoryError, UsageError } from '../../core/errors.ts'
+import { CaravanError, InventoryError, UsageError } from '../../core/errors.ts'
 import { clusterNameIn, isPlainInventory, namesIn } from '../../core/inventory/cluster-name.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
@@ -64,20 +64,30 @@ export type PlaybookInput<Given = CommonOptions> = Readonly<{
 
 type Work<Given> = (given: Given) => Promise<number | undefined> | Promise<void>
 
+/** The exit status of `--check` for a plan with changes. */
+const DRIFT = 2
+
 // Common flags that this command does not support get their defaults.
 const start = async <const Own extends Flags = NoFlags>(usage: Usage<Own>, work: Work<Options<Own>>): Promise<void> => {
   surviveClosedPipe(process.stdout, process.stderr)
   const argv = ownArguments()
   if (argv[0] === COMPLETE) return printCompletions(usage, argv.slice(1))
+  const hasFailed = ![0, DRIFT].includes(Number(process.exitCode ?? 0))
   try {
+    // its input may be missing, such as the answers that `onHosts` was to collect
+    if (hasFailed) throw new CaravanError(`the rest of ${usage.playbook} was skipped, because an earlier step failed`)
     const options = parseCommandLine(argv, usage)
     if (options.help) process.stdout.write(helpText(usage))
     else if (options.version) process.stdout.write(versionLine())
-    else process.exitCode = (await work(options)) ?? 0
+    else {
+      const status = (await work(options)) ?? 0
+      // success does not hide the status of another step
+      process.exitCode = status === 0 || process.exitCode === 1 ? (process.exitCode ?? 0) : status
+    }
   } catch (error) {
     const json = 'json' in commonFlagsOf(usage) && argv.includes('--json')
     printError(error, { json, verbose: argv.some((word) => /^(--verbose|-v+)$/.test(word)) })
-    process.exitCode = 1
+    if (!hasFailed) process.exitCode = 1
   }
 }
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { CONTROLLER, type Host } from '../../core/declare/host.ts'
 import { hostsMatching, isName, namesInPatterns } from '../../core/declare/patterns.ts'
 import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
-import { ifAvailable, UnavailableError } from '../../core/declare/private-network.ts'
+import { FactsRequiredError, ifAvailable, UnavailableError } from '../../core/declare/private-network.ts'
 import { ownVarsOf, type Role } from '../../core/declare/role.ts'
 import { InventoryError, UsageError } from '../../core/errors.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
@@ -79,6 +79,8 @@ const errorOf = (work: () => unknown): readonly UnavailableError[] => {
     work()
     return []
   } catch (error) {
+    // such a var is resolved once the host has reported its facts
+    if (error instanceof FactsRequiredError) return []
     if (error instanceof UnavailableError) return [error]
     throw error
   }

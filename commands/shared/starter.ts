@@ -13,7 +13,20 @@ export const KIND_NOTE = [
 ]
 
 const PLAYS = 'playbooks/plays.mjs'
-const FOR_SERVERS = ['exec', 'history', 'lab', 'logs', 'reboot', 'role', 'schema', 'secrets', 'setup', 'site', 'status']
+const FOR_SERVERS = [
+  'exec',
+  'history',
+  'lab',
+  'logs',
+  'reboot',
+  'role',
+  'schema',
+  'secrets',
+  'setup',
+  'site',
+  'status',
+  'upgrade',
+]
 
 /** The kind of a project, from its plays. Undefined: it has none yet. */
 export const kindOf = (project: string): Kind | undefined => {

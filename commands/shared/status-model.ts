@@ -82,7 +82,7 @@ export const isWarning = ({ well, check }: Health): boolean => !well && check.wa
 /** Separates root causes from the failures that follow from them. */
 export const overviewOf = (all: Seen): Overview => {
   const seen = { ...all, found: all.found.filter((one) => !isWarning(one)) }
-  const warnings = all.found.filter(isWarning).map((one) => complaint(seen, [one]))
+  const warnings = all.found.filter(isWarning).map((one) => complaint(seen, one))
   const { hosts, roles, found, silent } = seen
   const causes = [
     ...silent.map((host) => silence(seen, host)),
@@ -114,8 +114,8 @@ export const overviewOf = (all: Seen): Overview => {
   }
 }
 
-/** `because`: the known cause of a failure; `own`: a new one. */
-type Judged = Readonly<{ cell: Cell; because?: Found; own?: Found }>
+/** `because`: the known cause of a failure; `own`: new ones. */
+type Judged = Readonly<{ cell: Cell; because?: Found; own?: readonly Found[] }>
 
 const judge = (seen: Seen, causes: readonly Found[], host: string, declared: Seen['roles'][number]): Judged => {
   const { name: role, hosts } = declared
@@ -127,7 +127,7 @@ const judge = (seen: Seen, causes: readonly Found[], host: string, declared: See
   const isOfOthers = bad.every(({ check }) => check.ofOthers === true)
   if (isOfOthers && causes.some((one) => one.host !== host && one.reach !== 'none')) return { cell: 'follows' }
   const because = explaining(causes, host, needsOf(seen, role))
-  return because === undefined ? { cell: 'broken', own: complaint(seen, bad) } : { cell: 'follows', because }
+  return because === undefined ? { cell: 'broken', own: complaints(seen, bad) } : { cell: 'follows', because }
 }
 
 const failedChecks = ({ found }: Seen, host: string, role: string): readonly Health[] =>
@@ -165,7 +165,7 @@ const refusals = (seen: Seen, host: string): readonly Found[] => {
   if (seen.silent.includes(host)) return []
   const own = seen.found.filter((one) => one.host === host)
   const isolated = own.find(({ well, check }) => !well && check.isolates)
-  if (isolated !== undefined) return [{ ...complaint(seen, [isolated]), reach: 'all' }]
+  if (isolated !== undefined) return [{ ...complaint(seen, isolated), reach: 'all' }]
   return errorsOf(seen, host).flatMap(({ role, resource, message, hint }) => {
     if (resource !== undefined && !resource.startsWith('precondition ')) return []
     const check = own.find((one) => one.role === role && !one.well && remedyOf(one) !== undefined)
@@ -218,9 +218,11 @@ const inWords = ({ resource, changes }: PlannedEvent): string => {
   return `${resource} ${changes.some(({ from }) => from === 'absent') ? 'is missing' : 'is not as declared'}`
 }
 
+const complaints = (seen: Seen, bad: readonly Health[]): readonly Found[] =>
+  bad.filter(({ check }, index) => index === 0 || check.standsAlone).map((health) => complaint(seen, health))
+
 /** Reports a failed check that has no other known cause. */
-const complaint = ({ commands }: Seen, bad: readonly Health[]): Found => {
-  const [first] = bad as readonly [Health]
+const complaint = ({ commands }: Seen, first: Health): Found => {
   const { host, role, check } = first
   const reach = check.ofOthers ? 'none' : 'role'
   return {
@@ -253,7 +255,7 @@ const joined = (
 ): readonly Cause[] =>
   [...Map.groupBy(causes, ({ role, problem }) => `${role} ${problem}`).values()].map((group) => {
     const { role, problem, remedy, command, hint } = group[0] as Found
-    const hosts = group.map(({ host }) => host)
+    const hosts = [...new Set(group.map(({ host }) => host))]
     const [name, ...words] = remedy ?? []
     const filled = words.map((word) => (word === 'HOSTS' ? hosts.join(',') : word))
     return {

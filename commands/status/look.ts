@@ -5,10 +5,11 @@ import { openReleases, type ReleasesInput } from '../../core/artifacts/releases.
 import { factsCache } from '../../core/converge/facts-cache.ts'
 import { examining, type Health, type Question } from '../../core/converge/health.ts'
 import type { RunInput } from '../../core/converge/host-run.ts'
+import { isTooSlow } from '../../core/converge/overload.ts'
 import { run } from '../../core/converge/run.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { declaredIn, type Play } from '../../core/declare/play.ts'
-import { noProviders, type Providers } from '../../core/declare/providers.ts'
+import { noProviders } from '../../core/declare/providers.ts'
 import type { Emit, ErrorEvent, PlannedEvent } from '../../core/events/schema.ts'
 import type { Fleet } from '../../core/remote/ssh.ts'
 import type { SecretsOf } from '../../core/secrets/handles.ts'
@@ -16,7 +17,7 @@ import type { CommonOptions } from '../../core/terminal/cli.ts'
 import { errorEvents } from '../../core/terminal/errors.ts'
 import { questionsFor } from '../shared/questions.ts'
 import type { PlaybookInput } from '../shared/runner.ts'
-import type { Seen } from '../shared/status-model.ts'
+import { isWarning, type Seen } from '../shared/status-model.ts'
 import { runId } from '../site/index.ts'
 
 /** The result of checking all hosts once. */
@@ -51,14 +52,18 @@ export const lookAt = async (
   const opened = await openReleases(releases).catch(() => undefined)
   const providers = { ...noProviders, ...known, ...(opened && { releases: opened.releases, image: opened.image }) }
   const site = { inventory, providers, plays, selected: opened === undefined ? new Set<number>() : selected, hosts }
+  const failedBeside = ({ name }: Host) => asking.answers.get(name)?.some(hasFailed) ?? false
   const { planned, errors } = await checkSite(
-    { ...site, forks, fleet: asking.fleet, cache: factsCache(join(dir, 'facts')) },
+    { ...site, forks, failedBeside, fleet: asking.fleet, cache: factsCache(join(dir, 'facts')) },
     progress,
   )
   errors.push(...(await asking.others()))
+  for (const { host = '' } of errors.filter(isTooSlow)) asking.answers.delete(host)
   const found = hosts.flatMap(({ name }) => asking.answers.get(name) ?? [])
   return { found, planned, errors, silent: hosts.flatMap(({ name }) => (asking.answers.has(name) ? [] : [name])) }
 }
+
+const hasFailed = (health: Health): boolean => !health.well && !isWarning(health)
 
 /** A fleet that adds the health checks to the first script on each host. */
 const askingFleet = (fleet: Fleet, questionsOf: (host: Host) => readonly Question[]) => {
@@ -80,7 +85,7 @@ const askingFleet = (fleet: Fleet, questionsOf: (host: Host) => readonly Questio
 }
 
 type SiteInput = Pick<RunInput, 'inventory' | 'plays' | 'selected' | 'hosts' | 'forks' | 'fleet' | 'cache'> &
-  Readonly<{ providers: Providers }>
+  Required<Pick<RunInput, 'providers' | 'failedBeside'>>
 
 const PHASES: readonly string[] = ['start', 'phase', 'phaseEnd']
 

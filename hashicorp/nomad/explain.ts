@@ -1,11 +1,25 @@
 import type { Answer } from '../../core/resources/http/client.ts'
+import { count } from '../../core/text/layout.ts'
 
 /**
- * The shell function `evidence JOB DEPLOYMENT TASKS` prints diagnostics for a stuck job: its evaluations, and up to two
- * unhealthy allocations of the deployment, or else of `$unwell`, with the end of their tasks' logs.
+ * Shell functions that print diagnostics for a stuck job.
+ *
+ * - `report_allocation ID TASKS` prints the allocation in `$answer`, and the end of its tasks' logs.
+ * - `evidence JOB DEPLOYMENT TASKS` prints the job's evaluations, and up to two unhealthy allocations of the deployment,
+ *   or else of `$unwell`.
+ *
  * Source: https://developer.hashicorp.com/nomad/api-docs/deployments, /allocations and /client ("Stream Logs")
  */
 export const EVIDENCE = `
+report_allocation() {
+  report
+  for task in $2; do
+    for stream in stderr stdout; do
+      ask_job "/v1/client/fs/logs/$1?task=$task&type=$stream&plain=true&origin=end&offset=\${log_bytes:-20000}"
+      report
+    done
+  done
+}
 evidence() {
   ask_job "/v1/job/$1/evaluations"
   report
@@ -19,13 +33,7 @@ evidence() {
     case $answer in *'"Healthy":true'*) continue ;; esac
     [ $shown -lt 2 ] || break
     shown=$((shown + 1))
-    report
-    for task in $3; do
-      for stream in stderr stdout; do
-        ask_job "/v1/client/fs/logs/$id?task=$task&type=$stream&plain=true&origin=end&offset=20000"
-        report
-      done
-    done
+    report_allocation "$id" "$3"
   done
 }`
 
@@ -61,11 +69,34 @@ type Allocation = Readonly<{
   TaskStates?: Readonly<Record<string, Readonly<{ Events?: readonly { DisplayMessage: string }[] | null }>>> | null
 }>
 
-type Evaluation = Readonly<{ Status: string; FailedTGAllocs?: Readonly<Record<string, Misplaced>> | null }>
+type Evaluation = Readonly<{ Status: string; FailedTGAllocs?: FailedGroups }>
 
-/** Why Nomad cannot place a group's allocation, as plans and evaluations report it. */
-type Misplaced = Readonly<Partial<Record<(typeof CAUSES)[number], Readonly<Record<string, number>> | null>>>
-const CAUSES = ['ConstraintFiltered', 'DimensionExhausted'] as const
+/** The number of nodes for each cause. */
+type Causes = Readonly<Record<string, number>> | null
+
+/** Why Nomad cannot place each group, as plans and evaluations report it. Source: nomad/structs, AllocMetric */
+export type FailedGroups = Readonly<
+  Record<string, Readonly<{ ConstraintFiltered?: Causes; DimensionExhausted?: Causes }>>
+> | null
+
+/** `isFull`: a node fits, but other allocations use its resources. */
+export type Unplaced = Readonly<{ reason: string; isFull: boolean }>
+
+/** Undefined if Nomad places all groups. */
+export const unplacedIn = (failed: FailedGroups | undefined): Unplaced | undefined => {
+  const groups = Object.values(failed ?? {})
+  if (groups.length === 0) return undefined
+  const listed = (causes: Causes | undefined, suffix = '') =>
+    Object.entries(causes ?? {}).map(([cause, nodes]) => `${cause}${suffix} (${count(nodes, 'node')})`)
+  const causes = groups.flatMap(({ ConstraintFiltered, DimensionExhausted }) => {
+    const found = [...listed(ConstraintFiltered), ...listed(DimensionExhausted, ' exhausted')]
+    return found.length > 0 ? found : ['no node of its datacenters and node pool is ready and eligible']
+  })
+  return {
+    reason: `Nomad finds no node for it: ${[...new Set(causes)].join(', ')}`,
+    isFull: groups.every(({ DimensionExhausted }) => listed(DimensionExhausted).length > 0),
+  }
+}
 
 export const explained = (answers: readonly Answer[], job: string): Explanation => {
   const parts = answers.flatMap(({ asked, status, text }) =>
@@ -111,17 +142,13 @@ const printed = (stream: string, text: string): Omit<Explanation, 'isFinal'> => 
     .split('\n')
     .filter((line) => line.trim() !== '' && !/^\s+(at |\.{3} )/.test(line))
     .map((line) => line.slice(0, 300))
-  const errors = lines.filter((line) => /Caused by:|Exception|ERROR/.test(line)).slice(-4)
-  const cause = errors.findLast((line) => /Caused by:|Exception: /.test(line)) ?? ''
+  const errors = lines.filter((line) => /Caused by:|Exception|ERROR|^panic: /.test(line)).slice(-4)
+  const cause = errors.findLast((line) => /Caused by:|Exception: |^panic: /.test(line)) ?? ''
   const shown = errors.length > 0 ? errors : lines.slice(-6)
   return { reason: stream === 'stderr' ? cause : '', lines: shown.map((line) => `  ${stream}: ${line}`) }
 }
 
-const blocked = (evaluations: readonly Evaluation[]): string => {
-  const waiting = evaluations.find(({ Status }) => Status === 'blocked')
-  if (waiting === undefined) return ''
-  const causes = Object.values(waiting.FailedTGAllocs ?? {}).flatMap((group) =>
-    CAUSES.flatMap((cause) => Object.entries(group[cause] ?? {}).map(([what, nodes]) => `${what} (${nodes} nodes)`)),
-  )
-  return `Nomad finds no node for it: ${causes.join(', ')}`
+const blocked = (evaluations: readonly Evaluation[] | null): string => {
+  const waiting = evaluations?.find(({ Status }) => Status === 'blocked')
+  return waiting === undefined ? '' : (unplacedIn(waiting.FailedTGAllocs)?.reason ?? 'Nomad finds no node for it')
 }

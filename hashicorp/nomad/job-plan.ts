@@ -3,6 +3,7 @@ import { quote } from '../../core/remote/shell.ts'
 import { noAnswer } from '../../core/resources/http/access.ts'
 import type { Answer } from '../../core/resources/http/client.ts'
 import { declaredDiff } from './added-by-nomad.ts'
+import { type FailedGroups, type Unplaced, unplacedIn } from './explain.ts'
 import { STAMPS } from './kept-job.ts'
 import { type JobText, nameIn, parseJob } from './namespace.ts'
 import { type JobDiff, jobChanges } from './nomad-diff.ts'
@@ -30,6 +31,10 @@ export type JobPlan =
       index: number
       /** Whether Nomad reports an in-place update. Nomad may report nothing, for example right after it starts. */
       inPlace: boolean
+      /** True: Nomad reports that it replaces running allocations. */
+      replaces?: true
+      /** Why Nomad finds no node for an allocation. Undefined: it places all. */
+      unplaced?: Unplaced
     }>
 
 /**
@@ -45,6 +50,16 @@ if [ "$code" = 200 ]; then
   [ -z "$stamps" ] || job="\${job%?},\\"Meta\\":{$stamps}}"
   ask_job ${quote(`/v1/job/${nameIn(job.id)}/plan`)} POST "{\\"Job\\":$job,\\"Diff\\":true}"
 fi`
+
+/**
+ * The shell function `worked NAME` succeeds if a deployment of the job has ever succeeded, or if Nomad does not answer.
+ * Only a service always has deployments. It requires the job in `$job`.
+ */
+export const WORKED = `worked() {
+  case $job in *'"Type":"batch"'* | *'"Type":"sys'*) return 0 ;; esac
+  ask_job "/v1/job/$1/versions"
+  [ "$code" != 200 ] || printf %s "$answer" | grep -q '"Stable":true'
+}`
 
 /** The number of responses that `askJob` reports. */
 export const ANSWERS = 4
@@ -62,7 +77,8 @@ export const askJob = (job: JobText): string => {
   return `${isDeclared(job)}
 ask_job ${quote(path)}
 report
-same= stamps=
+same= stamps= unstable=yes
+case $code:$answer in 200:*'"Stable":true'* | [!2]*) unstable= ;; esac
 if [ "$code" = 200 ]; then
   job=$answer version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+')
   ask_job ${quote(`${path}/submission?version=`)}"\${version##*:}"
@@ -106,6 +122,7 @@ const STARTS: Change = { property: 'job', from: 'stopped', to: 'submitted' }
 type Plan = Readonly<{
   Diff: JobDiff
   JobModifyIndex: number
+  FailedTGAllocs?: FailedGroups
   Annotations?: Readonly<{
     DesiredTGUpdates?: Readonly<Record<string, Readonly<{ DestructiveUpdate?: number; InPlaceUpdate?: number }>>> | null
   }> | null
@@ -118,17 +135,25 @@ export const jobPlanIn = (answers: readonly Answer[], hcl: string): JobPlan | Un
   if (status >= 500 && (asked.endsWith('/parse') || AWAY.test(text))) return noAnswer(status, text)
   if (status !== 200) return { kind: 'unfit', problem: `Nomad refuses the job: ${text.trim().slice(0, 1000)}` }
   try {
-    const { Diff, JobModifyIndex, Annotations } = JSON.parse(text) as Plan
+    const { Diff, JobModifyIndex, Annotations, FailedTGAllocs } = JSON.parse(text) as Plan
     const updates = Object.values(Annotations?.DesiredTGUpdates ?? {})
-    const inPlace =
-      updates.some(({ InPlaceUpdate }) => InPlaceUpdate) && !updates.some(({ DestructiveUpdate }) => DestructiveUpdate)
+    const replaces = updates.some(({ DestructiveUpdate }) => DestructiveUpdate)
+    const inPlace = !replaces && updates.some(({ InPlaceUpdate }) => InPlaceUpdate)
+    const unplaced = unplacedIn(FailedTGAllocs)
     const nomads: JobDiff = again.status === 200 ? JSON.parse(again.text).Diff : { Type: 'None' }
     const changes = jobChanges(declaredDiff(Diff, nomads, submission.status === 200 ? undefined : hcl)).filter(
       ({ property }) => !Object.values(STAMPS).some((key) => property === `Meta[${key}]`),
     )
     // both plans start a stopped job, so their difference does not show it
     const isStopped = job.status === 200 && runningIn(job) === undefined && changes.length === 0
-    return { kind: 'planned', changes: isStopped ? [STARTS] : changes, index: JobModifyIndex, inPlace }
+    return {
+      kind: 'planned',
+      changes: isStopped ? [STARTS] : changes,
+      index: JobModifyIndex,
+      inPlace,
+      ...(replaces && { replaces }),
+      ...(unplaced && { unplaced }),
+    }
   } catch {
     return { kind: 'unfit', problem: `the answer of Nomad is not a plan: ${text.slice(0, 300)}` }
   }

@@ -1,53 +1,35 @@
 /** What decides, besides Nomad's plan, whether a job is submitted. */
 import { quote } from '../../core/remote/shell.ts'
 import type { Answer } from '../../core/resources/http/client.ts'
-import type { SubmittedJob } from './job-plan.ts'
+import { type SubmittedJob, WORKED } from './job-plan.ts'
 import { askStamp, isDone, type KeptJob, STAMPS } from './kept-job.ts'
-import { type JobText, nameIn } from './namespace.ts'
+import { allocationsWhere, type JobText, nameIn } from './namespace.ts'
+import type { ParsedJob } from './parsed-job.ts'
 import { findReverted } from './submission.ts'
-
-type Service = Readonly<{ Name: string; CanaryTags?: readonly string[] | null }>
-
-type Stopping = Readonly<{
-  Name: string
-  Services?: readonly Service[] | null
-  /** Nanoseconds. */
-  ShutdownDelay?: number | null
-}>
-
-type Template = Readonly<{ EmbeddedTmpl: string; ChangeMode: string }>
-
-export type ParsedGroup = Stopping &
-  Readonly<{
-    Count: number
-    Update?: Readonly<{ MaxParallel?: number; Canary?: number; AutoPromote?: boolean }> | null
-    Tasks?: readonly (Stopping & Readonly<{ Templates?: readonly Template[] | null }>)[] | null
-  }>
-
-/** A declared job with Nomad's defaults. Source: hashicorp/nomad, api/jobs.go and api/tasks.go */
-export type ParsedJob = Readonly<{
-  ID: string
-  Namespace: string
-  Type: string
-  TaskGroups?: readonly ParsedGroup[] | null
-}>
 
 export type JobState = Readonly<{
   /** How the declared job ended. `failed` is observed only where a retry is possible. */
   ended?: 'done' | 'failed' | 'reverted'
   /** Whether the running job has the current secrets. Undefined: it does not run, or it is never rolled. */
   stamp?: 'current' | 'outdated'
+  /** True: the job runs, but none of its deployments has succeeded. */
+  neverWorked?: true
   parsed?: ParsedJob
+  /** The hosts that run each group. Observed only for a job with volumes. */
+  hosts?: Readonly<Record<string, readonly string[]>>
 }>
 
 /** Follows `askJob`, and requires `OUTCOME`. The index marks its answers. */
 export const askState = (job: JobText & Readonly<{ kept?: KeptJob }>, index: number): string => {
   const { kept, hcl } = job
-  if (kept === undefined && !hcl.includes('auto_revert')) return ''
   const name = nameIn(job.id)
   const tell = (what: keyof JobState, value: string) => `asked='${index} ${what}' code=200 answer=${value}\nreport\n`
+  const worked = `${WORKED}\nif [ -n "$unstable" ] && ! worked ${quote(name)}; then\n${tell('neverWorked', 'yes')}fi\n`
+  if (kept === undefined && !hcl.includes('auto_revert')) return worked
   const mayRetry = kept !== undefined && (kept.retry || kept.secrets !== undefined)
-  return `${kept === undefined ? '' : tell('parsed', '$job')}ask_job ${quote(`/v1/job/${name}`)}
+  const running = allocationsWhere(`JobID == "${name}" and ClientStatus == "running"`)
+  const hosts = /\b(volumes?|mounts?)\b/.test(hcl) ? `ask_job ${quote(running)}\nasked='${index} hosts'\nreport\n` : ''
+  return `${worked}${kept === undefined ? '' : tell('parsed', '$job') + hosts}ask_job ${quote(`/v1/job/${name}`)}
 state= job=$answer version=$(field JobModifyIndex)
 ${findReverted(job)}
 ${mayRetry ? hasFailed(name) : ''}
@@ -63,13 +45,23 @@ ask_job ${quote(`/v1/job/${name}/deployment`)}
 [ "$(field JobSpecModifyIndex)" != "$version" ] || state=$(field Status)`
 
 export const jobStateIn = (answers: readonly Answer[], index: number, running: SubmittedJob | undefined): JobState => {
-  const [ended, stamp, parsed] = ['ended', 'stamp', 'parsed'].map(
-    (what) => answers.find(({ asked }) => asked === `${index} ${what}`)?.text,
+  const [ended, stamp, neverWorked, parsed, hosts] = ['ended', 'stamp', 'neverWorked', 'parsed', 'hosts'].map(
+    (what) => answers.find(({ asked, status }) => asked === `${index} ${what}` && status === 200)?.text,
   )
   const isCurrent = stamp === running?.Meta?.[STAMPS.secrets]
   return {
     ...((ended === 'done' || ended === 'failed' || ended === 'reverted') && { ended }),
     ...(running !== undefined && stamp !== undefined && { stamp: isCurrent ? 'current' : 'outdated' }),
+    ...(running !== undefined && neverWorked !== undefined && { neverWorked: true }),
     ...(parsed && { parsed: JSON.parse(parsed) }),
+    ...(hosts && { hosts: hostsByGroup(JSON.parse(hosts) ?? []) }),
   }
 }
+
+const hostsByGroup = (allocations: readonly Readonly<{ TaskGroup: string; NodeName: string }>[]) =>
+  Object.fromEntries(
+    [...Map.groupBy(allocations, ({ TaskGroup }) => TaskGroup)].map(([group, members]) => [
+      group,
+      [...new Set(members.map(({ NodeName }) => NodeName))].sort(),
+    ]),
+  )

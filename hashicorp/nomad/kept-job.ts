@@ -18,10 +18,13 @@ export type KeptJob = Readonly<{
 export const STAMPS = { secrets: 'caravan_secrets', attempt: 'caravan_attempt' } as const
 
 /** The variable that a job's tasks may read. Source: Nomad's "Variables", "Task access to variables" */
-export const variableOf = (name: string): string => `/v1/var/nomad/jobs/${name}`
+export const variableOf = (name: string): string => `/v1/var/nomad/jobs/${inPath(name)}`
+
+/** The path of a variable cannot have a dot, and the name of a job has no `~`. Source: the same, "Restrictions" */
+export const inPath = (name: string): string => name.replaceAll('.', '~')
 
 /** A shell condition: the job has succeeded as it is declared. Nomad itself forgets a finished job after four hours. */
-export const isDone = (kept: KeptJob | undefined): string =>
+export const isDone = (kept: Pick<KeptJob, 'done'> | undefined): string =>
   kept?.done === undefined
     ? 'false'
     : `{ ask ${quote(kept.done.path)}; case $answer in *${kept.done.digest}*) ;; *) false ;; esac; }`

@@ -35,3 +35,7 @@ export const accessTo = (job: JobText): string => {
 
 // a `consul` block has a Namespace too, but never before the job's own
 const NAMESPACE = 'namespace=$(field Namespace)'
+
+/** The path that lists allocations, newest first. Source: Nomad's HTTP API, "List Allocations" and "Filtering" */
+export const allocationsWhere = (filter: string, { taskStates = false } = {}): string =>
+  `/v1/allocations?reverse=true&task_states=${taskStates}&filter=${encodeURIComponent(filter)}`

@@ -46,13 +46,15 @@ export const nomadDeploymentType: ResourceType<NomadDeploymentWant, NomadDeploym
   },
   diff: ({ job, within, again }, have, plan) => {
     // the deployment belongs to the version that is about to be replaced
-    if (plan.triggersRestart(job)) return []
+    if (plan.triggersRestart(job)) return job.want.kept ? [settles({ ...NOTHING, status: 'new' }, within)] : []
     if (have.status !== 'failed') return UNDER_WAY.includes(have.status) ? [settles(have, within)] : []
     // a failed application must not keep the other changes from its host, so it fails in its turn
     if (job.want.kept !== undefined && plan.nothingBefore === false) return [settles(have, within)]
     throw new ProbeError(failureOf(job, have), { detail: have.lines.join('\n'), hint: hintOf(again) })
   },
-  apply: ({ want: { job, within } }) => awaitJob({ id: job.id, ...job.want }, within),
+  // No change of the run can harm an application that the plan does not wait for, so its state delays no other release.
+  apply: ({ want: { job, within }, changes }) =>
+    job.want.kept !== undefined && changes.length === 0 ? ':' : awaitJob({ id: job.id, ...job.want }, within),
   waits: {
     explain: ({ job, within, again }, have) => {
       if (['none', 'successful'].includes(have.status) && have.reason === '') return undefined
@@ -82,9 +84,9 @@ const failureOf = ({ id }: Resource, { progress, reason }: NomadDeploymentHave):
 const hintOf = (again: string): string =>
   `fix the cause; Caravan does not submit the same job again: change it, or ${again}`
 
-const settles = ({ status, progress }: NomadDeploymentHave, within: number): Change => ({
+const settles = ({ status, progress, reason }: NomadDeploymentHave, within: number): Change => ({
   property: 'deployment',
-  from: `${status}, ${progress}`,
+  from: `${status}${progress && `, ${progress}`}${reason}`,
   to: `successful, within ${within} s`,
 })
 

@@ -2,29 +2,26 @@ import { checkOptions } from '../../core/declare/options.ts'
 import {
   type Change,
   declare,
+  type PlanSoFar,
   type Resource,
   type ResourceType,
   Unknown,
-  type Warning,
 } from '../../core/declare/resource.ts'
 import { ForeignError, ProbeError } from '../../core/errors.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { checkText, declarationError } from '../../core/resources/common/declared.ts'
-import { unexpectedOutput } from '../../core/resources/common/observe.ts'
 import { checkSeconds } from '../../core/resources/common/seconds.ts'
 import { checkStep, type Wanted } from '../../core/resources/common/step.ts'
 import type { HttpAccess } from '../../core/resources/http/access.ts'
-import { answersIn, requestsTo } from '../../core/resources/http/client.ts'
+import { requestsTo } from '../../core/resources/http/client.ts'
 import { isSecret, type Secret } from '../../core/secrets/secret.ts'
 import { withFiles } from './hcl.ts'
-import { ANSWERS, askJob, type JobPlan, jobPlanIn, runningIn, type SubmittedJob } from './job-plan.ts'
-import { askState, type JobState, jobStateIn, type ParsedJob } from './job-state.ts'
+import { type Advise, refuseChange, warningsAbout } from './job-advice.ts'
+import type { SubmittedJob } from './job-plan.ts'
 import type { KeptJob } from './kept-job.ts'
-import { ASK_JOB, accessTo } from './namespace.ts'
 import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from './nomad.ts'
 import { nomadDeployment } from './nomad-deployment.ts'
-import { NONE } from './nomad-diff.ts'
-import { OUTCOME } from './outcome.ts'
+import { askJobs, jobsIn, type NomadJobHave, type PlannedJob } from './observe-jobs.ts'
 import { registerJob } from './register-job.ts'
 
 export type { SubmittedJob }
@@ -60,91 +57,61 @@ export type NomadJobWant = Readonly<{
   /** The text of a variable file. */
   variables?: string
   kept?: KeptJob
-  /** The warnings about the job as Nomad has parsed it. */
-  advise?: (job: ParsedJob, willChange: boolean) => readonly Warning[]
+  advise?: Advise
+  /** True: `advise` also gets the running jobs that are not declared. */
+  seesUndeclared?: boolean
 }> &
   Pick<NomadJobOptions, 'hcl' | 'mayReplace' | 'isOurs' | 'release' | 'notWorthRestart' | 'stopsFor'>
 
-/** `from`: the running version, if known. `mustStop`: the running job differs in `stopsFor`. */
-export type NomadJobHave =
-  | Readonly<{ kind: 'foreign' }>
-  | (JobPlan & JobState & Readonly<{ from?: string | undefined; mustStop?: true }>)
-
 const OUTAGE = { property: 'outage', from: 'running', to: 'stopped on all hosts, then started again' }
+const FRESH_START = { ...OUTAGE, from: 'running, but never healthy' }
 const RETRY = { property: 'attempt', from: 'failed', to: 'submitted again' }
 const ROLL = { property: 'secrets', from: 'earlier values', to: 'current values, in new tasks' }
 
 export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {
   name: 'nomadJob',
-  probe: (all) =>
-    `${ASK_JOB}${OUTCOME}\n${all
-      .map(({ id, want }) => ({ id, ...want }))
-      .map((job, index) => `${accessTo(job)}${askJob(job)}${askState(job, index)}`)
-      .join('')}`,
-  parse: (output, all) => {
-    const { plans = [], states = [] } = Object.groupBy(answersIn('nomadJob', output), ({ asked }) =>
-      /^\d/.test(asked) ? 'states' : 'plans',
-    )
-    if (plans.length !== ANSWERS * all.length) unexpectedOutput('nomadJob', `${plans.length} answers`)
-    return all.map(({ want }, index) => {
-      const own = plans.slice(ANSWERS * index, ANSWERS * (index + 1))
-      const running = runningIn(own[0])
-      if (running !== undefined && want.isOurs?.(running) === false) return { kind: 'foreign' }
-      const plan = jobPlanIn(own, want.hcl)
-      if (Unknown.is(plan)) return plan
-      const have = { ...plan, ...jobStateIn(states, index, running) }
-      if (running === undefined) return have
-      const { stopsFor, hcl, release } = want
-      const has = (text = '') => stopsFor !== undefined && text.includes(JSON.stringify(stopsFor))
-      return { ...have, from: release?.of(running), ...(has(own[0]?.text) !== has(hcl) && { mustStop: true }) }
-    })
-  },
-  diff: ({ release, notWorthRestart = [], kept }, have, plan) => {
+  probe: askJobs,
+  parse: jobsIn,
+  diff: (want, have, plan) => {
     if (have.kind === 'foreign')
       throw new ForeignError('a foreign job of this name is running', {
         hint: 'stop it, or take over its data: docs/adopt.md',
       })
     if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: hintFor(have.problem) })
-    if (have.ended === 'done') return []
-    const hasNewSecrets = kept?.secrets !== undefined && plan.triggersRestart(kept.secrets)
-    const isRetry = have.ended !== undefined && (kept?.retry || hasNewSecrets)
-    if (isRetry) return [RETRY, ...have.changes]
-    if (have.ended === 'reverted') return []
-    if (kept?.rolls && have.stamp !== undefined && (hasNewSecrets || have.stamp === 'outdated'))
-      return [ROLL, ...have.changes]
-    const isMinor = (property: string) =>
-      notWorthRestart.some((name) => property === name || property.startsWith(`${name}.`))
-    // even if planned in place: just after a restart, Nomad 1.11.3 plans that for changes that replace allocations
-    if (have.changes.every(({ property }) => isMinor(property))) return []
-    if (release !== undefined && have.changes.length > 0) checkStep(release, have.from)
-    return have.mustStop ? [OUTAGE, ...have.changes] : have.changes
+    const changes = changesOf(want, have, plan)
+    if (changes.length > 0 && want.advise !== undefined) refuseChange(want.advise, have, plan)
+    const replaces = have.replaces || changes.includes(RETRY) || changes.includes(ROLL)
+    if (changes.length === 0 || !(have.mustStop || (have.neverWorked && replaces))) return changes
+    return have.mustStop ? [OUTAGE, ...changes] : [...changes, FRESH_START]
   },
-  apply: ({ id, want, have, changes }) =>
-    Unknown.is(have) || have.kind !== 'planned'
-      ? registerJob({ id, ...want })
-      : registerJob({ id, ...want }, { ...have, isRetry: changes.includes(RETRY) }),
-  warnings: ({ advise }, have) => {
-    if (have.kind !== 'planned') return []
-    const { parsed, changes, inPlace } = have
-    return [...(inPlace ? changes.flatMap(unsigned) : []), ...((parsed && advise?.(parsed, changes.length > 0)) ?? [])]
+  apply: ({ id, want, have, changes }) => {
+    if (Unknown.is(have) || have.kind !== 'planned') return registerJob({ id, ...want })
+    return registerJob(
+      { id, ...want },
+      { ...have, isRetry: changes.includes(RETRY), mayStop: changes.includes(FRESH_START) },
+    )
   },
+  warnings: ({ advise }, have) => (have.kind === 'planned' ? warningsAbout(have, advise) : []),
   order: { asksProgram: true, installs: () => 'program' },
   batches: { requests: (id, { access }) => (id.includes('/') ? [] : requestsTo(access, [`/v1/job/${id}`])) },
 }
 
-/**
- * A client stores identities only when an allocation starts, and trusts them at a restart until they expire.
- * Source: hashicorp/nomad 1.11.3, client/widmgr/widmgr.go, restoreStoredIdentities
- */
-const unsigned = ({ property, to }: Change): readonly Warning[] =>
-  property.endsWith('.Service.Identity.ServiceName') && to !== NONE
-    ? [
-        {
-          message: `running allocations get the service ${to}, and can fail if Nomad restarts within the next hour`,
-          hint: 'wait an hour before a reboot or upgrade, or change a task too, so that Nomad replaces them',
-        },
-      ]
-    : []
+const changesOf = (want: NomadJobWant, have: PlannedJob, plan: PlanSoFar): readonly Change[] => {
+  const { release, notWorthRestart = [], kept } = want
+  if (have.ended === 'done') return []
+  const hasNewSecrets = kept?.secrets !== undefined && plan.triggersRestart(kept.secrets)
+  const isRetry = have.ended !== undefined && (kept?.retry || hasNewSecrets)
+  if (isRetry) return [RETRY, ...have.changes]
+  if (have.ended === 'reverted') return []
+  if (kept?.rolls && have.stamp !== undefined && (hasNewSecrets || have.stamp === 'outdated'))
+    return [ROLL, ...have.changes]
+  const isMinor = (property: string) =>
+    notWorthRestart.some((name) => property === name || property.startsWith(`${name}.`))
+  // even if planned in place: just after a restart, Nomad 1.11.3 plans that for changes that replace allocations
+  if (have.changes.every(({ property }) => isMinor(property))) return []
+  if (release !== undefined) checkStep(release, have.from)
+  return have.changes
+}
 
 const HINTS: readonly (readonly [refusal: RegExp, hint: string])[] = [
   [/filesystem function disabled/, 'give file() a plain path, as in file("app.conf"), so that Caravan can read it'],

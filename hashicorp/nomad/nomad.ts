@@ -28,7 +28,7 @@ export const nomadAccess = (resource: string, { url = 'https://127.0.0.1:4646', 
 
 /** Validates a job or task name, which becomes part of paths and patterns. @throws DeclarationError */
 export const checkNomadName = (resource: string, name: string): string => {
-  if (!/^[A-Za-z0-9][A-Za-z0-9_-]{0,127}$/.test(checkText(resource, 'its name', name)))
-    throw declarationError(resource, `${JSON.stringify(name)} is not a name of a job: letters, digits, - and _`)
+  if (!/^[A-Za-z0-9][\w.-]{0,127}$/.test(checkText(resource, 'its name', name)))
+    throw declarationError(resource, `${JSON.stringify(name)} is not a name of a job: letters, digits, dots, - and _`)
   return name
 }

@@ -1,6 +1,6 @@
 import { quote } from '../../core/remote/shell.ts'
 import { revealed, type Secret } from '../../core/secrets/secret.ts'
-import { planJob } from './job-plan.ts'
+import { planJob, WORKED } from './job-plan.ts'
 import { askStamps, type KeptJob } from './kept-job.ts'
 import { ASK_JOB, accessTo, type JobText, nameIn } from './namespace.ts'
 
@@ -11,6 +11,8 @@ type Planned = Readonly<{
   index?: number
   /** Old and new allocations cannot run together. */
   mustStop?: boolean | undefined
+  /** The plan shows that the job is stopped first, because it has never worked. */
+  mayStop?: boolean
   /** The job failed, and gets new allocations even if it is unchanged. */
   isRetry?: boolean
 }>
@@ -20,7 +22,8 @@ type Planned = Readonly<{
  * Retries for a while: nodes may still be starting, or the last replacement may still be in progress.
  * CARAVAN_PAUSE is for tests that cannot wait. Source of Nomad's task and update annotations: scheduler/annotate.go
  */
-export const registerJob = (job: Submission, { index, mustStop, isRetry = false }: Planned = {}): string => {
+export const registerJob = (job: Submission, planned: Planned = {}): string => {
+  const { index, mustStop, mayStop, isRetry = false } = planned
   const { hcl, variables, mayReplace, kept } = job
   const id = nameIn(job.id)
   return `${ASK_JOB}${accessTo(job)}stamps=${kept === undefined ? '' : askStamps(id, kept, isRetry)}
@@ -31,12 +34,7 @@ changed() {
 may_replace() {
 ${revealed(mayReplace ?? ':')}
 }
-# whether a deployment of it ever succeeded; where Nomad does not say, one did. Only a service always has deployments.
-worked() {
-  case $job in *'"Type":"batch"'* | *'"Type":"sys'*) return 0 ;; esac
-  ask_job ${quote(`/v1/job/${id}/versions`)}
-  [ "$code" != 200 ] || printf %s "$answer" | grep -q '"Stable":true'
-}
+${WORKED}
 # Nomad would replace allocations that still run one at a time. After the timeout the job is submitted anyway.
 all_ended() {
   for _ in $(seq 900); do
@@ -58,7 +56,7 @@ ${planJob(job)}
     why="Nomad could not place all of it, so it was not submitted (fix the nodes that are out, or ask for less): \${why:-$(said)}"
   elif ! printf %s "$answer" | grep -qE '"DestructiveUpdate":[1-9]'; then
     break
-  elif planned=$(field JobModifyIndex) && { [ -n "$stop" ] || ! worked; }; then
+  elif planned=$(field JobModifyIndex) && { [ -n "$stop" ] || ${mayStop ? `! worked ${quote(id)}` : 'false'}; }; then
     # replaced one after the other, the first one would wait for the others
     [ "\${index:=$planned}" = "$planned" ] || changed
     ask_job ${quote(`/v1/job/${id}`)} DELETE

@@ -52,5 +52,6 @@ const rangesAround = (network: string): readonly string[] => {
   const [address = '', bits] = network.split('/')
   const inside = address.split('.').slice(0, Math.floor(Number(bits) / 8))
   const around = Array.from({ length: Number(bits) + 1 }, (_, kept) => firstAddress(address, kept))
-  return [[...inside, '[0-9.]+'].join('.'), ...new Set(around)].map((each) => each.replaceAll(/(?<=\d)\./g, '[.]'))
+  const exactly = (known: string) => known.replaceAll('.', '[.]')
+  return [[...inside, '[0-9.]+'].join('[.]'), ...[...new Set(around)].map(exactly)]
 }

@@ -23,6 +23,10 @@ const architecture = ({ facts: { arch } }: HostWithFacts): readonly Finding[] =>
     : [{ level: 'error', message: `is a machine of ${arch}`, hint: 'Caravan supports amd64 and arm64' }]
 
 const clock = ({ skew, timeSynchronised }: Vitals, maxSkew: number): readonly Finding[] => {
+  if (Math.abs(skew) > maxSkew && timeSynchronised) {
+    const message = `this computer's clock is ${Math.ceil(Math.abs(skew))} s ${skew > 0 ? 'behind' : 'ahead of'} the host's, which is synchronised`
+    return [{ level: 'warning', message, hint: 'set the clock of this computer; under WSL: sudo hwclock --hctosys' }]
+  }
   if (Math.abs(skew) > maxSkew) {
     const direction = skew > 0 ? 'ahead of' : 'behind'
     const message = `its clock is ${Math.abs(skew).toFixed(1)} s ${direction} this computer's (allowed: ${maxSkew} s)`

@@ -13,6 +13,6 @@ printf %s ${quote(authorities)} | openssl verify -no-CApath -CAfile /dev/stdin /
 $served
 END`,
     // it handles no other signal during a reload
-    run: 'systemctl kill --signal=KILL consul.service; systemctl restart --no-block consul.service',
+    run: 'systemctl kill --signal=KILL consul.service || :; systemctl restart --no-block consul.service',
     after: [],
   })

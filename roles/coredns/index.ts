@@ -29,7 +29,8 @@ until grep -qs '^CoreDNS-' log; do
   kill -0 $! 2>/dev/null || { cat log; exit 1; }
   sleep 0.1
 done
-kill $!`
+# the whole group, because the timeout of the Rust coreutils passes no signal on
+kill -s TERM -- -$! 2>/dev/null || kill $!`
 
 export const CorednsVars = z.strictObject({
   version: versionSchema.optional().meta({ description: 'Default: from `versions`' }),

@@ -1,5 +1,8 @@
 import { CaravanError, defineRole, type Host, onOne, type Role, ready } from '../../core/index.ts'
+import { abandoning, StorageVars } from '../storage/index.ts'
+import { placeOf } from './api.ts'
 import { mayReplace } from './copies.ts'
+import { copiesElsewhere } from './resource/copies-elsewhere.ts'
 import { CrateVars } from './vars.ts'
 
 /** Waits until CrateDB has all nodes and all copies again, for example after a node returned empty. */
@@ -14,7 +17,23 @@ export const allCopies: Role = defineRole(
 export const sparedByCrate = ({ name, slot }: Host): Role =>
   defineRole('crate', CrateVars, ({ vars: { nodes } }) => {
     if (slot === undefined || slot >= nodes) return []
+    const fewer = slot === nodes - 1 ? `; or, with fewer nodes: crate.nodes: ${slot} and a run of the site first` : ''
     throw new CaravanError(`${name} has slot ${slot}, and with it the data of one of CrateDB's ${nodes} nodes`, {
-      hint: `a new machine in its place: playbooks/replace.mjs; or, with fewer nodes: crate.nodes: ${nodes - 1} and a run of the site first`,
+      hint: `a new machine in its place: playbooks/replace.mjs${fewer}`,
     })
   })
+
+/** Stops a run while a shard may have its only copy on this host. `keepsDevices`: a new machine gets its devices. */
+export const shardsElsewhere = (host: Host, { keepsDevices = false } = {}): Role =>
+  defineRole(
+    'crate',
+    CrateVars,
+    ({ vars: { nodes, volume }, secrets }) => {
+      const { volumes, abandon } = StorageVars.parse(host.vars.storage ?? {})
+      const isKept = keepsDevices && volumes[volume]?.device !== undefined
+      if (host.slot === undefined || isKept || abandon.includes(volume)) return []
+      const accept = abandoning([...abandon, volume])
+      return onOne(copiesElsewhere(host.name, { ...placeOf(secrets), slot: host.slot, nodes, accept }))
+    },
+    { secrets: { 'nomad-management-token': 'uuid' } },
+  )

@@ -44,23 +44,35 @@ curl -sS -m 8 -o /dev/null -w '%{http_code}' "http://$address/"`,
 const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   {
     name: 'sees all nodes',
-    ...sql(task, 'countNodes'),
+    ...sql(task, 'nodes'),
     expect: `${nodes} nodes`,
     problem: (answer) =>
       /^\d+$/.test(answer) ? `CrateDB sees ${answer} of ${nodes} nodes` : 'CrateDB does not answer',
     judge: (answer) => answer === `${nodes}`,
   },
   {
-    name: 'health of tables',
-    ...sql(task, 'countUnhealthy'),
-    expect: 'none that is not GREEN',
+    name: 'all rows are there',
+    ...sql(task, 'red'),
+    expect: 'no table that is RED',
     problem: (answer) =>
-      /^\d+$/.test(answer) ? `copies of tables are missing: ${answer} are not GREEN` : 'CrateDB does not answer',
+      /^\d+$/.test(answer)
+        ? `data is missing, and queries return too few rows without an error: ${answer} tables or partitions are RED in sys.health. Start the nodes that are down, and erase no disk`
+        : 'CrateDB does not answer',
+    judge: (answer) => answer === '0',
+  },
+  {
+    name: 'health of tables',
+    ...sql(task, 'yellow'),
+    expect: 'none that is YELLOW',
+    problem: (answer) =>
+      /^\d+$/.test(answer)
+        ? `replicas are missing, but no rows: ${answer} tables or partitions are YELLOW`
+        : 'CrateDB does not answer',
     judge: (answer) => answer === '0',
   },
   {
     name: 'checks of nodes',
-    ...sql(task, 'countFailedChecks'),
+    ...sql(task, 'failedChecks'),
     expect: 'none that failed',
     problem: 'checks of CrateDB itself fail: SELECT * FROM sys.node_checks',
     judge: (answer) => answer === '0',
@@ -76,12 +88,18 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
 ]
 
 /** The queries with their arguments. Each returns one value. */
-const QUERIES = { countNodes: [], master: [], countUnhealthy: ['GREEN'], countFailedChecks: [] }
+const QUERIES = {
+  nodes: [ROLE.countNodes],
+  master: [ROLE.master],
+  red: [ROLE.countByHealth, 'RED'],
+  yellow: [ROLE.countByHealth, 'YELLOW'],
+  failedChecks: [ROLE.countFailedChecks],
+}
 type Query = keyof typeof QUERIES
 
-const REQUESTS = Object.entries(QUERIES).map(
-  ([name, args]) =>
-    `-sS -m 8 -w '\\n' -H 'Content-Type: application/json' -d '${JSON.stringify({ stmt: ROLE[name as Query], args })}' http://127.0.0.1:4200/_sql`,
+const REQUESTS = Object.values(QUERIES).map(
+  ([stmt, ...args]) =>
+    `-sS -m 8 -w '\\n' -H 'Content-Type: application/json' -d '${JSON.stringify({ stmt, args })}' http://127.0.0.1:4200/_sql`,
 )
 
 /** All queries are one script, because finding the container costs more than they do. */

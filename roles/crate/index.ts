@@ -1,18 +1,18 @@
 import { CaravanError, defineRole, type Host, onOne, play } from '../../core/index.ts'
 import { nomadJob } from '../../hashicorp/index.ts'
 import { NomadVars } from '../nomad/index.ts'
-import { apiOf } from './api.ts'
+import { apiOf, placeOf, TASK } from './api.ts'
 import { mayLeave, mayReplace } from './copies.ts'
 import { handOver } from './entrypoint.ts'
 import { crateHealth } from './health.ts'
-import { crateJob, isOurJob, KILL_TIMEOUT, sparesCopies, versionOf } from './job.ts'
+import { crateJob, gatewayArguments, isOurJob, KILL_TIMEOUT, sparesCopies, versionOf } from './job.ts'
 import { crateKeys } from './keys.ts'
 import { crateUser } from './resource/crate-user.ts'
+import { emptiedNodes } from './resource/emptied-nodes.ts'
+import { noExclusion } from './resource/no-exclusion.ts'
 import { crateSizing, memoryFindings, sizesFor } from './sizes.ts'
 import { HTTPS, TLS_ARGUMENT, usesTls } from './tls.ts'
 import { type CrateSettings, CrateVars, passwordOf } from './vars.ts'
-
-const TASK = 'crate'
 
 /** CrateDB as a Nomad job: one node per host with a slot, a user with all privileges, and those of applications. */
 const crate = defineRole(
@@ -26,9 +26,10 @@ const crate = defineRole(
     const nomad = typeof own === 'string' ? own : releases('nomad').version
     // A project's older list of plays lacks `crateKeys`, which declares this port. Its nodes have no keys.
     const tls = vars.tls ?? (usesTls(vars, secrets) && portsOf(host).includes(HTTPS))
+    const hcl = crateJob({ ...vars, tls }, { datacenter: cluster.datacenter, nomad, program })
     const job = nomadJob('crate', {
       ...apiOf(secrets),
-      hcl: crateJob({ ...vars, tls }, { datacenter: cluster.datacenter, nomad, program }),
+      hcl,
       tasks: [TASK],
       // nodes are replaced one at a time; this outlasts the job's progress deadline, but an apply is limited to an hour
       within: `${Math.min(vars.nodes * vars.healthyDeadline + KILL_TIMEOUT + 120, 3540)}s`,
@@ -36,14 +37,20 @@ const crate = defineRole(
       isOurs: isOurJob,
       release: { ...program, of: versionOf },
       // Nomad up to 1.7 has only MaxClientDisconnect
-      notWorthRestart: ['crate.MaxClientDisconnect', 'crate.Disconnect'],
+      notWorthRestart: ['crate.MaxClientDisconnect', 'crate.Disconnect', ...gatewayArguments(vars, hcl)],
       stopsFor: TLS_ARGUMENT,
       ...(sparesCopies(vars) && { mayReplace: mayReplace(secrets) }),
     })
-    if (vars.authentication === 'none') return onOne(...job)
+    const size = { ...placeOf(secrets), nodes: vars.nodes }
+    const database = [
+      emptiedNodes({ ...size, slots: hosts.flatMap(({ slot }) => slot ?? []) }),
+      ...job,
+      ...(host.slot !== undefined && host.slot < vars.nodes ? [noExclusion(size)] : []),
+    ]
+    if (vars.authentication === 'none') return onOne(...database)
     const place = { ...apiOf(secrets), job: 'crate', task: TASK }
     return onOne(
-      ...job,
+      ...database,
       crateUser(vars.adminUser, { ...place, password: secrets.value('crate-admin-password') }),
       ...Object.entries(vars.users).map(([name, { schemas }]) =>
         crateUser(name, { ...place, password: secrets.value(passwordOf(name)), schemas }),

@@ -61,13 +61,30 @@ const hasDisconnect = (version: string): boolean => {
   return major > 1 || minor >= 8
 }
 
+/** The nodes that form a cluster at its first boot. */
+const FOUNDERS = 3
+
+const GATEWAY = ['gateway.expected_data_nodes', 'gateway.recover_after_data_nodes']
+
+/**
+ * The gateway's arguments as Nomad's diff names them. In a larger cluster an older job counts all nodes there, which is
+ * not worth a restart.
+ */
+export const gatewayArguments = ({ nodes, settings }: CrateSettings, hcl: string): readonly string[] => {
+  if (nodes <= FOUNDERS) return []
+  const names = ['crate', ...[...hcl.matchAll(/^ *"-C([\w.]+)=/gm)].map(([, name]) => name)]
+  return GATEWAY.filter((name) => !(name in settings)).map((name) => `crate.crate.Config.args[${names.indexOf(name)}]`)
+}
+
 type Setting = readonly [name: string, value: string | number | boolean]
 
 /** Source: https://cratedb.com/docs/crate/reference/en/latest/config/cluster.html and …/config/node.html */
 const settingsOf = (vars: CrateSettings, datacenter: string): readonly Setting[] => {
-  const { nodes, authentication } = vars
+  const { authentication } = vars
+  // No setting counts further nodes, so the others keep running when one is added or taken away.
+  const nodes = Math.min(vars.nodes, FOUNDERS)
   // Always the masters of the first boot, so that a node that starts empty does not form its own cluster.
-  const masters = Array.from({ length: Math.min(nodes, 3) }, (_, slot) => `crate-${slot}`)
+  const masters = Array.from({ length: nodes }, (_, slot) => `crate-${slot}`)
   const ours: readonly Setting[] = [
     // the paths of the vendor's image. An image built from an archive would keep its data in the container and lose it
     ['path.data', '/data/data'],

@@ -41,7 +41,7 @@ flags() {
 const VALIDATE = `${FLAGS}
 if dockerd --help | grep -q -e --validate; then dockerd --validate --config-file "$1" $(flags)
 else
-  said=$(setpriv --reuid 65534 --regid 65534 --clear-groups dockerd --config-file /dev/stdin $(flags) <"$1" 2>&1)
+  said=$(setpriv --reuid 65534 --regid 65534 --clear-groups dockerd --config-file /dev/stdin $(flags) <"$1" 2>&1) || :
   case $said in
     *'needs to be started with root'*) ;;
     *) printf '%s\\n' "$said"; exit 1 ;;
@@ -55,6 +55,9 @@ export const daemonFile = (input: RoleInput<DockerVars>) => {
     merge: settings,
     belongsTo: { 'log-opts': 'log-driver' },
     stamp: '/var/lib/caravan/docker/daemon.json',
+    owner: 'root',
+    group: 'root',
+    mode: '0644',
     validate: VALIDATE,
   })
   const keys = Object.keys(settings).filter((key) => settings[key] !== null)

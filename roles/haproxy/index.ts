@@ -85,6 +85,7 @@ const haproxy = defineRole(
     reads: [CrateVars, FirewallVars],
     builtOn: ['crate'],
     health: haproxyHealth,
+    beforeStop: ({ vars }) => (Object.keys(vars.publish).length > 0 ? SOFT_STOP : undefined),
     ports: haproxyPorts,
     access: () => [{ topic: 'HAProxy', open: ['tunnel'] }],
     secrets: {
@@ -106,6 +107,17 @@ const haproxy = defineRole(
 export default haproxy
 
 export const plays = [play(haproxy)]
+
+/**
+ * Refuses new connections, so that visitors try another host, and gives running requests 30 s. The unit would restart
+ * after a signal, and its own stop cuts them. Source: haproxy's management.txt, 4; systemd.kill(5)
+ */
+const SOFT_STOP = `drop_in=/run/systemd/system/haproxy.service.d/soft-stop.conf
+trap 'rm -f $drop_in; systemctl daemon-reload' EXIT
+mkdir -p "\${drop_in%/*}" &&
+  printf '[Service]\\nKillSignal=SIGUSR1\\nTimeoutStopSec=30\\n' >$drop_in &&
+  systemctl daemon-reload &&
+  systemctl stop haproxy`
 
 // The unit runs with -f $CONFIG, and /etc/default/haproxy overrides the unit's value. Source: Debian's haproxy.service
 const readsOurFile = precondition('haproxy reads haproxy.cfg', {

@@ -11,11 +11,11 @@ import {
   varsOf,
 } from '../../core/index.ts'
 import { CrateVars, passwordOf } from '../crate/index.ts'
-import { type Publish, sitesOf } from '../haproxy/index.ts'
 import { asManager } from '../nomad/index.ts'
 import { adviceFor } from './advice.ts'
-import { type InventoryJob, inventoryJob } from './resource/inventory-job.ts'
+import { type InventoryJob, inventoryJob, inventoryJobHealth } from './resource/inventory-job.ts'
 import { orphanedJobs } from './resource/orphans.ts'
+import { surroundingsOf } from './surroundings.ts'
 import { earlierThan, type Job, type Jobs, JobsVars, jobsIn, prerequisitesOf, sourcesOf } from './vars.ts'
 
 type Input = RoleInput<Jobs>
@@ -40,6 +40,10 @@ const jobs = defineRole(
         ]),
       ),
     preflight: (input) => differing(input),
+    health: ({ vars, secrets }) =>
+      Object.entries(jobsIn(vars)).flatMap(([id, job]) =>
+        inventoryJobHealth(id, { ...job, access: asManager(secrets) }),
+      ),
     reads: [CrateVars],
     builtOn: ['nomad'],
     yieldsName: true,
@@ -51,17 +55,21 @@ export default jobs
 export const plays = [play(jobs, { on: 'servers', needs: ['nomad'] })]
 
 const declare = (id: string, job: Job, input: Input): InventoryJob => {
-  const { host, hosts, secrets } = input
+  const { host, hosts, cluster, secrets } = input
   const { file, vars, within, retry } = job
-  const sites = [host, ...hosts].flatMap((one) => sitesOf((one.vars.haproxy?.publish ?? {}) as Publish))
+  const surroundings = surroundingsOf(host, hosts, cluster)
   return inventoryJob(id, {
-    ...{ access: asManager(secrets), file, vars, retry },
+    access: asManager(secrets),
+    file,
+    vars,
+    retry,
     items: {
       ...Object.fromEntries(sourcesOf(id, job).map(({ item, name }) => [item, secrets.value(name)])),
       ...databaseOf(id, job, input),
     },
     within: Number.parseInt(within, 10) * (within.endsWith('m') ? 60 : 1),
-    advise: adviceFor(id, file, sites, host.vars.haproxy?.slots as number | undefined),
+    advise: adviceFor(id, file, surroundings),
+    seesUndeclared: surroundings.sites.length > 0,
   })
 }
 

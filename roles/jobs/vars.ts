@@ -56,6 +56,11 @@ const problemsOf = (jobs: Jobs): readonly Problem[] => {
   return [
     ...Object.entries(jobs).flatMap(([id, one]) => [
       ...when(id === 'crate' || id === 'default/crate', 'is the name of the job that runs CrateDB', id),
+      ...when(
+        id.includes('.') && (one.database !== undefined || Object.keys(one.secrets).length > 0),
+        'Nomad has no variable for a job with a dot in its name: rename it, or remove secrets and database',
+        id,
+      ),
       ...prerequisitesOf(one).flatMap((name) =>
         when(
           !Object.hasOwn(jobs, name),
@@ -86,7 +91,9 @@ export const earlierThan = (id: string, jobs: Jobs): ReadonlySet<string> => {
 
 export const JobsVars = z
   .record(
-    z.string().regex(/^([A-Za-z0-9-]{1,40}\/)?[A-Za-z0-9][\w-]{0,62}$/, 'must be the name of a job, or NAMESPACE/NAME'),
+    z
+      .string()
+      .regex(/^([A-Za-z0-9-]{1,40}\/)?[A-Za-z0-9][\w.-]{0,62}$/, 'must be the name of a job, or NAMESPACE/NAME'),
     job,
   )
   .superRefine((jobs, { addIssue }) => {

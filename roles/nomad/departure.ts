@@ -189,7 +189,8 @@ const noTasks = () =>
   command('no task of nomad runs', {
     unless: `! systemctl -q is-active nomad && ! findmnt -rno TARGET | grep -q ^${DATA}/ &&
   { ! systemctl -q is-active docker || [ -z "$(docker ps -aq ${TASKS})" ]; }`,
-    run: END,
+    // its steps may fail, such as without Docker, and the guard judges the result
+    run: `{ ${END}; } || :`,
     after: [],
   })
 

@@ -12,6 +12,7 @@ import {
   template,
 } from '../../core/index.ts'
 import { CA_FILE } from '../shared/nomad-api.ts'
+import { volumesKeepData } from '../storage/index.ts'
 import { AFTER_BOOT } from './after-boot.ts'
 import { hasIdentities } from './consul.ts'
 import { totalCompute } from './cpu.ts'
@@ -156,6 +157,8 @@ const volumesOf = ({ host: { slot }, vars }: Input): readonly Volume[] =>
   Object.entries(vars.client ? vars.hostVolumes : {}).flatMap(([name, volume]) =>
     name.includes('[slot]') && slot === undefined ? [] : [{ ...volume, name: name.replace('[slot]', `[${slot}]`) }],
   )
+
+export const keptVolumes = (input: Input): Resource => volumesKeepData(input.host, CONFIG, volumesOf(input))
 
 /** These directories may be anywhere, even on a shared mount, so they are never purged. */
 export const volumeDirectories = (input: Input): readonly Resource[] =>

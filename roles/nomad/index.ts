@@ -17,6 +17,7 @@ import {
 import { FirewallVars, guarded } from '../firewall/index.ts'
 import { cliOf } from '../shared/cli.ts'
 import { API, LEADER } from '../shared/nomad-api.ts'
+import { StorageVars } from '../storage/index.ts'
 import { accessControl } from './acl.ts'
 import { afterBoot } from './after-boot.ts'
 import { nomadCluster } from './cluster.ts'
@@ -30,6 +31,7 @@ import {
   configuration,
   directories,
   joining,
+  keptVolumes,
   STORAGE,
   unitFile,
   volumeDirectories,
@@ -65,6 +67,7 @@ const nomad = defineRole(
       ...guarded('nomad', { ...input, ports: nomadPorts(input) }),
       agentOwnership(input),
       agentIdentity(input),
+      keptVolumes(input),
       ...packages(['curl', 'openssl']),
       ...(vars.client ? cpuTools(version) : []),
       ...directories(input),
@@ -107,7 +110,7 @@ const nomad = defineRole(
       ],
       containers: containersOf(vars),
     }),
-    reads: [FirewallVars],
+    reads: [FirewallVars, StorageVars],
     secrets: nomadSecrets,
     secretsOf: ({ registries }) => Object.fromEntries(Object.values(registries).map(({ secret }) => [secret, 'text'])),
     products: ({ version }) => ({ nomad: version }),

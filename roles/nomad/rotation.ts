@@ -114,7 +114,7 @@ export const registeredByToken = (secrets: Secrets, name: 'consul-nomad-server-t
 files=$(grep -rlsF -f - ${REGISTERED} <<'END'
 ${from.reveal()}
 END
-)
+) || :
 [ -z "$files" ] || sed -i -f - $files <<'END' || exit
 s/${from.reveal()}/${to.reveal()}/g
 END

@@ -1,20 +1,27 @@
 import {
+  absent,
   account,
   command,
   defineRole,
   directory,
   file,
+  type Host,
   mount,
   packages,
   play,
   type Resource,
   template,
+  varsOf,
   z,
 } from '../../core/index.ts'
+import { keepsData, type Offered } from './data.ts'
 import { bareIsSealed, blankOnly, fillsDevice } from './device.ts'
 import { type Stored, storageHealth } from './health.ts'
 
 const VOLUMES = '/var/lib/nomad-volumes'
+
+/** @internal */
+export const STORAGE_FILE = '/etc/nomad.d/storage.hcl'
 
 const volume = z.strictObject({
   device: z
@@ -43,6 +50,10 @@ export const StorageVars = z
         description:
           'Volumes by name, each of `device` (below /dev/disk/by-id/; default: a directory of the root disk), `fsType` (ext4), `path` (/var/lib/nomad-volumes/NAME), `owner` and `group` (1000), `mode` (0750)',
       }),
+    abandon: z
+      .array(z.string().regex(/^[\w-]+$/, 'must be the name of a volume without its slot, such as uploads'))
+      .default([])
+      .meta({ description: 'Volumes whose data a command may leave behind. Give it for one run, with --vars' }),
   })
   .meta({ title: 'storage' })
 
@@ -58,15 +69,18 @@ const storage = defineRole(
   'storage',
   StorageVars,
   ({ host, vars }) => {
-    if (host.slot === undefined) return []
+    // a host that had a slot offers its volumes until they are abandoned
+    if (host.slot === undefined)
+      return [keepsData(STORAGE_FILE, [], vars.abandon), ...(vars.abandon.length > 0 ? [absent(STORAGE_FILE)] : [])]
     const volumes = volumesOf(vars)
-    const offered = volumes.map((one) => ({ name: `${one.name}[${host.slot}]`, path: dataOf(one) }))
+    const offered = offeredBy(host, vars)
     return [
+      keepsData(STORAGE_FILE, offered, vars.abandon),
       directory(VOLUMES, {}),
       ...volumes.flatMap(prepared),
       // the same mode as in the nomad role, which restarts Nomad when storage.hcl changes
       directory('/etc/nomad.d', { mode: '0750' }),
-      file('/etc/nomad.d/storage.hcl', {
+      file(STORAGE_FILE, {
         content: template('storage/storage.hcl.ejs', { volumes: offered }),
         mode: '0640',
       }),
@@ -79,6 +93,15 @@ const storage = defineRole(
 export default storage
 
 export const plays = [play(storage)]
+
+/** @internal Stops a run that takes data away from the volumes in another role's file. This role may take them over. */
+export const volumesKeepData = (host: Host, file: string, offered: readonly Offered[]): Resource => {
+  const vars = varsOf(host, StorageVars)
+  return keepsData(file, [...offered, ...offeredBy(host, vars)], vars.abandon)
+}
+
+const offeredBy = ({ slot }: Host, vars: z.infer<typeof StorageVars>): readonly Offered[] =>
+  slot === undefined ? [] : volumesOf(vars).map((volume) => ({ name: `${volume.name}[${slot}]`, path: dataOf(volume) }))
 
 const volumesOf = ({ volumes }: z.infer<typeof StorageVars>): readonly Volume[] =>
   Object.entries(volumes).map(([name, rest]) => ({ name, ...rest }))
@@ -124,3 +147,6 @@ const prepared = (volume: Volume): readonly Resource[] => {
     data,
   ]
 }
+
+/** @internal */
+export { abandoning, holdsNoData, withoutSlot } from './data.ts'

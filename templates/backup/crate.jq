@@ -54,14 +54,14 @@ def by_table: group_by(table_name) | INDEX(.[]; .[0] | table_name);
 
 def catalog_tables:
   (.shards | by_part) as $shards | (.allocations | by_part) as $allocations
-  | (.partitions | by_table) as $partitions | (.generated | by_table) as $generated
+  | (.partitions | by_table) as $partitions | (.computed + .checks | by_table) as $computed
   | (.published | by_table) as $published | (.subscribed | by_table) as $subscribed
   | [.tables[] | select(.table_type == "BASE TABLE" and .table_schema != "blob") | .partitioned_by as $columns
      | {
          name: table_name, sql: table_sql, closed, blocks: blocks,
          isCopy: (.table_schema | startswith("caravan_restore_")),
          isPublished: ($published[table_name] != null), isSubscribed: ($subscribed[table_name] != null),
-         expressions: [$generated[table_name][]?.generation_expression],
+         expressions: [$computed[table_name][]?.expression],
          parts: (if $columns == null then [part($shards; $allocations) + {sql: ""}] else
            [$partitions[table_name][]? | (.key | partition_values) as $values
             | part($shards; $allocations) + {sql: ($columns | map([., $values[.]]) | partition_sql)}] end)
@@ -70,10 +70,10 @@ def catalog_tables:
 
 # Takes the responses to `catalog_queries`, followed by the definition of each foreign table.
 def catalog:
-  .[catalog_queries | length:] as $definitions
+  .[catalog_queries | length:] as $definitions | .[catalog_queries | index("checks")].error as $noChecks
   | [catalog_queries, (.[:catalog_queries | length] | map(rows))] | transpose | map({key: .[0], value: .[1]}) | from_entries
   | {
-      tables: catalog_tables,
+      tables: catalog_tables, hasChecks: ($noChecks == null),
       blobs: [.tables[] | select(.table_schema == "blob") | table_name],
       views: [.tables[] | select(.table_type == "VIEW") | table_name],
       foreign: ([.tables[] | select(.table_type == "FOREIGN") | table_name] | to_entries
@@ -89,7 +89,20 @@ def catalog:
       settings: .settings[0].settings, available: [.nodes[].available]
     };
 
+# Takes a rejection. True if an older CrateDB lacks a system table, and so these objects, or cannot print constraints.
+def is_older:
+  .error.message | test("Relation '(sys|information_schema|pg_catalog)[.]|[Uu]nknown function: pg_get_constraintdef");
+
+# Takes the response to `allocations`. CrateDB has shards of a table whose function is missing, but does not list it.
+def hidden_tables($listed):
+  ($listed | rows | by_table) as $known | rows | unique_by(table_name)[] | select($known[table_name] == null)
+  | {name: table_name, table: table_sql, isCopy: (.table_schema | startswith("caravan_restore_"))};
+
 # Backups
+
+# A closed table can be opened for the snapshot, and closed again, unless it has a block that prevents either.
+def is_openable: .closed and .blocks - ["write"] == [] and (.isCopy | not);
+def as_opened: (.tables[] | select(is_openable)) |= (.closed = false | .parts[].closed = false);
 
 # Gives each part the range of rows that its snapshot may have. The count of a closed or blocked part is unknown.
 def with_rows($counted; $ended; $stale):
@@ -135,6 +148,12 @@ def lacking:
   else empty end;
 
 # Drills
+
+# Takes a catalog. CrateDB cannot read a restored table without the functions that it calls.
+def function_requests:
+  .functions[] | (.name | length) as $length
+  | {signature: "\(.schema | quoted).\(.name | quoted)\(.signature[$length:])", returns, language: (.language | quoted), body: (.body | literal)}
+  | request("createFunction");
 
 def too_large($free):
   [.tables[] | .name as $name | .parts[] | select(.bytes * 1.2 > $free) | "\($name)\(.sql) (\(.bytes / 1048576 | floor) MiB)"][0] // empty;

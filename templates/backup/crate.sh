@@ -71,15 +71,29 @@ count_tables() {
   field 'rows | map(select(.table_type == "BASE TABLE" and .table_schema != "blob")) | length'
 }
 
+# A table whose function is missing breaks sys.shards. Such a copy of a restore is dropped, and any other table is named.
+# shellcheck disable=SC2016
+require_shards() {
+  try_sql shards && return
+  sql tables
+  mv "$work/response" "$work/listed"
+  sql allocations
+  json 'hidden_tables($listed[0])' --slurpfile listed "$work/listed" "$work/response" >"$work/hidden"
+  json 'select(.isCopy) | request("dropTable")' "$work/hidden" >"$work/drops"
+  run_all "$work/drops"
+  unreadable=$(json 'map(select(.isCopy | not).name) | join(", ")' -s "$work/hidden")
+  [ -z "$unreadable" ] || fail "CrateDB cannot read $unreadable: create the function that its CHECK calls again, or drop the table"
+}
+
 # Prints the catalog: the objects of the database and their states, as JSON.
 # shellcheck disable=SC2016
 catalog() {
+  require_shards
   : >"$work/responses"
   json 'catalog_queries[] as $name | {} | request($name)' -n >"$work/queries"
   while IFS= read -r line; do
     printf %s "$line" >"$work/request"
-    # 404: an older CrateDB lacks this system table, and so it lacks these objects
-    send || [ "$code" = 404 ] || fail "CrateDB: $(sql_error)"
+    send || [ "$(field is_older 2>/dev/null)" = true ] || fail "CrateDB: $(sql_error)"
     cat "$work/response" >>"$work/responses"
   done <"$work/queries"
   json '.[0] | rows[] | select(.table_type == "FOREIGN") | {table: table_sql}' -s "$work/responses" >"$work/foreign"

@@ -44,12 +44,23 @@ drill_tables() {
   large=$(json 'too_large($free)' --argjson free "$free" "$work/state/catalog.json")
   [ -z "$large" ] || fail "the drill has no room in /var/lib/caravan for $large"
   start_drill_node
+  create_functions
   # shellcheck disable=SC2016
   json 'drill_units($catalog[0])' --slurpfile catalog "$work/state/catalog.json" "$work/snapshot" >"$work/units"
   while IFS= read -r unit; do drill_unit "$unit"; done <"$work/units"
   stop_drill_node
   echo "tables in CrateDB: $(json '.tables | length' "$work/snapshot")"
   [ ! -e "$work/untested" ] || sort -u "$work/untested"
+}
+
+# An older Caravan stored no catalog, and its snapshots always have the functions.
+create_functions() {
+  if [ "$(json 'has("functions")' "$work/state/catalog.json")" = true ]; then
+    json function_requests "$work/state/catalog.json" >"$work/functions"
+    run_all "$work/functions"
+  else
+    sql restoreDefinitions '{"args":["drill_",true]}'
+  fi
 }
 
 drill_unit() {
@@ -63,7 +74,7 @@ drill_unit() {
   else
     [ -z "$rejected" ] || fail "$table cannot be restored: $rejected"
     [ "$(field .rowcount)" = 0 ] || fail "$table cannot be restored: the snapshot lacks shards of it"
-    sql shards
+    try_sql shards || fail "$table cannot be restored, perhaps because the backup lacks a function that it calls: $(sql_error)"
     # shellcheck disable=SC2016
     wrong=$(json 'wrong_rows($catalog[0])' --slurpfile catalog "$work/state/catalog.json" "$work/response")
     [ -z "$wrong" ] || fail "$table cannot be restored: $wrong"
@@ -82,6 +93,8 @@ catalog_of_archive() {
   start_drill_node
   sql restoreDefinitions '{"args":["drill_",true]}'
   catalog >"$work/definitions"
+  # the node has no tables, so it cannot tell which functions they call
   # shellcheck disable=SC2016
-  json '.tables = ($described[0] | tables_of_snapshot) | .hasMetadata = true' --slurpfile described "$work/snapshot" "$work/definitions"
+  json '.tables = ($described[0] | tables_of_snapshot) | .hasMetadata = true | .hasChecks = false' \
+    --slurpfile described "$work/snapshot" "$work/definitions"
 }

@@ -53,12 +53,37 @@ require_token() {
   }
 }
 
+# The snapshot has the management token of its time, which no later rotation would end. It loses its rights as in a
+# rotation, because a new leader may recreate a deleted one. The descriptions are Consul's, and that of roles/consul/rotation.ts.
+# shellcheck disable=SC2016
+end_former_consul_tokens() {
+  has_token
+  current=$(field .AccessorID)
+  must consul /v1/acl/tokens
+  json '.[] | select(.Description | test("^(Initial Management Token|Master Token|Management, while its token is being changed)$"))
+    | .AccessorID | select(. != $current)' --arg current "$current" "$work/response" >"$work/former"
+  while read -r accessor; do
+    must consul "/v1/acl/token/$accessor" -X PUT -d '{"Description":"Ended: it may do nothing","Policies":[]}'
+  done <"$work/former"
+}
+
+# shellcheck disable=SC2016
+end_former_nomad_tokens() {
+  must nomad /v1/acl/token/self
+  current=$(field .AccessorID)
+  must nomad /v1/acl/tokens
+  json '.[] | select(.Name == "Bootstrap Token") | .AccessorID | select(. != $current)' --arg current "$current" \
+    "$work/response" >"$work/former"
+  while read -r accessor; do must nomad "/v1/acl/token/$accessor" -X DELETE; done <"$work/former"
+}
+
 # The agents of rebuilt machines have new ids. The restored entries of the old machines would block their names.
 restore_consul() {
   require_token
   consul_nodes >"$work/living"
   at_leader send_to_consul
   require_token
+  end_former_consul_tokens
   consul_nodes >"$work/restored"
   grep -vxFf "$work/living" "$work/restored" | json '{Node: (split(" ")[1:] | join(" "))}' -R >"$work/gone"
   while IFS= read -r node; do must consul /v1/catalog/deregister -X PUT -d "$node"; done <"$work/gone"
@@ -91,6 +116,7 @@ restore_nomad() {
   # A client reports an allocation's end only once, so it must forget that. A node that is down cannot answer.
   while read -r node; do attempt must nomad "/v1/client/gc?node_id=$node"; done <"$work/living"
   must nomad /v1/operator/snapshot -T "$work/state/nomad.snap"
+  end_former_nomad_tokens
   nomad_nodes '' >"$work/restored"
   grep -vxFf "$work/living" "$work/restored" >"$work/gone" || :
   while read -r node; do must nomad "/v1/node/$node/purge" -X POST; done <"$work/gone"

@@ -19,6 +19,7 @@ end() {
   [ -z "$drilling" ] || (echo "$reason" >"$work/drill" && put "$work/drill" "$cluster-drill-failed") 2>/dev/null || :
   # a snapshot without its archive is useless
   [ -z "$unfinished" ] || (tables=$unfinished && { [ -n "$via" ] || find_node; } && sql dropSnapshot) >/dev/null 2>&1 || :
+  [ ! -s "$work/to-open" ] || (close_opened) >/dev/null 2>&1 || :
   rm -rf "$work"
 }
 

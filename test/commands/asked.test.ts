@@ -7,7 +7,7 @@ import { closeMasters } from '../remote/masters.ts'
 import { type Sshd, startSshd } from '../remote/sshd.ts'
 import { type Answer, CTRL_C, onTerminal } from '../terminal/pty.ts'
 
-const test = fileNeeds('sshd', 'script')
+const test = fileNeeds('sshd', 'script', 'systemctl')
 
 const room = mkdtempSync(join(tmpdir(), 'cv-asked-'))
 const PASSPHRASE = 'open sesame'

@@ -11,7 +11,7 @@ test('reads any text of a task as one message, from the journal and from Docker'
       const entry = { __REALTIME_TIMESTAMP: '1000002', SYSLOG_IDENTIFIER: name, MESSAGE: [...Buffer.from(message)] }
       const output = `now 9\n${JSON.stringify(entry)}\ncontainer json-file /${name}\n 1970-01-01T00:00:01.000002999Z ${message}\n`
       const line = { time: 1_000_002, source: 'web-0f3c9a1e', message }
-      t.deepEqual(parseLog(output), { now: 9, known: false, lines: [line, line] })
+      t.deepEqual(parseLog(output), { now: 9, known: false, lines: [line, line], ended: [], sizes: new Map() })
     }),
   )
 })

@@ -120,9 +120,8 @@ test('--purge deletes the cluster data, but no directory that other users can wr
   ])
 })
 
-test('--purge keeps foreign files on a shared mount', async (t) => {
+needs('private-host')('--purge keeps foreign files on a shared mount', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const { options } = world
   const run = async (script: string) => {
     const { code, stdout, stderr } = await sh(script, options)

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import test, { type ExecutionContext } from 'ava'
 import { labReset } from '../../lab/index.ts'
 import { content, cutOff, fill, holdTimers, PLACE, PROGRAM, provideKey, refusalOf, trigger } from '../lab/backups.ts'
-import { askNomad, outputOf, patiently, playbook, secret } from '../lab/cluster.ts'
+import { askConsul, askNomad, outputOf, patiently, playbook, secret } from '../lab/cluster.ts'
 import { converged, labInventory, NODES, on } from '../lab/machines.ts'
 import { record } from './accepted.ts'
 import { startBucket } from './bucket.ts'
@@ -56,6 +56,9 @@ const restore = async (t: ExecutionContext, ...args: readonly string[]): Promise
   return oneLine(`${stderr}${stdout}`)
 }
 
+const NEWER_REMOTE =
+  "CREATE FOREIGN TABLE remote (id text) SERVER other OPTIONS (schema_name 'sys', table_name 'shards')"
+
 const BLOBS = /not saved: the blob table blob\.pics/
 
 test('saves a database with closed and read-only parts, and names its blob table as not saved', async (t) => {
@@ -76,7 +79,7 @@ test('verifies a backup unnoticed, even without a free shard and after a foreign
   const verified = await playbook('backup', 'verify').finally(() => query(['RESET GLOBAL cluster.max_shards_per_node']))
   const { served, failed, exposed } = await stop()
   t.log(`${served} requests were served`)
-  t.regex(verified, /tables in CrateDB: 10\n/)
+  t.regex(verified, /tables in CrateDB: 12\n/)
   t.regex(verified, BLOBS)
   t.deepEqual({ failed, exposed }, { failed: [], exposed: [] })
   t.true(served > 10)
@@ -84,7 +87,7 @@ test('verifies a backup unnoticed, even without a free shard and after a foreign
 })
 
 test('restores one dropped table with its privileges and function, and nothing else', async (t) => {
-  await query(["CREATE FOREIGN TABLE remote (id text) SERVER other OPTIONS (schema_name 'sys', table_name 'shards')"])
+  await query([NEWER_REMOTE])
   const before = await dump()
   await query(['DROP TABLE articles', 'DROP TABLE withudf', 'DROP FUNCTION twice(int)'])
   const stop = await startClients()
@@ -105,6 +108,35 @@ test('restores one dropped table with its privileges and function, and nothing e
     /would be replaced: the current rows of shop\.orders/,
   )
   await query(['ALTER TABLE attic."Old" SET ("blocks.read_only" = false)', 'DROP TABLE attic."Old"'])
+})
+
+test('restores a closed table, and a table whose CHECK calls a dropped function', async (t) => {
+  const before = await dump()
+  await query(['ALTER TABLE retired OPEN', 'DROP TABLE retired'])
+  await restore(t, first, '--table', 'retired')
+  await query(['DROP TABLE billing.accounts', 'DROP FUNCTION billing.valid_iban(text)'])
+  // an older Caravan left such a copy, which breaks sys.shards
+  const [[[repository] = []] = []] = await query(['SELECT name FROM sys.repositories'])
+  await query([
+    `RESTORE SNAPSHOT ${repository}."${first}" TABLE billing.accounts WITH (schema_rename_replacement = 'caravan_restore_old', wait_for_completion = true)`,
+    // CrateDB has restored the foreign table too
+    'DROP FOREIGN TABLE remote',
+    NEWER_REMOTE,
+  ])
+  t.regex(
+    await restore(t, first, '--table', 'billing.accounts'),
+    /functions that come back: billing\.valid_iban\(text\)/,
+  )
+  t.deepEqual(differences(before, await dump()), [])
+  await t.throwsAsync(query(["INSERT INTO billing.accounts VALUES (2, 'XX')"]), { message: /iban_ok/ })
+  await query(['ALTER TABLE retired OPEN'])
+  // its shards start after the statement has returned
+  const [rows] = await patiently(() => query(['SELECT id FROM retired ORDER BY id']), 60)
+  const [, copies] = await query([
+    'ALTER TABLE retired CLOSE',
+    "SELECT table_name FROM sys.allocations WHERE table_schema LIKE 'caravan%'",
+  ])
+  t.deepEqual({ rows, copies }, { rows: [[1], [2]], copies: [] })
 })
 
 test('refuses a restore that has no free shards, or that would replace a published table', async (t) => {
@@ -194,28 +226,32 @@ for (const [moment, flags, after, onHost] of [
   })
 
 test('replaces nothing, and fails the drill, when the snapshot lacks a file', async (t) => {
-  await query(['CREATE TABLE fragile (id int) CLUSTERED INTO 1 SHARDS', 'INSERT INTO fragile VALUES (1)'])
+  await query([
+    "CREATE FUNCTION small(int) RETURNS boolean LANGUAGE JAVASCRIPT AS 'function small(a) { return a < 9 }'",
+    'CREATE TABLE fragile (id int CHECK (small(id))) CLUSTERED INTO 1 SHARDS',
+    'INSERT INTO fragile VALUES (1)',
+  ])
   const known = await bucket.list('lab/crate-lab/indices')
   const name = await now()
   for (const index of (await bucket.list('lab/crate-lab/indices')).filter((path) => !known.includes(path)))
     for (const path of await bucket.list(`${index}/0`)) if (path.includes('/__')) await bucket.drop(path)
+  await trigger('caravan-backup-drill')
+  t.regex(await status(), /^exit 1 .*the last drill failed: doc\.fragile cannot be restored/)
+  await query(['DROP TABLE fragile', 'DROP FUNCTION small(int)'])
   const before = await dump()
   t.regex(
     await refusalOf(t, 'restore', name, '--table', 'fragile', '--as', 'again'),
     /no table was replaced: .*doc\.fragile lacks a shard/,
   )
   t.deepEqual(differences(before, await dump()), [])
-  await trigger('caravan-backup-drill')
-  t.regex(await status(), /^exit 1 .*the last drill failed: doc\.fragile cannot be restored/)
-  await query(['DROP TABLE fragile'])
 })
 
-test('saves the other tables when one is closed and one lacks a shard, and names both', async (t) => {
+test('saves the other tables when one lacks a shard, also a closed one, and names the missing one', async (t) => {
   await query([
     'ALTER TABLE scratch CLOSE',
     'CREATE TABLE red (id int) CLUSTERED INTO 1 SHARDS WITH ("routing.allocation.require._name" = \'none\', "write.wait_for_active_shards" = 0)',
   ])
-  const lacks = /is written, but it lacks CrateDB's users, .*doc\.red \(lacks a shard\), doc\.scratch \(closed\)/
+  const lacks = /is written, but it lacks CrateDB's users, .*doc\.red \(lacks a shard\)/
   t.regex(oneLine(await refusalOf(t, 'backup', 'now')), lacks)
   t.regex(await status(), lacks)
   const [, partial = ''] = /^(\S+) \(partial\)$/m.exec(await playbook('backup', 'list')) ?? []
@@ -225,16 +261,19 @@ test('saves the other tables when one is closed and one lacks a shard, and names
   await query(['DROP TABLE articles'])
   await restore(t, partial, '--table', 'articles')
   // the original is closed, and stays so
-  await restore(t, first, '--table', 'scratch', '--as', 'again')
-  await query(['DROP TABLE again'])
+  await restore(t, partial, '--table', 'scratch', '--as', 'again')
+  await query(['ALTER TABLE again OPEN', 'DROP TABLE again'])
   t.deepEqual(differences(before, await dump()), [])
   await query(['ALTER TABLE scratch OPEN'])
 })
 
-test('restores with the current admin password after all secrets were rotated', async (t) => {
+test('restores with the current admin password, and without the former management tokens, after a rotation', async (t) => {
+  const [consul, nomad] = [await secret('consul-management-token'), await secret('nomad-management-token')]
   await playbook('secrets', 'rotate', '--all', '--yes')
   await query(['DROP TABLE articles'])
   await restore(t, first, '--over', 'lab')
+  t.regex(await askConsul('node-1', consul, '/v1/acl/tokens'), /\n403$/)
+  t.regex(await askNomad('node-1', nomad, '/v1/acl/tokens'), /\n403$/)
   await converged(t)
   t.deepEqual(unlisted(await dump()), [])
   await patiently(() => playbook('status', '--roles', 'crate'), 180)

@@ -13,3 +13,5 @@ DROP SCHEMA unused
 DROP TABLE withudf
 DROP FUNCTION twice(int)
 REVOKE DQL ON VIEW shop.big FROM app
+DROP TABLE billing.accounts
+DROP FUNCTION billing.valid_iban(text)

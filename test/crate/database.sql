@@ -44,3 +44,9 @@ GRANT DQL TO carol
 DENY DQL ON TABLE doc.articles TO carol
 CREATE TABLE shop.visits (id int) CLUSTERED INTO 1 SHARDS
 GRANT DQL, DML ON TABLE shop.visits TO app
+CREATE FUNCTION billing.valid_iban(text) RETURNS boolean LANGUAGE JAVASCRIPT AS 'function valid_iban(s) { return s === null || s.length > 4 }'
+CREATE TABLE billing.accounts (id int PRIMARY KEY, iban text, CONSTRAINT iban_ok CHECK (billing.valid_iban(iban))) CLUSTERED INTO 1 SHARDS
+INSERT INTO billing.accounts VALUES (1, 'XX001234')
+CREATE TABLE retired (id int) CLUSTERED INTO 1 SHARDS
+INSERT INTO retired VALUES (1), (2)
+ALTER TABLE retired CLOSE

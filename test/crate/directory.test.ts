@@ -1,11 +1,15 @@
 import test from 'ava'
 import { insideTask } from '../../hashicorp/index.ts'
+import { Secret } from '../../index.ts'
 import { labReset } from '../../lab/index.ts'
 import { BACKUP, ROLE } from '../../roles/crate/resource/statements.ts'
 import { converged } from '../../testing/lab.ts'
 import { PROGRAM } from '../lab/backups.ts'
-import { playbook } from '../lab/cluster.ts'
+import { playbook, secret } from '../lab/cluster.ts'
+import { runningMachine } from '../lab/engine.ts'
 import { NODES, on } from '../lab/machines.ts'
+import { lawsHold } from '../laws/hold.ts'
+import { crateUserSubject } from '../laws/trials/booted.ts'
 import { record } from './accepted.ts'
 import { query, realLab, runFile } from './database.ts'
 import { differences, dumpOf } from './dump.ts'
@@ -31,13 +35,13 @@ test.after.always(async (t) => void (await labReset({ nodes: NODES.length, log: 
 
 test('verifies and restores a backup without a catalog, as an older Caravan wrote it', async (t) => {
   // such a backup does not record which partitions were closed, nor an empty schema
-  await query(['ALTER TABLE metrics OPEN', `ALTER TABLE "it's{table}" OPEN`])
+  await query(['ALTER TABLE metrics OPEN', 'ALTER TABLE retired OPEN', `ALTER TABLE "it's{table}" OPEN`])
   const saved = await dumpOf(query)
   await on(
     'node-1',
     `cd /var/lib/caravan; sed '/>"$work.state.unsaved"/,+1d; /"$cluster-crate"$/d' ${PROGRAM} >older; chmod +x older; $PWD/older now`,
   )
-  t.regex(await playbook('backup', 'verify'), /tables in CrateDB: 10$/)
+  t.regex(await playbook('backup', 'verify'), /tables in CrateDB: 12$/)
   await query(['DROP TABLE articles'])
   t.log(await playbook('restore', '--table', 'articles'))
   t.deepEqual(differences(saved, await dumpOf(query)), [])
@@ -56,4 +60,9 @@ test('accepts the statements of the drill, of retention and of a node that stops
   const steps = [{ statement: 'restoreDefinitions', args: ['drill_', true] }, { statement: 'dropSnapshot' }]
   await on('node-1', `${PROGRAM} batch <<'END'\n${JSON.stringify({ snapshot: name, steps })}\nEND`)
   t.deepEqual(await query([BACKUP.explainMissing, `SELECT name FROM sys.snapshots WHERE name = '${name}'`]), [[], []])
+})
+
+test('the three laws hold for crateUser', async (t) => {
+  const subject = crateUserSubject(Secret.of('token', await secret('nomad-management-token')))
+  await lawsHold(t, subject, { machine: runningMachine, sequences: 2, transitions: 1, failures: 3 })
 })

@@ -1,5 +1,4 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import test from 'ava'
 import backup from '../../roles/backup/index.ts'
 import { CrateVars } from '../../roles/crate/vars.ts'
@@ -39,7 +38,6 @@ needs('shellcheck')('writes a program that passes shellcheck and has no secrets'
   }
 })
 
-const ANALYZE = '/usr/bin/systemd-analyze'
 const calendarOf = (vars: Record<string, unknown>, name: string): string =>
   /^OnCalendar=(.*)$/m.exec(textOf(on({ ...S3, ...vars }), `/etc/systemd/system/${name}.timer`))?.[1] ?? ''
 
@@ -54,11 +52,10 @@ for (const [vars, name, calendar] of [
   [{ drill: 'weekly' }, 'caravan-backup-drill', /^Sun \*-\*-\* 02:47:00 UTC$/],
   [{ drill: 'monthly' }, 'caravan-backup-drill', /^\*-\*-01 02:47:00 UTC$/],
 ] as const)
-  test(`systemd accepts the calendar for ${JSON.stringify(vars)}`, (t) => {
+  needs('systemd-analyze')(`systemd accepts the calendar for ${JSON.stringify(vars)}`, (t) => {
     const text = calendarOf(vars, name)
     t.regex(text, calendar)
-    if (!existsSync(ANALYZE)) return t.log(`${ANALYZE} is not there: compared with a text only`)
-    const { status, stderr } = spawnSync(ANALYZE, ['calendar', text])
+    const { status, stderr } = spawnSync('systemd-analyze', ['calendar', text])
     t.is(status, 0, stderr.toString())
   })
 

@@ -37,6 +37,8 @@ const firewalls: readonly [
   ['nodes', 'nft', chain('drop', NODES), 'containers'],
   ['containers', 'nft', chain('drop', CONTAINERS), 'nodes'],
   ['networks around them', 'nft', chain('drop', 'ip saddr { 10.0.0.0/8, 172.16.0.0/12 } accept')],
+  ['addresses in them', 'nft', chain('drop', 'ip saddr 10.33.0.5 accept', 'ip saddr 172.26.64.7 accept')],
+  ['an address beside the network', 'nft', chain('drop', CONTAINERS, 'ip saddr 10.34.0.5 accept'), 'nodes'],
   ['everybody', 'nft', chain('drop', 'ip saddr 0.0.0.0/0 accept')],
   ['another network', 'nft', chain('drop', CONTAINERS, 'ip saddr 110.33.0.0/16 accept'), 'nodes'],
   ['interfaces', 'nft', chain('drop', 'iifname "enp7s0" accept', 'iifname "nomad" accept')],

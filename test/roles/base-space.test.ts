@@ -6,6 +6,7 @@ import base from '../../roles/base/index.ts'
 import { interfaceIsKnown } from '../../roles/base/interface.ts'
 import { hasSpace, spaceLeft } from '../../roles/base/space.ts'
 import { DockerVars } from '../../roles/docker/vars.ts'
+import { needs } from '../programs/needs.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
 import { byId, declared, facts, hosts, inventoryOf } from './fixtures.ts'
@@ -14,9 +15,8 @@ const vars = { docker: { settings: { 'data-root': "/srv/it's docker" } }, backup
 const own = { ...hosts[0], vars: { docker: DockerVars.parse(vars.docker), backup: BackupVars.parse(vars.backup) } }
 const uses = declaredIn(plays, { ...inventoryOf([], 1), hosts: [own] }).usesOf(own)
 
-test('warns early about disks that roles fill, and stops a run that could not write', async (t) => {
+needs('private-host')('warns early about disks that roles fill, and stops a run that could not write', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const run = (script: string) => sh(script, world.options)
   const status = async () => (await run(String(spaceLeft(uses).ask))).stdout.trim()
   const plan = async () => (await run(String(hasSpace(uses).want.check))).stdout.trim()
@@ -63,9 +63,8 @@ test('fails the disk check when the output is empty or reports a full disk', (t)
   )
 })
 
-test('reports a private interface whose name changed since the setup', async (t) => {
+needs('private-host')('reports a private interface whose name changed since the setup', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const check = interfaceIsKnown(hosts[0])
   const answer = async (prepare: string) => {
     const { stdout, code } = await sh(`{ ${prepare}; } >/dev/null\n${check.ask}`, world.options)

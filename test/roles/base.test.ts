@@ -70,14 +70,20 @@ const findings: [
   [
     'a clock that is ahead',
     facts.debian12,
-    { ...fine, skew: 1.26 },
+    { skew: 1.26, timeSynchronised: false },
     "error: its clock is 1.3 s ahead of this computer's (allowed: 1 s)",
   ],
   [
     'a clock that is behind',
     facts.debian12,
-    { ...fine, skew: -90 },
+    { skew: -90, timeSynchronised: false },
     "error: its clock is 90.0 s behind this computer's (allowed: 1 s)",
+  ],
+  [
+    'a controller whose clock is behind',
+    facts.debian12,
+    { ...fine, skew: 29.9 },
+    "warning: this computer's clock is 30 s behind the host's, which is synchronised",
   ],
   ['a clock that is a little off', facts.debian12, { ...fine, skew: 0.9 }],
   ['no time service', facts.debian12, { ...fine, timeSynchronised: false }, 'warning: the clock is not synchronised'],

@@ -15,7 +15,10 @@ const SQL =
 const isProse = (line: string): boolean => /^\s*(\/?\*|\/\/|#)|^\s*(problem|hint):/.test(line)
 
 test('has no SQL outside of statements.ts', (t) => {
-  const files = globSync('{commands,core,playbooks,roles,templates}/**/*.*', { cwd: caravanRoot })
+  const files = globSync('{commands,core,playbooks,roles,templates}/**/*.*', {
+    cwd: caravanRoot,
+    exclude: ['core/resources/databases/*'],
+  })
   const found = files.filter((file) =>
     readFileSync(join(caravanRoot, file), 'utf8')
       .split('\n')

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import test, { type ExecutionContext } from 'ava'
+import test from 'ava'
 import { judged } from '../../core/converge/health.ts'
 import { certificate, file } from '../../core/index.ts'
 import { issue } from '../../core/resources/certificate/issue.ts'
@@ -91,10 +91,7 @@ needs('openssl')('puts both CAs of a rotation into the trust store', async (t) =
   t.is(listed.match(/BEGIN CERTIFICATE/g)?.length, 2)
 })
 
-const asRoot: (title: string, run: (t: ExecutionContext) => Promise<void>) => void =
-  process.getuid?.() === 0 ? needs('openssl') : test.skip
-
-asRoot('writes the stores as the owner of the volume, and repairs them', async (t) => {
+needs('root', 'openssl')('writes the stores as the owner of the volume, and repairs them', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'caravan-stores-'))
   t.teardown(() => rmSync(room, { recursive: true }))
   const volume = join(room, "a volume's path")

@@ -41,7 +41,7 @@ const declared = (vars: Record<string, unknown> = {}, nomad = '1.6.1', all = hos
     releases: (product) => ({ product, version: nomad, url: '', sha256: '', by: 'host' }),
     image: noProviders.image,
   })
-const hcl = (...input: Parameters<typeof declared>): string => declared(...input)[0]?.want.hcl
+const hcl = (...input: Parameters<typeof declared>): string => declared(...input)[1]?.want.hcl
 const lineOf = (text: string, pattern: RegExp): string =>
   text
     .split('\n')
@@ -50,16 +50,22 @@ const lineOf = (text: string, pattern: RegExp): string =>
 
 test('declares one job, its deployment and one user for the whole cluster', (t) => {
   const resources = declared()
-  t.deepEqual(names(resources), ['nomadJob crate', 'nomadDeployment crate is deployed', 'crateUser admin'])
+  const database = [
+    'crateNodes that leave hold no data',
+    'nomadJob crate',
+    'nomadDeployment crate is deployed',
+    'crateAllocation uses all nodes',
+  ]
+  t.deepEqual(names(resources), [...database, 'crateUser admin'])
   t.true(resources.every(({ one }) => one))
-  t.deepEqual(names(declared({ authentication: 'none' })), ['nomadJob crate', 'nomadDeployment crate is deployed'])
-  t.is(resources[1]?.want.within, 3120)
+  t.deepEqual(names(declared({ authentication: 'none' })), database)
+  t.is(resources[2]?.want.within, 3120)
 })
 
 test("waits for the deployment longer than Nomad's progress deadline", (t) => {
   for (const vars of [{ healthyDeadline: 20 }, { healthyDeadline: 20, nodes: 1 }, { nodes: 1 }]) {
     const deadline = Number(/progress_deadline\s+= "(\d+)s"/.exec(hcl(vars))?.[1])
-    t.true(Number(declared(vars)[1]?.want.within) > deadline, JSON.stringify(vars))
+    t.true(Number(declared(vars)[2]?.want.within) > deadline, JSON.stringify(vars))
   }
 })
 
@@ -75,18 +81,34 @@ test('does not change the job when a fourth host is added', (t) => {
   t.is(hcl({}, '1.6.1', [...hosts, { ...first, name: 'node-4', slot: 3 }]), hcl())
 })
 
-test('keeps slots 0 to 2 as initial masters, and recovers with all nodes or a majority', (t) => {
+test('keeps slots 0 to 2 as initial masters, and recovers with all of them or a majority', (t) => {
   const four = [...hosts, { ...first, name: 'node-4', slot: 3 }]
   for (const [nodes, masters, most] of [
     [1, 'crate-0', 1],
     [3, 'crate-0,crate-1,crate-2', 2],
-    [4, 'crate-0,crate-1,crate-2', 3],
+    [4, 'crate-0,crate-1,crate-2', 2],
   ] as const) {
     const text = hcl({ nodes }, '1.6.1', four)
     t.is(lineOf(text, /initial_master_nodes/), `"-Ccluster.initial_master_nodes=${masters}",`)
-    t.is(lineOf(text, /expected_data_nodes/), `"-Cgateway.expected_data_nodes=${nodes}",`)
+    t.is(lineOf(text, /expected_data_nodes/), `"-Cgateway.expected_data_nodes=${Math.min(nodes, 3)}",`)
     t.is(lineOf(text, /recover_after_data_nodes/), `"-Cgateway.recover_after_data_nodes=${most}",`)
   }
+})
+
+test('changes nothing of the task when a fourth node is added, and restarts no older job for its count', (t) => {
+  const four = [...hosts, { ...first, name: 'node-4', slot: 3 }]
+  const taskOf = (text: string) => text.slice(text.indexOf('task "crate"'))
+  const text = hcl({ nodes: 4 }, '1.6.1', four)
+  t.is(taskOf(text), taskOf(hcl()))
+  const args: readonly string[] = /^ {8}args = \[(.*?)^ {8}\]/ms.exec(text)?.[1]?.match(/^ *".*",$/gm) ?? []
+  const minorOf = (vars: Record<string, unknown>) =>
+    (declared(vars, '1.6.1', four)[1]?.want.notWorthRestart as readonly string[] | undefined)
+      ?.flatMap((property) => /^crate\.crate\.Config\.args\[(\d+)\]$/.exec(property)?.[1] ?? [])
+      .map((index) => args[Number(index)]?.trim())
+  const [expected, majority] = ['"-Cgateway.expected_data_nodes=3",', '"-Cgateway.recover_after_data_nodes=2",']
+  t.deepEqual(minorOf({ nodes: 4 }), [expected, majority])
+  t.deepEqual(minorOf({ nodes: 4, settings: { 'gateway.expected_data_nodes': 4 } }), [majority])
+  t.deepEqual(minorOf({ nodes: 3 }), [])
 })
 
 test('lets a disconnected node return to its data, in the syntax of each Nomad version', (t) => {
@@ -200,11 +222,11 @@ needs('curl')('does not begin a change when the query to Consul fails', async (t
 })
 
 test('waits for replicas, unless an outage is accepted or there is only one node', (t) => {
-  const [job] = declared()
+  const [, job] = declared()
   t.regex(job?.want.hcl, /name {5}= "crate-copies"/)
   t.truthy(job?.want.mayReplace)
   for (const vars of [{ outage: 'accept' }, { nodes: 1 }]) {
-    const [other] = declared(vars)
+    const [, other] = declared(vars)
     t.notRegex(other?.want.hcl, /crate-copies/)
     t.is(other?.want.mayReplace, undefined)
   }
@@ -272,12 +294,12 @@ const asked = (host: Host, nodes = 3) =>
   })
 
 test('runs no checks on a host without a CrateDB node', (t) => {
-  t.is(asked(first).length, 7)
+  t.is(asked(first).length, 8)
   t.deepEqual(asked({ ...first, slot: undefined }), [])
   t.deepEqual(asked({ ...first, slot: 3 }), [])
 })
 
-const value = (one: unknown): string => `${JSON.stringify({ cols: ['x'], rows: [[one]], rowcount: 1 })}\n`.repeat(4)
+const value = (one: unknown): string => `${JSON.stringify({ cols: ['x'], rows: [[one]], rowcount: 1 })}\n`.repeat(5)
 const running = (count: number): string =>
   JSON.stringify({ Summary: { crate: { Running: count } }, Children: { Running: 9 } })
 const ANSWERS: readonly [check: string, good: string, bad: readonly string[]][] = [
@@ -285,6 +307,7 @@ const ANSWERS: readonly [check: string, good: string, bad: readonly string[]][] 
   ['all nodes run', running(3), [running(2), running(33), '', 'answers 403: Permission denied']],
   ['answers by the address that others use', '401', ['503', '000', '']],
   ['sees all nodes', value(3), [value(2), '{"error":{}}', 'curl: (7)', '']],
+  ['all rows are there', value(0), [value(1), '']],
   ['health of tables', value(0), [value(1), '{"rows":[]}', '']],
   ['checks of nodes', value(0), [value(1), value(null)]],
   ['master', value('aBc-1_'), [value(null), '{}', '']],

@@ -139,9 +139,8 @@ for (const [role, path, status, keys] of [
     t.like(await asked(status.failed), { code: 0, stdout: '' })
   })
 
-test("deletes nothing in a file system that is still mounted in Nomad's data directory", async (t) => {
+needs('private-host')("deletes nothing in a file system that is still mounted in Nomad's data directory", async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const run = (script: string) => sh(script, world.options)
   // /opt is the one of this computer; who stands in a directory keeps it mounted
   const { code, stderr } = await run(`mount -t tmpfs tmpfs /opt

@@ -1,4 +1,5 @@
 // What opens ports on public addresses must know whether the firewall guards them, whichever roles a run selects.
+
 import test from 'ava'
 import type { Host } from '../../core/declare/host.ts'
 import { declaredIn } from '../../core/declare/play.ts'
@@ -9,6 +10,7 @@ import consul from '../../roles/consul/index.ts'
 import firewall from '../../roles/firewall/index.ts'
 import haproxy from '../../roles/haproxy/index.ts'
 import nomad from '../../roles/nomad/index.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce, observe } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
@@ -34,9 +36,8 @@ const guardsOf = (role: typeof consul | typeof nomad | typeof haproxy, cluster?:
 
 const OPENED = { consul: [8500], nomad: [4646], haproxy: [5432, 8404, 5555] }
 
-test('a role refuses to open public ports before the firewall guards them', async (t) => {
+needs('private-host', 'nft')('a role refuses to open public ports before the firewall guards them', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const rules = (cluster: More['cluster']) =>
     textOf(declared(firewall, own, facts.debian12, {}, more(cluster)), '/etc/nftables.d/caravan.nft')
   const load = async (text: string) => {

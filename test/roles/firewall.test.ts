@@ -6,6 +6,7 @@ import { plays } from '../../playbooks/plays.mjs'
 import hetznerFirewall from '../../roles/firewall/hetzner.ts'
 import firewall from '../../roles/firewall/index.ts'
 import haproxy from '../../roles/haproxy/index.ts'
+import { needs } from '../programs/needs.ts'
 import { sandbox } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { fragment, type ShOptions } from '../resources/sh.ts'
@@ -145,9 +146,8 @@ const takes = (port, until) => new Promise((done) => {
 })
 Promise.all(ports.map((port) => takes(port, Date.now() + 60000))).then((all) => console.log(ports.filter((_, at) => all[at]).join()))`
 
-test('for real: who reaches what, containers too', async (t) => {
+needs('private-host', 'nft')('for real: who reaches what, containers too', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const run = async (script: string, options: ShOptions = world.options) => {
     const { code, stdout, stderr } = await fragment(script, options)
     t.is(code, 0, stderr)
@@ -199,16 +199,17 @@ ip link set enp7s0 down; ip link set enp7s0 name ens10; ip link set ens10 up`)
   t.is(await filters(), 'no: strangers reach port 8300 by ens10')
 })
 
-test('management ports stay closed to outsiders when the public interface is renamed', async (t) => {
-  const world = await privateHost(t)
-  if (world === undefined) return
-  const run = async (script: string) => {
-    const { code, stdout, stderr } = await fragment(script, world.options)
-    t.is(code, 0, stderr)
-    return stdout.trim()
-  }
-  const text = rules({}, { ...managed, management: ['198.51.100.4'] })
-  await run(`
+needs('private-host', 'nft')(
+  'management ports stay closed to outsiders when the public interface is renamed',
+  async (t) => {
+    const world = await privateHost(t)
+    const run = async (script: string) => {
+      const { code, stdout, stderr } = await fragment(script, world.options)
+      t.is(code, 0, stderr)
+      return stdout.trim()
+    }
+    const text = rules({}, { ...managed, management: ['198.51.100.4'] })
+    await run(`
 ip link set lo up
 ip netns add others
 ip link add ens3 type veth peer name eth0 netns others
@@ -218,8 +219,9 @@ ip link set ens3 up; ip -n others link set eth0 up
 /usr/sbin/nft -f - <<'END'
 ${text}END
 timeout 60 '${process.execPath}' -e "${SERVER}" 80 8500 >/dev/null 2>&1 &`)
-  const reached = (from: string) =>
-    run(`ip netns exec others timeout 600 '${process.execPath}' -e "${CLIENT}" 198.51.100.2 ${from} 80 8500`)
-  t.is(await reached('198.51.100.4'), '80,8500')
-  t.is(await reached('198.51.100.9'), '80')
-})
+    const reached = (from: string) =>
+      run(`ip netns exec others timeout 600 '${process.execPath}' -e "${CLIENT}" 198.51.100.2 ${from} 80 8500`)
+    t.is(await reached('198.51.100.4'), '80,8500')
+    t.is(await reached('198.51.100.9'), '80')
+  },
+)

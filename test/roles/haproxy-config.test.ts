@@ -133,9 +133,8 @@ test('law: replaces foreign content on request, and keeps only the first copy', 
   t.is(readFileSync(`${path}.before-caravan`, 'utf8'), SHOP)
 })
 
-test("law: replaces the package's default file, and shows that in the plan", async (t) => {
+needs('private-host')("law: replaces the package's default file, and shows that in the plan", async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const resource = haproxyConfig('/etc/web.cfg', { content: CONTENT })
   const { code, stderr } = await sh(
     `set -e; printf 'global\\n  daemon\\n  maxconn 5\\n' >/etc/web.cfg; sum=$(md5sum </etc/web.cfg)

@@ -61,6 +61,7 @@ for (const [vars, message] of [
   [{ a: { database: 'shop', secrets: { DB_USER: 'given' } } }, /is set by database/],
   [{ a: { secrets: { B_C: 'given' } }, 'a-b': { secrets: { C: 'given' } } }, /named job-a-b-c too/],
   [{ a: { secrets: { KEY: 'hunter2' } } }, /must be generated or given/],
+  [{ 'a.b': { secrets: { KEY: 'given' } } }, /no variable for a job with a dot/],
   [{ crate: {} }, /runs CrateDB/],
 ] as const)
   test(`rejects a job: ${message.source}`, (t) => void t.throws(() => resourcesOf(t, vars), { message }))

@@ -5,6 +5,7 @@ import type { Cluster, Host } from '../../core/declare/host.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { isSecret } from '../../core/secrets/secret.ts'
 import nomad from '../../roles/nomad/index.ts'
+import { needs } from '../programs/needs.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
 import { host, secretsOf } from './fixtures.ts'
@@ -177,9 +178,12 @@ test('names a port that is not forwarded', (t) => {
   t.is(judged(check, web, 0).answer, 'web.web[0] http 10.33.0.2:20001 is not forwarded')
 })
 
-test('finds ports that CNI forwards through nftables', async (t) => {
+needs(
+  'private-host',
+  'nft',
+  'iptables',
+)('finds ports that CNI forwards through nftables', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const ask = async (name: string, containers = '') => {
     const check = checksOf(server).find((one) => one.name === name) as HealthCheck
     const { stdout, code } = await sh(`docker() { printf '%s' '${containers}'; }\n${check.ask}`, world.options)

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import type { Cluster, Host } from '../../core/declare/host.ts'
@@ -10,6 +10,7 @@ import inConsul, { rulesFor } from '../../roles/nomad/consul.ts'
 import nomad from '../../roles/nomad/index.ts'
 import { needs } from '../programs/needs.ts'
 import { sandbox } from '../resources/law.ts'
+import { fragment } from '../resources/sh.ts'
 import { againstApi } from './api-server.ts'
 import { byId, declared, facts, found, host, type More, names, releasesOf, secretsOf, textOf } from './fixtures.ts'
 
@@ -36,6 +37,7 @@ const UNIT = '/etc/systemd/system/nomad.service'
 const agent = [
   'agent nomad',
   'name of agent nomad',
+  'precondition volumes of /etc/nomad.d/nomad.hcl keep their data',
   'package curl',
   'package openssl',
   'precondition no files of others in /etc/nomad.d',
@@ -67,7 +69,7 @@ const agent = [
 ]
 
 const agentFor = (version: string) =>
-  version.startsWith('1.6.') ? agent : [...agent.slice(0, 4), 'package dmidecode', ...agent.slice(4)]
+  version.startsWith('1.6.') ? agent : [...agent.slice(0, 5), 'package dmidecode', ...agent.slice(5)]
 
 const ofClient = (all: readonly string[]) => all.map((name) => name.replace(/^file(?=.*cli-token)/, 'absent'))
 
@@ -365,6 +367,26 @@ test('declares host volume directories, also in the unit, and slot volumes only 
   ])
   // a unit cannot name such a path
   t.throws(() => on(server, given(), { hostVolumes: { log: vars.hostVolumes['log-2'] } }), { message: /into a unit/ })
+})
+
+test('rejects an inventory that takes a host volume away from its data', async (t) => {
+  const root = sandbox(t)
+  const path = join(root, 'pg')
+  mkdirSync(path)
+  writeFileSync(join(path, 'table'), 'rows')
+  const hostVolumes = { 'pg[slot]': { path } }
+  writeFileSync(join(root, 'nomad.hcl'), textOf(on(server, given(), { hostVolumes }), CONFIG))
+  const obstacle = async (vars: Record<string, unknown>, storage = {}) => {
+    const { want } = byId(on({ ...server, vars: { storage } }, given(), vars), `volumes of ${CONFIG} keep their data`)
+    return (await fragment(want.check.replaceAll('/etc/nomad.d', root))).stdout.replaceAll(root, '').trim()
+  }
+  const gone = 'the volume pg[0] has data in /pg, and this host would no longer offer it'
+  t.is(await obstacle({ hostVolumes }), '')
+  t.is(await obstacle({}), gone)
+  t.is(await obstacle({ hostVolumes, client: false }), gone)
+  t.regex(await obstacle({ hostVolumes: { 'pg[slot]': { path: `${root}/new` } } }), /would start without it in \/new$/)
+  t.is(await obstacle({}, { abandon: ['pg'] }), '')
+  t.is(await obstacle({}, { volumes: { pg: { path } } }), '')
 })
 
 test('rejects invalid vars with a reason', (t) => {

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava'
 import { command } from '../../core/index.ts'
 import { bareIsSealed, blankOnly, fillsDevice } from '../../roles/storage/device.ts'
 import { storageHealth } from '../../roles/storage/health.ts'
+import { needs } from '../programs/needs.ts'
 import { applyOnce, differences, sandbox } from '../resources/law.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { fragment, sh } from '../resources/sh.ts'
@@ -68,9 +69,8 @@ test('does not seal an unmounted directory that holds data', async (t) => {
   t.regex(ran.stdout, /place has data of the root disk in it: move that away\n$/)
 })
 
-test('finds a device that was enlarged, a full one, and one without inodes', async (t) => {
+needs('private-host')('finds a device that was enlarged, a full one, and one without inodes', async (t) => {
   const world = await privateHost(t)
-  if (world === undefined) return
   const run = async (script: string) => (await sh(script, world.options)).stdout.trim()
   const name = await run(`
 mkdir /mnt/v; truncate -s 100M /mnt/image

@@ -1,14 +1,13 @@
 import { checkOptions } from '../../../core/declare/options.ts'
 import { declare, type Resource, type ResourceType, Unknown } from '../../../core/declare/resource.ts'
-import { quote } from '../../../core/remote/shell.ts'
 import { declarationError } from '../../../core/resources/common/declared.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
-import { type HttpAccess, noAnswer } from '../../../core/resources/http/access.ts'
+import { noAnswer } from '../../../core/resources/http/access.ts'
 import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../../../core/resources/http/client.ts'
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
-import { insideTask } from '../../../hashicorp/nomad/container.ts'
 import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from '../../../hashicorp/nomad/nomad.ts'
 import { type Grant, grantChanges, grantStatements, grantsIn, quoted } from './grants.ts'
+import { CRATE, enter, type Place, sql } from './local-node.ts'
 import { ROLE, statement } from './statements.ts'
 
 /** Access to Nomad is needed to check which job a container belongs to. */
@@ -23,13 +22,7 @@ export type CrateUserOptions = NomadAccess &
     schemas?: readonly string[]
   }>
 
-export type CrateUserWant = Readonly<{
-  nomad: HttpAccess
-  job: string
-  task: string
-  password: Secret
-  schemas?: readonly string[]
-}>
+export type CrateUserWant = Place & Readonly<{ password: Secret; schemas?: readonly string[] }>
 
 export type CrateUserHave = Readonly<{
   exists: boolean
@@ -98,23 +91,6 @@ export const crateUser = (name: string, options: CrateUserOptions): Resource<Cra
     ...(schemas && { schemas }),
   })
 }
-
-// The port within the container. Source: https://cratedb.com/docs/crate/reference/en/latest/interfaces/http.html
-const CRATE = { url: 'http://127.0.0.1:4200' }
-
-/**
- * Sends the following requests to the job's container. Another job's task of the same name must not get the password.
- */
-const enter = ({ nomad, job, task }: CrateUserWant): string => `
-through=
-${accessOf(nomad)}ask /v1/job/${job}/allocations
-allocations=$(field ID 99 | paste -sd '|' -) || :
-${insideTask(task)}
-through=inside
-${accessOf(CRATE)}`
-
-const sql = (stmt: string, ...args: readonly string[]): string =>
-  `ask /_sql POST ${quote(JSON.stringify({ stmt, args }))}\n`
 
 const QUESTIONS = 4
 const look = (id: string, want: CrateUserWant): string =>

@@ -14,7 +14,10 @@ export const CATALOG = {
   partitions: `SELECT table_schema, table_name, partition_ident, closed, values::text AS key, ${BLOCKS} FROM information_schema.table_partitions`,
   shards: `SELECT schema_name AS table_schema, table_name, coalesce(partition_ident, '') AS partition_ident, sum(size) AS stored, sum(size) FILTER (WHERE "primary") AS bytes, sum(num_docs) FILTER (WHERE "primary") AS docs, sum(seq_no_stats['max_seq_no'] + 1) FILTER (WHERE "primary") AS writes FROM sys.shards GROUP BY 1, 2, 3`,
   allocations: `SELECT table_schema, table_name, partition_ident, count(*) AS shards, count(*) FILTER (WHERE "primary" AND current_state NOT IN ('STARTED', 'RELOCATING')) AS missing FROM sys.allocations GROUP BY 1, 2, 3`,
-  generated: `SELECT table_schema, table_name, generation_expression FROM information_schema.columns WHERE generation_expression IS NOT NULL`,
+  computed:
+    'SELECT table_schema, table_name, coalesce(generation_expression, column_default) AS expression FROM information_schema.columns WHERE coalesce(generation_expression, column_default) IS NOT NULL',
+  checks:
+    "SELECT n.nspname AS table_schema, c.relname AS table_name, pg_get_constraintdef(k.oid) AS expression FROM pg_catalog.pg_constraint k JOIN pg_catalog.pg_class c ON c.oid = k.conrelid JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE k.contype = 'c'",
   schemas: 'SELECT schema_name FROM information_schema.schemata',
   routines: 'SELECT * FROM information_schema.routines WHERE routine_definition IS NOT NULL',
   users: 'SELECT * FROM sys.users WHERE NOT superuser',
@@ -66,11 +69,30 @@ FROM sys.allocations WHERE current_state = 'STARTED'
 GROUP BY table_schema, table_name, partition_ident, shard_id HAVING count(*) > 1) AS shards ON id = ANY(nodes)
 LEFT JOIN information_schema.table_partitions AS v ON v.table_schema = s AND v.table_name = t AND v.partition_ident = p`
 
+/** Lists the tables that have shards without a complete copy on these nodes, as one text, or null. */
+const UNCOVERED = [
+  "SELECT string_agg(concat(name, ' (', lacking, ' of ', shards, ' shards)'), ', ') FROM (",
+  "SELECT concat(table_schema, '.', table_name) AS name, count(*) AS shards, count(*) FILTER (WHERE kept = 0) AS lacking",
+  "FROM (SELECT table_schema, table_name, count(nodes.id) FILTER (WHERE current_state IN ('STARTED', 'RELOCATING')) AS kept",
+  "FROM sys.allocations LEFT JOIN (SELECT id FROM sys.nodes WHERE name = ANY(string_to_array(?, ','))) AS nodes",
+  'ON node_id = nodes.id GROUP BY table_schema, table_name, partition_ident, shard_id) AS copies GROUP BY 1',
+  ') AS counted WHERE lacking > 0',
+].join(' ')
+
 /** The statements of the role itself, and of monitoring. */
 export const ROLE = {
   countNodes: 'SELECT count(*) FROM sys.nodes',
   countUnhealthy: 'SELECT count(*) FROM sys.health WHERE health <> ?',
-  countFailedChecks: 'SELECT count(*) FROM sys.node_checks WHERE passed = false AND acknowledged = false',
+  countByHealth: 'SELECT count(*) FROM sys.health WHERE health = ?',
+  // check 1 compares the nodes with gateway.expected_data_nodes, which stays 3 in a larger cluster
+  countFailedChecks:
+    'SELECT count(*) FROM sys.node_checks WHERE passed = false AND acknowledged = false AND (id <> 1 OR (SELECT count(*) FROM sys.nodes) < 3)',
+  listNodes: "SELECT string_agg(name, ' ') FROM sys.nodes",
+  listUncovered: UNCOVERED,
+  countMoving: "SELECT count(*) FROM sys.allocations WHERE current_state IN ('INITIALIZING', 'RELOCATING')",
+  excluded: "SELECT settings['cluster']['routing']['allocation']['exclude']['_name'] FROM sys.cluster",
+  exclude: 'SET GLOBAL TRANSIENT "cluster.routing.allocation.exclude._name" = ?',
+  excludeNone: 'RESET GLOBAL "cluster.routing.allocation.exclude._name"',
   master: 'SELECT master_node FROM sys.cluster',
   reasonsToStay: REASONS,
   allocation: "SELECT settings['cluster']['routing']['allocation']['enable'] FROM sys.cluster",
@@ -126,6 +148,7 @@ export const BACKUP = {
   dropForeignTable: 'DROP FOREIGN TABLE IF EXISTS {table}',
   createForeignTable: 'CREATE FOREIGN TABLE {definition}',
   createFunction: 'CREATE FUNCTION {signature} RETURNS {returns} LANGUAGE {language} AS {body}',
+  dropFunction: 'DROP FUNCTION IF EXISTS {signature}',
   createSchema: 'CREATE SCHEMA IF NOT EXISTS {schema}',
   grant: 'GRANT {type} ON {on} TO {user}',
   deny: 'DENY {type} ON {on} TO {user}',

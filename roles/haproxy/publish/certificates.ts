@@ -41,12 +41,11 @@ export const beforeConfig = (input: Input): readonly Resource[] =>
         command('haproxy has a certificate of its own', {
           unless: `[ -s ${OWN} ]`,
           run: `umask 077
-new=$(mktemp -d ${CERTIFICATES}/new.XXXXXX) || exit
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 -subj '/CN=no certificate yet' -keyout "$new/key" -out "$new/certificate" &&
-  cat "$new/key" "$new/certificate" >"$new/both" && mv "$new/both" ${OWN}
-status=$?
-rm -rf "$new"
-exit $status`,
+new=$(mktemp -d ${CERTIFICATES}/new.XXXXXX)
+trap 'rm -rf "$new"' EXIT
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 -subj '/CN=no certificate yet' -keyout "$new/key" -out "$new/certificate"
+cat "$new/key" "$new/certificate" >"$new/both"
+mv "$new/both" ${OWN}`,
           after: [],
         }),
       ]
@@ -159,7 +158,7 @@ const accessToConsul = ({ hosts, secrets }: Input): readonly Resource[] => {
 const off = (input: Input): readonly Resource[] => [
   command('no certificates of former domains', {
     unless: `[ ! -e ${SETTINGS} ]`,
-    run: `systemctl disable --now caravan-certificates.timer caravan-certificates.service 2>/dev/null
+    run: `systemctl disable --now caravan-certificates.timer caravan-certificates.service 2>/dev/null || :
 systemctl reset-failed caravan-certificates.service 2>/dev/null || :
 [ ! -x ${PROGRAM} ] || ${PROGRAM} forget ${publishedNames(input)} || exit
 rm -f ${PROGRAM} ${UNIT}.service ${UNIT}.timer

@@ -180,13 +180,14 @@ const renamed = ({ formerly }: HaproxyConfigWant, base: Config, config: Config):
 
 const changesOf = (want: HaproxyConfigWant, { state, text, base }: HaveFile, next: Config): readonly Change[] => {
   const changes = configChanges(parseConfig(text), next, hide)
+  const owned = ownershipChanges(want, state)
   if (base === undefined)
-    return [{ property: 'origin', from: 'written by others', to: 'written by Caravan' }, ...changes]
-  // if another program wrote the file since, its ownership stays
-  const owned = state.sha256 === base.written ? ownershipChanges(want, state) : []
-  const known = sameConfig(parseConfig(base.text), wanted(want))
-  const remembered = { property: 'remembered', from: 'an older text of the role', to: 'this one' }
-  return [...changes, ...owned, ...(known || changes.length > 0 ? [] : [remembered])]
+    return [{ property: 'origin', from: 'written by others', to: 'written by Caravan' }, ...changes, ...owned]
+  if (changes.length > 0) return [...changes, ...owned]
+  if (!sameConfig(parseConfig(base.text), wanted(want)))
+    return [...owned, { property: 'remembered', from: 'an older text of the role', to: 'this one' }]
+  // if another program wrote the file since, its ownership stays until the next change
+  return state.sha256 === base.written ? owned : []
 }
 
 const wholeDiff = (want: HaproxyConfigWant): Pick<Change, 'diff'> => ({

@@ -49,7 +49,7 @@ type Paths = readonly [file: string, stamp: string]
 const judged = (file: string, validate: string | undefined): string =>
   validate === undefined
     ? 'echo -'
-    : `if [ ! -f ${quote(file)} ] || said=$(timeout 10 sh -c ${quote(validate)} sh ${quote(file)} 2>&1) || [ $? -ge 124 ]; then echo -
+    : `if [ ! -f ${quote(file)} ] || said=$(timeout 10 sh -ec ${quote(validate)} sh ${quote(file)} 2>&1) || [ $? -ge 124 ]; then echo -
 else printf '%s' "$said" | head -c 4000 | base64 -w 0; echo; fi`
 
 /** A read-only script that probes each file and its stamp. */

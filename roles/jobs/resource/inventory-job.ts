@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import type { HealthCheck } from '../../../core/declare/health.ts'
 import { declare, type Resource } from '../../../core/declare/resource.ts'
 import { CaravanError } from '../../../core/errors.ts'
 import { projectRoot } from '../../../core/local/project.ts'
@@ -9,26 +10,44 @@ import type { HttpAccess } from '../../../core/resources/http/access.ts'
 import { http } from '../../../core/resources/http/http.ts'
 import { didYouMean } from '../../../core/text/nearest.ts'
 import { codeOf, expressionOf, foundIn, isFile, labelsIn, withFiles } from '../../../hashicorp/nomad/hcl.ts'
+import type { Advise } from '../../../hashicorp/nomad/job-advice.ts'
+import { jobHealth } from '../../../hashicorp/nomad/job-health.ts'
+import { inPath } from '../../../hashicorp/nomad/kept-job.ts'
 import { type JobText, nameIn } from '../../../hashicorp/nomad/namespace.ts'
 import { nomadDeployment } from '../../../hashicorp/nomad/nomad-deployment.ts'
-import { type NomadJobWant, nomadJobType } from '../../../hashicorp/nomad/nomad-job.ts'
+import { nomadJobType } from '../../../hashicorp/nomad/nomad-job.ts'
 import { type Items, jobVariables } from './variables.ts'
 
-export type { ParsedGroup, ParsedJob } from '../../../hashicorp/nomad/job-state.ts'
+export type { Advice, Advise, Situation } from '../../../hashicorp/nomad/job-advice.ts'
+export {
+  constraintsOf,
+  isPinned,
+  keyOf,
+  type ParsedGroup,
+  type ParsedJob,
+  type Service,
+  servicesOf,
+  type WritableVolume,
+  writableVolumesOf,
+} from '../../../hashicorp/nomad/parsed-job.ts'
 
-export type Advise = NonNullable<NomadJobWant['advise']>
-
-type Options = Readonly<{
+type Source = Readonly<{
   access: HttpAccess
   /** Relative to the project. */
   file: string
   vars: Readonly<Record<string, unknown>>
-  items: Items
-  /** Seconds. */
-  within: number
-  retry: boolean
-  advise: Advise
 }>
+
+type Options = Source &
+  Readonly<{
+    items: Items
+    /** Seconds. */
+    within: number
+    retry: boolean
+    advise: Advise
+    /** True: `advise` also gets the running jobs that are not declared. */
+    seesUndeclared?: boolean
+  }>
 
 /** `submitted`: the resources up to the submission. `judged`: those from the wait on. */
 export type InventoryJob = Readonly<{ text: JobText; submitted: readonly Resource[]; judged: readonly Resource[] }>
@@ -38,28 +57,46 @@ const applicationType: typeof nomadJobType = { ...nomadJobType, order: { asksPro
 
 /** A job of the inventory. `id` is its name, or `NAMESPACE/NAME`. @throws CaravanError if its file does not fit */
 export const inventoryJob = (id: string, options: Options): InventoryJob => {
-  const { access, items, within, retry, advise } = options
-  const hcl = read(id, options)
-  const lines = Object.entries(options.vars).map(([name, value]) => `${name} = ${expressionOf(value)}\n`)
-  const want = { access, hcl, ...(lines.length > 0 && { variables: lines.sort().join('') }) }
+  const { access, items, within, retry, advise, seesUndeclared = false } = options
+  const { want, isBatch, done, tasks } = describeJob(id, options)
   const variables = jobVariables({ id, ...want }, items)
   const secrets = Object.keys(items).length > 0 ? variables : undefined
+  // a batch job reads its secrets at its next start
+  const kept = { retry, secrets, rolls: secrets !== undefined && !isBatch, done }
+  const job = declare(applicationType, id, { ...want, kept, advise, seesUndeclared })
+  const retrying = id.includes('.') ? `'jobs."${id}".retry=true'` : `jobs.${id}.retry=true`
+  const wait = nomadDeployment({ access, job, tasks, within, again: `run with --vars ${retrying}` })
+  return {
+    text: { id, ...want },
+    submitted: [variables, job],
+    judged: [wait, ...(done === undefined ? [] : [succeeded(id, access, done.path, done.digest)])],
+  }
+}
+
+/** The check of a job. There is none if its file does not fit, because the plan reports that. */
+export const inventoryJobHealth = (id: string, source: Source): readonly HealthCheck[] => {
+  try {
+    const { want, done, tasks } = describeJob(id, source)
+    // a dispatched run may fail because of its input
+    const warns = /\bparameterized\s*\{/.test(codeOf(want.hcl))
+    return [{ ...jobHealth({ id, ...want, done, tasks }), warns }]
+  } catch (error) {
+    if (error instanceof CaravanError) return []
+    throw error
+  }
+}
+
+const describeJob = (id: string, source: Source) => {
+  const hcl = read(id, source)
+  const lines = Object.entries(source.vars).map(([name, value]) => `${name} = ${expressionOf(value)}\n`)
+  const want = { access: source.access, hcl, ...(lines.length > 0 && { variables: lines.sort().join('') }) }
   const isBatch = foundIn(hcl, /\btype\s*=\s*"([^"]*)"/).some((type) => /^(sys)?batch$/.test(type))
   const digest = createHash('sha256')
     .update([hcl, ...lines].join('\0'))
     .digest('hex')
   const runsOnce = isBatch && !/\b(periodic|parameterized)\s*\{/.test(codeOf(hcl))
-  const done = runsOnce ? { path: `/v1/var/caravan/done/${id}`, digest } : undefined
-  // a batch job reads its secrets at its next start
-  const kept = { retry, secrets, rolls: secrets !== undefined && !isBatch, done }
-  const job = declare(applicationType, id, { ...want, kept, advise })
-  const tasks = labelsIn(hcl, 'task').filter((name) => /^[\w.-]+$/.test(name))
-  const wait = nomadDeployment({ access, job, tasks, within, again: `run with --vars jobs.${id}.retry=true` })
-  return {
-    text: { id, ...want },
-    submitted: [variables, job],
-    judged: [wait, ...(done === undefined ? [] : [succeeded(id, access, done.path, digest)])],
-  }
+  const done = runsOnce ? { path: `/v1/var/caravan/done/${inPath(id)}`, digest } : undefined
+  return { want, isBatch, done, tasks: labelsIn(hcl, 'task').filter((name) => /^[\w.-]+$/.test(name)) }
 }
 
 const succeeded = (id: string, access: HttpAccess, path: string, digest: string): Resource => {
@@ -73,7 +110,7 @@ const succeeded = (id: string, access: HttpAccess, path: string, digest: string)
 }
 
 /** Nomad's API ignores a value for an unknown variable, so that is checked here. */
-const read = (id: string, { file, vars }: Options): string => {
+const read = (id: string, { file, vars }: Source): string => {
   const path = resolve(projectRoot, file)
   if (!isFile(path))
     throw new CaravanError(`jobs.${id}.file: there is no ${path}`, { hint: 'a path is relative to the project' })

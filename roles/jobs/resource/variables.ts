@@ -6,7 +6,7 @@ import { failWith } from '../../../core/resources/common/replace.ts'
 import { noAnswer } from '../../../core/resources/http/access.ts'
 import { type Answer, answersIn, requestsTo } from '../../../core/resources/http/client.ts'
 import { hidden, revealed, type Secret } from '../../../core/secrets/secret.ts'
-import { variableOf } from '../../../hashicorp/nomad/kept-job.ts'
+import { inPath, variableOf } from '../../../hashicorp/nomad/kept-job.ts'
 import { ASK_JOB, accessTo, type JobText, nameIn } from '../../../hashicorp/nomad/namespace.ts'
 
 export type Items = Readonly<Record<string, string | Secret>>
@@ -22,7 +22,7 @@ type Want = Readonly<{ job: JobText; items: Items }>
 /** `ours`: the names in the mark. Undefined: there is no mark. `index` is 0 without a variable. */
 type Have = Readonly<{ ours: readonly string[] | undefined; items: Readonly<Record<string, string>>; index: number }>
 
-const pathsOf = ({ id }: JobText) => [`/v1/var/${MARKS}${nameIn(id)}`, variableOf(nameIn(id))] as const
+const pathsOf = ({ id }: JobText) => [`/v1/var/${MARKS}${inPath(nameIn(id))}`, variableOf(nameIn(id))] as const
 
 const namesOf = ({ items }: Want): string => Object.keys(items).sort().join(' ')
 

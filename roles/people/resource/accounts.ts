@@ -8,8 +8,19 @@ import { SIGN_OUT } from './sessions.ts'
 export const GROUP = 'caravan-people'
 const JOURNAL = 'systemd-journal'
 
-type Account = Readonly<{ name: string; uid: number; home: string; isMember: boolean; hasJournal: boolean }>
+type Account = Readonly<{
+  name: string
+  uid: number
+  home: string
+  isMember: boolean
+  hasJournal: boolean
+  hasCrontab: boolean
+}>
 
+/** Source: crontab(1) of Debian, "FILES" */
+const CRONTABS = '/var/spool/cron/crontabs'
+
+const DELETED = 'deleted'
 const ABSENT = 'no account'
 const CLOSED = `${ABSENT}; only root can read its home`
 
@@ -57,17 +68,22 @@ while IFS=: read -r group _ _ members; do
   case $group in ${GROUP}) names="$names,$members" ;; ${JOURNAL}) ;; *) continue ;; esac
   echo "$group:::$members"
 done </etc/group
+for name in $(echo "$names" | tr , ' '); do [ ! -e "${CRONTABS}/$name" ] || echo "crontab:$name"; done
 [ -z "\${names#,}" ] || echo "$names" | tr , ' ' | xargs -r timeout 10 sh -c 'getent passwd -- "$@" || [ $? = 2 ]' sh`,
   parse: (output) => {
     const rows = output.split('\n').flatMap((line) => (line === '' ? [] : [line.split(':')]))
-    if (rows.some(({ length }) => length !== 4 && length !== 7)) unexpectedOutput('accounts', output)
+    if (rows.some(({ length }) => ![2, 4, 7].includes(length))) unexpectedOutput('accounts', output)
     const isIn = (group: string, name: string) =>
       rows.some((row) => row.length === 4 && row[0] === group && row[3]?.split(',').includes(name))
     const found = new Map(rows.filter(({ length }) => length === 7).map((row) => [row[0] ?? '', row]))
     return [
       [...found].map(([name, [, , uid, , , home = '']]) => ({
-        ...{ name, uid: Number(uid), home },
-        ...{ isMember: isIn(GROUP, name), hasJournal: isIn(JOURNAL, name) },
+        name,
+        uid: Number(uid),
+        home,
+        isMember: isIn(GROUP, name),
+        hasJournal: isIn(JOURNAL, name),
+        hasCrontab: rows.some((row) => row.length === 2 && row[1] === name),
       })),
     ]
   },
@@ -77,11 +93,14 @@ done </etc/group
       // an adopted account may have its home where services need it
       ...have
         .filter(({ name }) => !names.includes(name))
-        .map(({ name, home }) => ({
-          property: name,
-          from: 'account',
-          to: home === `/home/${name}` ? CLOSED : `${ABSENT}; its home ${home} stays as it is`,
-        })),
+        .flatMap(({ name, home, hasCrontab }) => [
+          {
+            property: name,
+            from: 'account',
+            to: home === `/home/${name}` ? CLOSED : `${ABSENT}; its home ${home} stays as it is`,
+          },
+          ...(hasCrontab ? [{ property: `crontab of ${name}`, from: `${CRONTABS}/${name}`, to: DELETED }] : []),
+        ]),
       ...names.flatMap((property) => {
         const account = have.find(({ name }) => name === property)
         return account?.hasJournal
@@ -93,9 +112,11 @@ done </etc/group
   apply: ({ changes }) =>
     [
       FUNCTIONS,
-      ...changes.map(({ property, to }) =>
-        to === 'account' ? `add ${quote(property)}` : `remove ${words([property, to === CLOSED ? 'close' : 'keep'])}`,
-      ),
+      ...changes
+        .filter(({ to }) => to !== DELETED)
+        .map(({ property, to }) =>
+          to === 'account' ? `add ${quote(property)}` : `remove ${words([property, to === CLOSED ? 'close' : 'keep'])}`,
+        ),
     ].join('\n'),
 }
 

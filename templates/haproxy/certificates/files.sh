@@ -19,8 +19,8 @@ read_identity() {
 
 # Sets `starts` and `ends` of the certificate in a file.
 read_life() {
-  starts=$(date -d "$(openssl x509 -noout -startdate -in "$1" | cut -d = -f 2)" +%s)
-  ends=$(date -d "$(openssl x509 -noout -enddate -in "$1" | cut -d = -f 2)" +%s)
+  starts=$(date -d "$(openssl x509 -noout -startdate -dateopt iso_8601 -in "$1" | cut -d = -f 2)" +%s)
+  ends=$(date -d "$(openssl x509 -noout -enddate -dateopt iso_8601 -in "$1" | cut -d = -f 2)" +%s)
 }
 
 issuer_of() { [ ! -e "$1" ] || sed -n '1s/^# from //p' "$1"; }

@@ -23,5 +23,6 @@ export const SHOP: Catalog = {
   users: ['admin', 'app', 'bob'],
   privileges: ['GRANT DQL doc bob', 'DENY DQL doc.articles bob', 'GRANT DML shop.orders app'].map(aRule),
   settings: { cluster: { max_shards_per_node: 1000 }, logger: [] },
+  hasChecks: true,
   available: [1e9, 1e9, 1e9],
 }

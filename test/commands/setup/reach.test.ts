@@ -9,7 +9,7 @@ import { closeMasters } from '../../remote/masters.ts'
 import { newKey, type Sshd, startSshd } from '../../remote/sshd.ts'
 import { dialogWith, person, silently } from './dialogs.ts'
 
-const test = fileNeeds('sshd')
+const test = fileNeeds('sshd', 'systemctl')
 
 const room = mkdtempSync(join(tmpdir(), 'cv-reach-'))
 process.env.XDG_CACHE_HOME = room
@@ -58,7 +58,6 @@ test('reads the facts of a reachable machine and records its host key', async (t
 })
 
 const hasIpv6 = networkInterfaces().lo?.some(({ address }) => address === '::1') === true
-if (!hasIpv6) console.warn('skipped: a machine with an IPv6 address, because this computer has no ::1')
 const byIpv6 = hasIpv6 ? test : test.skip
 
 byIpv6('a machine with an IPv6 address lets us in as any other, also by the key that is recorded', async (t) => {

@@ -308,6 +308,7 @@ needs('curl')('stops the whole job first when a change adds or removes stopsFor'
     t.is((await applyOnce(job, { env })).code, 0)
     t.is(nomad.jobs.get('toy')?.raw, hcl)
     t.is(nomad.asked.includes('DELETE /v1/job/toy'), stops, hcl)
+    t.false(nomad.isStopping(), 'the job is submitted only after its allocations have ended')
   }
 })
 

@@ -12,6 +12,8 @@ export type FakeNomad = Readonly<{
   jobs: Map<string, Job>
   /** Method and path of all that was asked. */
   asked: string[]
+  /** Whether allocations of the last stopped job still run. They end after they were listed twice. */
+  isStopping: () => boolean
   /** Somebody changes the job. */
   change: (id: string, raw: string) => void
   /** A newer release takes over, which writes one more field into each job that it is given. */
@@ -44,6 +46,7 @@ export const fakeNomad = async (
   const asked: string[] = []
   let index = 10
   let upgrades = 0
+  let listingsLeft = 0
   const change = (id: string, raw: string, source?: string) =>
     void jobs.set(id, { raw, index: ++index, upgrades, source })
   const isHopeless = () => [...jobs.values()].some(({ raw }) => raw.includes('for ever'))
@@ -107,7 +110,12 @@ export const fakeNomad = async (
     if (id !== '' && job === undefined) return [404, 'job not found']
     if (job !== undefined && method === 'DELETE') {
       job.index = ++index
+      listingsLeft = 3
       return [200, { JobModifyIndex: job.index }]
+    }
+    if (rest === '/allocations') {
+      listingsLeft = Math.max(0, listingsLeft - 1)
+      return [200, [{ ID: ALLOCATIONS[0], ClientStatus: listingsLeft > 0 ? 'running' : 'complete' }]]
     }
     if (rest === '/submission')
       return job?.source === undefined ? [404, 'job source not found'] : [200, { Format: 'hcl2', Source: job.source }]
@@ -206,5 +214,6 @@ export const fakeNomad = async (
   await once(server, 'listening')
   t.teardown(() => void server.close())
   const upgrade = () => void upgrades++
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, jobs, asked, change, upgrade }
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return { url, jobs, asked, change, upgrade, isStopping: () => listingsLeft > 0 }
 }

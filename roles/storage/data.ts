@@ -1,0 +1,65 @@
+/** Checks that a run leaves no data behind in a volume. They read what the host offers Nomad now. */
+import { precondition, quote, type Resource } from '../../core/index.ts'
+
+/** A volume by its name in Nomad, such as `uploads[2]`, and its directory. */
+export type Offered = Readonly<{ name: string; path: string }>
+
+/** `uploads[2]` → `uploads` */
+export const withoutSlot = (name: string): string => name.replace(/\[.*/, '')
+
+/** The flag that accepts the loss of these volumes. */
+export const abandoning = (names: readonly string[]): string =>
+  `--vars 'storage.abandon=[${[...new Set(names.map(withoutSlot))].join(', ')}]'`
+
+// The data of a network file system is not on this host. Source: stat(1), "%T"
+const HAS_DATA = `has_data() {
+  case $(stat -f -c %T -- "$1" 2>/dev/null) in '' | nfs* | cifs | smb* | ceph | fuse*) return 1 ;; esac
+  [ -n "$(find -H "$1" -mindepth 1 ! -type d -print -quit 2>/dev/null)" ]
+}`
+
+/**
+ * A script that runs `judge` for each writable volume of these configuration files, with `$name` and `$path`. It fails if
+ * `judge` prints a line.
+ */
+const eachVolume = (files: readonly string[], skipped: readonly string[], judge: string): string => `${HAS_DATA}
+found=$(cat ${files.map(quote).join(' ')} 2>/dev/null |
+  awk -F '"' '/^ *host_volume "/ { name = $2 } /^ *path += "/ { path = $2 } /^ *read_only = false/ { print name, path }' |
+  while read -r name path; do
+    case ${quote(` ${skipped.join(' ')} `)} in *" \${name%%\\[*} "*) continue ;; esac
+    ${judge}
+  done)
+[ -z "$found" ] || { printf '%s\\n' "$found"; exit 1; }`
+
+/** Stops a run that would rewrite `file` so that a volume with data is gone, or is an empty directory. */
+export const keepsData = (file: string, offered: readonly Offered[], abandon: readonly string[]): Resource =>
+  precondition(`volumes of ${file} keep their data`, {
+    check: eachVolume(
+      [file],
+      abandon,
+      `case $name in (${offered.map(({ name, path }) => `${quote(name)}) next=${quote(path)} ;; (`).join('')}*) next= ;; esac
+    [ "$next" != "$path" ] && has_data "$path" || continue
+    if [ -z "$next" ]; then
+      echo "the volume $name has data in $path, and this host would no longer offer it"
+      continue
+    fi
+    # a directory inside the other one has files before any were moved
+    case $next in ("$path"/*) ;; (*) case $path in ("$next"/*) ;; (*) ! has_data "$next" || continue ;; esac ;; esac
+    echo "the volume $name has data in $path, and its jobs would start without it in $next"`,
+    ),
+    hint: `a list of volumes replaces the default one, and a host must keep its slot. Declare the volume as before, or move its data first. To leave the data behind: ${abandoning(['NAME'])}`,
+  })
+
+/** Stops a run while a volume of these files has data, except the `skipped` ones. `effect` ends the sentence. */
+export const holdsNoData = (
+  files: readonly string[],
+  skipped: readonly string[],
+  { effect, hint }: Readonly<{ effect: string; hint: string }>,
+): Resource =>
+  precondition('volumes hold no data', {
+    check: eachVolume(
+      files,
+      skipped,
+      `! has_data "$path" || echo "the volume $name has data in $path, "${quote(effect)}`,
+    ),
+    hint,
+  })
