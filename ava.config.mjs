@@ -3,6 +3,7 @@ import { join } from 'node:path'
 
 // the longest first, so that no core is idle at the end
 const LONGEST = [
+  'laws/types',
   'certificates-pebble',
   'nomad/nomad-job',
   'artifact/artifact',

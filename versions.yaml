@@ -200,7 +200,7 @@ images:
 
 # A whole cluster with them was well in the lab, and when. Made by `npm run proved`.
 proved:
-  cni-plugins: { 1.9.1: 2026-12-17 with Debian 12 and Debian 13 }
-  consul: { 1.15.4: 2026-12-17 with Debian 12 and Debian 13 }
-  coredns: { 1.14.7: 2026-12-17 with Debian 12 and Debian 13 }
-  nomad: { 1.6.2: 2026-12-17 with Debian 12 and Debian 13, 1.11.3: 2026-12-25 with Debian 12 and Debian 13 }
+  cni-plugins: { 1.9.1: 2026-12-17 with Debian 12 and Debian 13, 1.10.0: 2026-12-29 with Debian 12 and Debian 13 }
+  consul: { 1.15.4: 2026-12-29 with Debian 12 and Debian 13 }
+  coredns: { 1.14.7: 2026-12-17 with Debian 12 and Debian 13, 1.15.0: 2026-12-29 with Debian 12 and Debian 13 }
+  nomad: { 1.6.2: 2026-12-17 with Debian 12 and Debian 13, 1.11.3: 2026-12-29 with Debian 12 and Debian 13 }

@@ -6,7 +6,7 @@ import type { AptSource, System } from './systems.ts'
 export const aptSources = async (system: System): Promise<readonly AptSource[]> => {
   const format = '--format=$(REPO_URI) $(RELEASE) $(COMPONENT)'
   const own = parseSources(await run(['apt-get', 'indextargets', format, 'Identifier: Packages']), system)
-  return own.some(({ suite }) => suite === system.name) ? own : system.sources
+  return own.some(({ suite }) => suite === system.suite) ? own : system.sources
 }
 
 /** One source per URL and suite, with its components in order. Keeps only the system's own suites. */

@@ -35,7 +35,7 @@ commands:
 flags:
   --nodes N                how many machines, 1 to ${MAX_NODES} (up, reset; default: as many as there are, or 3)
   --system NAME            what new disks have on them (up, reset; default: ${DEFAULT_SYSTEM}):
-                           ${SYSTEMS.map(({ name, title }) => `${name} (${title})`).join(', ')}
+                           ${SYSTEMS.map(({ name, title }) => `${name.padEnd(9)} ${title}`).join(`\n${' '.repeat(27)}`)}
   --lived-in               new disks have foreign software: a firewall, a Consul, settings of their own (up, reset)
   --programs DIRECTORY     archives with their publishers' names and tars of images that the machines get (up, reset)
   --help                   show this

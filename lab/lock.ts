@@ -7,6 +7,8 @@ import { LabError } from './errors.ts'
 import { startTime, waitFor } from './processes.ts'
 import { requireRoot } from './requirements.ts'
 
+const SILENT_SECONDS = 5
+
 /** Runs `work` under the lab's lock. @throws LabError without root, or after 10 minutes */
 export const locked = <T>(work: () => Promise<T>): Promise<T> => lockedBy(labPath('lock'), 10, work)
 
@@ -14,8 +16,13 @@ export const locked = <T>(work: () => Promise<T>): Promise<T> => lockedBy(labPat
 export const lockedBy = async <T>(file: string, minutes: number, work: () => Promise<T>): Promise<T> => {
   requireRoot()
   await mkdir(dirname(file), { recursive: true })
-  if (!(await waitFor(() => take(file), minutes * 60)))
-    throw new LabError(`lab: process ${owner(file)} works on it for ${minutes} minutes now`, { hint: `see ${file}` })
+  if (!(await waitFor(() => take(file), SILENT_SECONDS))) {
+    console.error(`waiting up to ${minutes} minutes for process ${owner(file)}, which holds ${file}`)
+    if (!(await waitFor(() => take(file), minutes * 60)))
+      throw new LabError(`lab: process ${owner(file)} still holds ${file} after ${minutes} minutes`, {
+        hint: 'end that process, or run the command again',
+      })
+  }
   try {
     return await work()
   } finally {

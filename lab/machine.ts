@@ -67,16 +67,41 @@ export const reboot = async (node: Node): Promise<void> => {
   await waitUntilReady(node)
 }
 
-/** Waits until SSH works and systemd has finished booting. @throws LabError after 60 s */
+/** Seconds for the services of a machine. Consul starts only once it finds a peer, so the boot of a lone server never ends. */
+const SERVICES_SECONDS = 60
+
+/**
+ * Waits until SSH and the private network work, and then for the services. Prints those that are still starting.
+ * @throws LabError after 60 s without SSH, or 5 minutes without the private network
+ */
 export const waitUntilReady = async (node: Node): Promise<void> => {
   const answered = await waitFor(async () => !isOn(node) || (await answers(node, 250)), 60)
   if (!answered || !isOn(node)) {
     throw failed(node, isOn(node) ? 'did not answer within 60 s' : 'ended')
   }
-  const state = await ssh(node, 'systemctl is-system-running --wait')
-  if (!/running|degraded/.test(state.stdout)) {
-    throw new LabError(`lab: ${node.name} booted but ssh says: ${state.stderr.trim() || state.stdout.trim()}`)
-  }
+  if (await hasBooted(node, 15)) return
+  console.error(`${node.name}: waiting up to ${SERVICES_SECONDS} s for ${(await starting(node)).join(', ')}`)
+  if (await hasBooted(node, SERVICES_SECONDS)) return
+  const hasNetwork = async () => !(await starting(node)).includes('lab-private-network.service')
+  if (!(await waitFor(hasNetwork, 300))) throw failed(node, 'has no private network after 5 minutes')
+  if (await hasBooted(node, 1)) return
+  console.error(`${node.name} is up, but these are still starting: ${(await starting(node)).join(', ')}`)
+}
+
+/** Source: timeout(1) */
+const TIMED_OUT = 124
+
+const hasBooted = async (node: Node, seconds: number): Promise<boolean> => {
+  const { code, stdout, stderr } = await ssh(node, `timeout ${seconds} systemctl is-system-running --wait`)
+  if (code === TIMED_OUT) return false
+  if (/running|degraded/.test(stdout)) return true
+  throw new LabError(`lab: ${node.name} booted but ssh says: ${stderr.trim() || stdout.trim()}`)
+}
+
+/** The units that systemd is starting now. Other units may wait for them. */
+const starting = async (node: Node): Promise<readonly string[]> => {
+  const { stdout } = await ssh(node, 'systemctl list-jobs --no-legend')
+  return Array.from(stdout.matchAll(/(\S+) +start +running/g), ([, unit = '']) => unit)
 }
 
 /** Whether sshd responds on the public address. Needs a timeout, because a booting machine drops connections. */

@@ -8,7 +8,7 @@ import { caravanRoot } from '../core/local/project.ts'
 import { aptSources, sourceLines } from './apt-sources.ts'
 import { PROXY_PORT, PUBLIC } from './config.ts'
 import { once } from './mirror/once.ts'
-import { run } from './shell.ts'
+import { BUILD_MINUTES, run } from './shell.ts'
 import type { AptSource, System } from './systems.ts'
 
 const image = join(caravanRoot, 'lab/image')
@@ -33,6 +33,7 @@ const rootfsPath = async (system: System, sources: readonly AptSource[]): Promis
   const hash = createHash('sha256')
   hash.update(JSON.stringify([PACKAGES, system.packages, APT_OPTIONS, sourceLines(sources)]))
   for (const path of await filesBelow(image)) hash.update(path.slice(image.length)).update(await readFile(path))
+  if (system.script) hash.update(await readFile(system.script))
   return join(cacheDirectory(), `rootfs-${system.name}-${hash.digest('hex').slice(0, 16)}`)
 }
 
@@ -42,7 +43,7 @@ export const buildRootfs = async (system: System, log: (line: string) => void): 
   const path = await rootfsPath(system, sources)
   return once(path, async (part) => {
     log(`building the root filesystem of ${system.title} (once; about half a minute)`)
-    await run(debstrap(system, part), sourceLines(sources))
+    await run(debstrap(system, part), sourceLines(sources), BUILD_MINUTES)
   })
 }
 
@@ -59,7 +60,8 @@ export const debstrap = (system: System, target: string): readonly string[] => [
   ...(system.keyring ? [`--keyring=${system.keyring}`] : []),
   ...APT_OPTIONS.map((option) => `--aptopt=${option}`),
   `--customize-hook=sh '${join(image, 'customize.sh')}' "$1"`,
-  system.name,
+  ...(system.script ? [`--customize-hook=chroot "$1" sh <'${system.script}'`] : []),
+  system.suite,
   target,
   '-',
 ]

@@ -4,8 +4,11 @@ import { labPath, type Node } from './config.ts'
 import { hostKey, withoutComment } from './keys.ts'
 import { attempt, type Ran } from './shell.ts'
 
+// a machine without power closes no connection, so ssh gives up after three unanswered messages
+const UNATTENDED = ['-o', 'BatchMode=yes', '-o', 'ServerAliveInterval=20']
+
 export const ssh = async (node: Node, command: string): Promise<Ran> =>
-  attempt(['ssh', ...sshOptions(), '-o', 'BatchMode=yes', `root@${node.address}`, command])
+  attempt(['ssh', ...sshOptions(), ...UNATTENDED, `root@${node.address}`, command])
 
 /** The options before `USER@ADDRESS`. */
 export const sshOptions = (): string[] => {

@@ -7,8 +7,10 @@ import { LabError } from './errors.ts'
 export type AptSource = Readonly<{ url: string; suite: string; components: readonly string[] }>
 
 export type System = Readonly<{
-  /** The main suite, also the value for `--system`. */
+  /** The value for `--system`. */
   name: string
+  /** The main suite of its archive. */
+  suite: string
   /** The display name. */
   title: string
   /** The publisher's archives, used if this computer's apt has none for this system. */
@@ -17,10 +19,13 @@ export type System = Readonly<{
   keyring?: string
   /** Extra packages of this system's cloud image. */
   packages: readonly string[]
+  /** The path of a script that runs in its root filesystem, after the common recipe. */
+  script?: string
 }>
 
 const debian = (name: string, title: string): System => ({
   name,
+  suite: name,
   title,
   sources: [
     { url: 'http://deb.debian.org/debian', suite: name, components: ['main'] },
@@ -32,6 +37,7 @@ const debian = (name: string, title: string): System => ({
 
 const ubuntu = (name: string, title: string, packages: readonly string[]): System => ({
   name,
+  suite: name,
   title,
   sources: [name, `${name}-updates`, `${name}-security`].map((suite) => ({
     url: 'http://archive.ubuntu.com/ubuntu',
@@ -45,6 +51,12 @@ const ubuntu = (name: string, title: string, packages: readonly string[]): Syste
 export const SYSTEMS: readonly System[] = [
   debian('bookworm', 'Debian 12'),
   debian('trixie', 'Debian 13'),
+  {
+    ...debian('trixie', 'Debian 13 with gawk, German, umask 077, Rust coreutils, sudo-rs'),
+    name: 'unusual',
+    packages: ['systemd-resolved', 'gawk', 'locales', 'rust-coreutils', 'sudo-rs'],
+    script: join(caravanRoot, 'lab/unusual.sh'),
+  },
   // here systemd-resolved is part of systemd
   ubuntu('jammy', 'Ubuntu 22.04', []),
   ubuntu('noble', 'Ubuntu 24.04', ['systemd-resolved']),

@@ -11,7 +11,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'core/secrets': ['core/local', 'core/text', 'core/events'],
   'core/templates': ['core/local', 'core/secrets'],
   'core/declare': ['core/text', 'core/secrets'],
-  'core/inventory': ['core/text', 'core/local', 'core/secrets', 'core/declare'],
+  'core/inventory': ['core/text', 'core/local', 'core/secrets', 'core/templates', 'core/declare'],
   'core/artifacts': ['core/text', 'core/local', 'core/declare', 'core/inventory'],
   'core/remote': ['core/text', 'core/local', 'core/secrets', 'core/declare'],
   'core/resources': ['core/text', 'core/local', 'core/secrets', 'core/declare', 'core/artifacts', 'core/remote'],

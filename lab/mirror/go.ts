@@ -1,10 +1,10 @@
 /** Builds with the standard `go` client. Modules come from the Go proxy, and their checksums are in the repository. */
 import { join } from 'node:path'
 import { LabError } from '../errors.ts'
-import { attempt, isExecutable, run } from '../shell.ts'
+import { attempt, BUILD_MINUTES, isExecutable, run } from '../shell.ts'
 import { ARCH } from './paths.ts'
 
-/** The highest Go version that any module requires. */
+/** The oldest Go that builds a version of each program. */
 const LEAST = { major: 1, minor: 25 }
 
 // Install locations of Go's archive and Debian's packages, in case they are not in PATH.
@@ -34,22 +34,26 @@ export const goBuild = async ({ module, packages, output, cgo, tags, ldflags }: 
     `GOARCH=${ARCH}`,
     `CGO_ENABLED=${cgo ? 1 : 0}`,
   ]
-  const { code, stderr } = await attempt([
-    ...['env', `--chdir=${module}`, ...settings, 'nice', goProgram()],
-    ...[
-      'build',
-      '-trimpath',
-      '-buildvcs=false',
-      // Inlining is slow to compile, so it is enabled only for the standard library, which has the hot loops.
-      '-gcflags=all=-dwarf=false -l',
-      '-gcflags=std=-dwarf=false',
-      '-tags',
-      tagged.join(','),
-      '-ldflags',
-      linked.join(' '),
+  const { code, stderr } = await attempt(
+    [
+      ...['env', `--chdir=${module}`, ...settings, 'nice', goProgram()],
+      ...[
+        'build',
+        '-trimpath',
+        '-buildvcs=false',
+        // Inlining is slow to compile, so it is enabled only for the standard library, which has the hot loops.
+        '-gcflags=all=-dwarf=false -l',
+        '-gcflags=std=-dwarf=false',
+        '-tags',
+        tagged.join(','),
+        '-ldflags',
+        linked.join(' '),
+      ],
+      ...['-o', output, ...packages],
     ],
-    ...['-o', output, ...packages],
-  ])
+    '',
+    BUILD_MINUTES,
+  )
   if (code === 0) return
   const reason = stderr.trim().split('\n').slice(-LINES).join('\n')
   throw new LabError(`lab: go build ${packages.join(' ')} failed in ${module}`, { detail: reason })

@@ -2,15 +2,13 @@ import { existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { lockedBy } from '../lock.ts'
-
-// Long enough to build a large program on a busy computer.
-const MINUTES = 60
+import { BUILD_MINUTES } from '../shell.ts'
 
 /** Makes a file or directory once, atomically, for all labs of this computer. @throws LabError after an hour */
 export const once = async (path: string, make: (part: string) => Promise<void>): Promise<string> => {
   if (existsSync(path)) return path
   await mkdir(dirname(path), { recursive: true })
-  await lockedBy(`${path}.lock`, MINUTES, async () => {
+  await lockedBy(`${path}.lock`, BUILD_MINUTES, async () => {
     if (existsSync(path)) return
     const part = `${path}.part`
     const scrap = () => rm(part, { recursive: true, force: true })

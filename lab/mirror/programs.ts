@@ -112,8 +112,11 @@ const cni = (version: string, use: Program['use']): Built => ({
 export const PROGRAMS: readonly Program[] = [
   condaNomad('1.11.3', 'lab', 'h7c397b8_0', '20f25c8fdc36ef53bd761536f77bac71257897ac2c477c7729055032a4ca5764'),
   consul('1.15.4', 'lab', { commit: 'c3f767b1', date: '2023-06-23T23:14:17Z' }),
-  cni('1.9.1', 'lab'),
-  coredns('1.14.7', 'lab'),
+  cni('1.10.0', 'lab'),
+  coredns('1.15.0', 'lab'),
+  // for a Go that is too old for those two
+  cni('1.9.1', 'spare'),
+  coredns('1.14.7', 'spare'),
   // the newest version that may be built from source
   nomad('1.6.2', 'spare', { commit: '73e372ad94033db2ceaf53468b270a31544c23fd', date: '2023-09-13T16:47:25Z' }),
   condaNomad('1.6.3', 'by hand', 'hd590300_0', '0f458fdc9401737a5fe013c780fed7399d07a79315e24d083e64a46910cc4c15'),

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import test, { type ExecutionContext } from 'ava'
+import test from 'ava'
 import { enums, type PrivateKey, type PublicKey, reformatKey, revokeKey } from 'openpgp'
 import { checkSignature } from '../../core/artifacts/signature.ts'
 import { CaravanError } from '../../core/errors.ts'
@@ -54,12 +54,8 @@ const TABLE: readonly [title: string, keyring: Buffer, signed: Date, refused?: R
   ],
 ]
 const REAL = '../shared/hashicorp-signatures'
-const hasReal = (t: ExecutionContext): boolean => {
-  if (existsSync(REAL)) return true
-  t.log(`skipped: there is no ${REAL}, which holds what HashiCorp published`)
-  t.pass()
-  return false
-}
+/** REAL holds what HashiCorp published, which is not in the repository. */
+const withReal = existsSync(REAL) ? test : test.skip
 const real = (name: string): Buffer => readFileSync(join(REAL, name))
 const RELEASES = ['1.5.7', '1.9.8', '1.13.5', '1.14.9', '1.15.8'].map((version) => `terraform_${version}_SHA256SUMS`)
 const KEYRINGS: Readonly<Record<string, () => Buffer>> = {
@@ -69,8 +65,7 @@ const KEYRINGS: Readonly<Record<string, () => Buffer>> = {
   'both, as one file has them': () => real('both-blocks.asc'),
 }
 for (const [title, keyring] of Object.entries(KEYRINGS))
-  test(`HashiCorp's own key and signatures: ${title}`, async (t) => {
-    if (!hasReal(t)) return
+  withReal(`HashiCorp's own key and signatures: ${title}`, async (t) => {
     for (const name of RELEASES) {
       const [content, signature] = [real(name), real(`${name}.sig`)]
       await t.notThrowsAsync(check(keyring(), HASHICORP, signature, content), name)
@@ -89,8 +84,7 @@ for (const [title, keyring, date, refused] of TABLE)
     else await t.throwsAsync(checked, { instanceOf: CaravanError, message: refused })
   })
 
-test("end to end: writes HashiCorp's published sums to versions.lock", async (t) => {
-  if (!hasReal(t)) return
+withReal("end to end: writes HashiCorp's published sums to versions.lock", async (t) => {
   const { files, requests, catalogue, lock, input, open } = await publisher(t, key)
   // Terraform stands in for Nomad: its sums are signed by the same key and laid out in the same way
   const text = readFileSync(catalogue, 'utf8')

@@ -20,7 +20,7 @@ for (const page of globSync(['docs/**/*.md', '*.md'], { cwd: projectRoot })) {
     const line = text.slice(0, index).split('\n').length
     if (/^(?:import|export) /m.test(code)) {
       const snippet = `${name}-${line}.ts`
-      const said = text.slice(text.lastIndexOf('\n```\n', index), index)
+      const said = text.slice(text.lastIndexOf('\n```\n', index) + 1, index)
       const role = /`(roles\/[\w-]+\/index\.ts)`/.exec(said)?.[1]
       if (role !== undefined) roles.set(role, snippet)
       const file = code

@@ -6,7 +6,7 @@ import { basename } from 'node:path'
 // Most files need a converged cluster, and some make machines anew: first the file that converges new ones, last those that
 // leave others behind. Each converge takes minutes.
 const FIRST = ['site']
-const LAST = ['hetzner', 'lived-in', 'setup', 'example', 'lab', 'day-two', 'sshd', 'netplan']
+const LAST = ['hetzner', 'lived-in', 'setup', 'example', 'lab', 'day-two', 'sshd', 'laws', 'netplan']
 const place = (/** @type {string} */ file) => {
   const name = basename(file, '.test.ts')
   return FIRST.includes(name) ? -1 : LAST.indexOf(name) + 1

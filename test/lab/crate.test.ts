@@ -148,7 +148,9 @@ slow('formats a blank volume device, and starts and writes nothing when the devi
   const attach = () => on('node-2', `mkdir -p /dev/disk/by-id; mknod ${device} b 7 ${loop.replace('/dev/loop', '')}`)
   const detach = () => on('node-2', `rm ${device}`)
   const inventory = parse(readFileSync(labInventory(), 'utf8'))
-  inventory.hosts['node-2'].vars = { storage: { volumes: { 'crate-data': { device, path: '/srv/crate' } } } }
+  inventory.hosts['node-2'].vars = {
+    storage: { volumes: { 'crate-data': { device, path: '/srv/crate' } }, abandon: ['crate-data'] },
+  }
   const own = join(labDir(), 'volume.yaml')
   writeFileSync(own, stringify(inventory, { lineWidth: 0 }))
   process.env.CARAVAN_AGE_IDENTITY = join(labDir(), 'age-identity.txt')

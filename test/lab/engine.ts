@@ -6,7 +6,17 @@ import type { Play } from '../../core/declare/play.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
 import { readInventory } from '../../core/inventory/read.ts'
 import { sshFleet } from '../../core/remote/ssh.ts'
+import type { Transport } from '../../core/remote/transport.ts'
 import { labDir } from '../../lab/index.ts'
+
+/** For `brokenLaws`: the first machine as it is, with the cluster that runs there. */
+export const runningMachine = async (): Promise<Transport> => {
+  const dir = labDir()
+  const [host] = readInventory(join(dir, 'inventory.yaml'), { roles: [], roleNames: roleNames() }).hosts
+  if (host === undefined) throw new Error('the lab has no machine')
+  const fleet = sshFleet([host], { dir, acceptNewHostKeys: false })
+  return { ...fleet.transport(host), close: fleet.close }
+}
 
 /** What a run of plays on the lab's machines told. */
 export type LabRun = Readonly<{ exit: Exit; events: readonly RunEvent[]; errors: readonly string[] }>

@@ -50,7 +50,8 @@ slow('runs from an Ansible inventory with the password of its vault, and Ansible
   const secrets = join(import.meta.dirname, '..', PLAYBOOKS, 'secrets.mjs')
   t.regex(run(process.execPath, secrets, 'import', vault, '-i', inventory), /is now the secret db-password\n/)
 
-  const converge = () => site(['--yes', '--inventory', inventory], undefined, [], `${PLAYBOOKS}/site`)
+  const converge = () =>
+    site(['--yes', '--inventory', inventory, '--vault-password-file', pass], undefined, [], `${PLAYBOOKS}/site`)
   const first = await converge()
   t.is(first.exit, 0, [first.stderr, ...first.errors].join('\n'))
   t.log(first.summary?.hosts)

@@ -3,10 +3,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
-import { Secret } from '../../core/index.ts'
-import { postgresDatabase, postgresUser } from '../../examples/web-and-database/types/postgres.ts'
 import { labReset, nodeNamed } from '../../lab/index.ts'
-import { breachesOf } from '../../testing/index.ts'
 import { appliedIn, type Ran } from '../../testing/lab.ts'
 import { DB, exampleRun, INVENTORY, prepareExample, room, WEB } from './example.ts'
 import { saySkipped, slow } from './full.ts'
@@ -117,15 +114,6 @@ test('fails the plan for a site that nginx rejects, and writes nothing', async (
   ])
   t.regex(ran.errors.join(), /its validator rejects the planned files: .*server_names_hash/)
   t.is(await on('node-1', 'ls /etc/nginx/sites-available'), 'default\nshop.example.com')
-})
-
-test("PostgreSQL's types keep the law", async (t) => {
-  const name = `it's "a" $name`
-  for (const resource of [
-    postgresUser(name, { password: Secret.of('p', "a'b\\c") }),
-    postgresDatabase(name, { owner: name }),
-  ])
-    t.deepEqual(await breachesOf(resource, (script) => on(DB, script)), [])
 })
 
 slow('keeps five releases', async (t) => {

@@ -8,6 +8,7 @@ import { makeIdentity } from '../../core/secrets/identity.ts'
 import type { Store } from '../../core/secrets/store.ts'
 import { labPath } from '../../lab/config.ts'
 import { labUp } from '../../lab/index.ts'
+import { locate } from '../programs/known.ts'
 import { holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
 import { askConsul, askNomad, bodyOf, outputOf, playbook } from './cluster.ts'
 import { HOUR, saySkipped, slow } from './full.ts'
@@ -20,7 +21,7 @@ const BACKUPS = ['--vars', PLACE]
 const [HERS, HIS] = [join(room, 'anna.age'), join(room, 'carl.age')]
 
 const storeFor = (identity: string): Store | null =>
-  parse(spawnSync('age', ['-d', '-i', identity, labPath('secrets.age')], { encoding: 'utf8' }).stdout)
+  parse(spawnSync(locate('age') ?? 'age', ['-d', '-i', identity, labPath('secrets.age')], { encoding: 'utf8' }).stdout)
 
 /** Copies the hosts' keys. The result reports whether they are still trusted. */
 const copyHostKeys = async () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { makeIdentity } from '../../core/secrets/identity.ts'
 import { labPath } from '../../lab/config.ts'
+import { locate } from '../programs/known.ts'
 import { patiently } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
 import { changedNothing, converged, inventoryText, labInventory, NODES, on, planOf, site } from './machines.ts'
@@ -20,7 +21,7 @@ const declare = (people: object, text = original) =>
   writeFileSync(labInventory(), `${text}people: ${JSON.stringify(people)}\n`)
 
 const opensSecrets = (): boolean =>
-  spawnSync('age', ['-d', '-i', join(room, 'age'), labPath('secrets.age')]).status === 0
+  spawnSync(locate('age') ?? 'age', ['-d', '-i', join(room, 'age'), labPath('secrets.age')]).status === 0
 
 test.before(async (t) => {
   await converged(t)

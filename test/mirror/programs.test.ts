@@ -16,7 +16,7 @@ test('the lab inventory requests the releases that the mirror builds, and accept
   for (const { product, version } of PROGRAMS.filter(({ use }) => use === 'lab'))
     t.is(choose(catalogue, inventory, product).version, version)
   t.notThrows(() => checkVulnerabilities(catalogue, inventory, PROGRAMS))
-  t.deepEqual(Object.keys(versions).sort(), ['accept', 'consul', 'nomad', 'set'], 'all else is as in its set')
+  t.deepEqual(Object.keys(versions).sort(), ['accept', 'cni-plugins', 'consul', 'coredns', 'nomad', 'set'])
 })
 
 for (const program of PROGRAMS.filter((one) => 'packages' in one))

@@ -68,23 +68,24 @@ test.serial('waits a few seconds for an unresponsive publisher, and only once', 
   t.is(asked, 1)
 })
 
-const asRoot = process.getuid?.() === 0 ? needs('zip') : test.skip
-if (asRoot === test.skip) console.warn('skipped: what the cache of the mirror holds, which only root writes')
+// only root writes the cache of the mirror
+needs('root', 'zip')(
+  'what came is signed by the lab, and where nothing came it says why',
+  async (t: ExecutionContext) => {
+    const { at, fetch, archive } = await publisher(t)
+    await makeKey(at('lab.asc'))
+    const key = await readKey(at('lab.asc'))
+    const said: string[] = []
+    const log = (line: string) => void said.push(line)
+    t.true(await take(NOMAD, fetch, key, log))
+    t.deepEqual(readFileSync(join(sitesOf(NOMAD, key).theirs, ARCHIVE)), archive())
+    t.false(await take({ product: 'nomad', version: '1.6.2' }, fetch, key, log))
+    t.is(said[0], "nomad 1.6.1: its publisher's own")
+    t.regex(said[1] ?? '', /^nomad 1\.6\.2: not from its publisher: .*404/)
+  },
+)
 
-asRoot('what came is signed by the lab, and where nothing came it says why', async (t: ExecutionContext) => {
-  const { at, fetch, archive } = await publisher(t)
-  await makeKey(at('lab.asc'))
-  const key = await readKey(at('lab.asc'))
-  const said: string[] = []
-  const log = (line: string) => void said.push(line)
-  t.true(await take(NOMAD, fetch, key, log))
-  t.deepEqual(readFileSync(join(sitesOf(NOMAD, key).theirs, ARCHIVE)), archive())
-  t.false(await take({ product: 'nomad', version: '1.6.2' }, fetch, key, log))
-  t.is(said[0], "nomad 1.6.1: its publisher's own")
-  t.regex(said[1] ?? '', /^nomad 1\.6\.2: not from its publisher: .*404/)
-})
-
-asRoot(
+needs('root', 'zip')(
   'chooses the set current only if the publishers have all of it, and keeps its choice',
   async (t: ExecutionContext) => {
     const { at, fetch, key } = await publisher(t)

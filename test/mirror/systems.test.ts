@@ -20,7 +20,7 @@ deb http://deb.debian.org/debian-security trixie-security main
   t.regex(sourceLines(systemNamed('noble').sources), /^deb http:\/\/archive\.ubuntu\.com\/ubuntu noble main universe\n/)
   for (const { name } of SYSTEMS) {
     const words = debstrap(systemNamed(name), '/target')
-    t.deepEqual(words.slice(-3), [name, '/target', '-'])
+    t.deepEqual(words.slice(-3), [name === 'unusual' ? 'trixie' : name, '/target', '-'])
     t.is(
       words.some((word) => /^--keyring=.*ubuntu-archive\.asc$/.test(word)),
       ['jammy', 'noble'].includes(name),

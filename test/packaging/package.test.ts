@@ -87,7 +87,8 @@ test('all exports can be imported, and the commands print their help', async (t)
   t.regex((await caravan('--version')).stdout, /^caravan \d+\.\d+\.\d+\n$/)
 })
 
-test('runs a playbook without a comment, also one that Windows saved', async (t) => {
+// serial, because every command reads all playbooks
+test.serial('runs a playbook without a comment, also one that Windows saved', async (t) => {
   const path = join(project, 'playbooks/bare.mjs')
   writeFileSync(path, "\ufeffimport 'caravan/start'\r\nconsole.log('ran')\r\n")
   t.teardown(() => rmSync(path))

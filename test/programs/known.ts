@@ -1,4 +1,4 @@
-/** The programs that tests can declare. Tests use those of Debian's base system (priority `important`) and Node freely. */
+/** The programs that tests can declare. Node, iproute2, procps and Debian's packages of priority `required` need no declaration. */
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { cacheDirectory } from '../../core/local/directories.ts'
@@ -29,21 +29,30 @@ const TABLE = {
   age: { apt: ['age'], fetch: true, also: ['age-keygen'] },
   'ansible-inventory': { apt: ['ansible-core'], also: ['ansible-vault'] },
   bsdtar: { apt: ['libarchive-tools'] },
+  bzip2: { apt: ['bzip2'] },
   consul: { install: 'npx zx playbooks/lab.mjs up', path: ofLab('consul') },
-  nomad: { install: 'npx zx playbooks/lab.mjs up', path: ofLab('nomad') },
   curl: { apt: ['curl'] },
   dig: { apt: ['bind9-dnsutils'] },
   dnsmasq: { apt: ['dnsmasq-base'] },
+  gawk: { apt: ['gawk'] },
+  getfacl: { apt: ['acl'], also: ['setfacl'] },
+  getfattr: { apt: ['attr'], also: ['setfattr'] },
   git: { apt: ['git'], also: ['git-receive-pack', 'git-upload-pack'] },
   gpg: { apt: ['gpg', 'gpg-agent'], also: ['gpg-agent', 'gpg-connect-agent', 'gpgconf'] },
   haproxy: { apt: ['haproxy'] },
   hcloud: { apt: ['hcloud-cli'], fetch: true },
+  iptables: { apt: ['iptables'] },
   jq: { apt: ['jq'] },
   lego: { apt: ['lego'], fetch: true },
+  mariadbd: { apt: ['mariadb-server'], also: ['mariadb', 'mariadb-install-db'] },
+  nft: { apt: ['nftables'] },
   nginx: { apt: ['nginx'] },
+  nomad: { install: 'npx zx playbooks/lab.mjs up', path: ofLab('nomad') },
   openssl: { apt: ['openssl'] },
   pebble: { apt: ['pebble'], fetch: true, also: ['pebble-challtestsrv'] },
-  'prometheus-alertmanager': { apt: ['prometheus-alertmanager'], fetch: true },
+  pg_createcluster: { apt: ['postgresql'], also: ['psql'] },
+  // not fetched, because it reads its templates from /usr/share
+  'prometheus-alertmanager': { apt: ['prometheus-alertmanager'] },
   promtool: { apt: ['prometheus'], fetch: true },
   python3: { apt: ['python3'] },
   script: { apt: ['bsdutils'] },
@@ -52,8 +61,11 @@ const TABLE = {
   ssh: { apt: ['openssh-client'], also: SSH },
   sshd: { apt: ['openssh-server'], also: ['ssh', ...SSH] },
   'syslog-ng': { apt: ['syslog-ng-core', 'syslog-ng-mod-http'], also: ['syslog-ng-ctl'] },
+  systemctl: { apt: ['systemd'] },
+  'systemd-analyze': { apt: ['systemd'] },
   terraform: { install: 'micromamba install -c conda-forge terraform' },
   unzip: { apt: ['unzip'] },
+  xz: { apt: ['xz-utils'] },
   zip: { apt: ['zip'] },
 } satisfies Record<string, Known>
 
@@ -71,10 +83,17 @@ export const PATH = [
   ...NAMES.filter((name) => KNOWN[name].fetch).map((name) => join(CACHE, name, 'usr/bin')),
 ].join(delimiter)
 
+/** The first program of this name on the PATH. It ignores npm's directory, where a dependency has a program called nft. */
+export const onPath = (name: string): string | undefined =>
+  PATH.split(delimiter)
+    .filter((directory) => !directory.endsWith('node_modules/.bin'))
+    .map((directory) => join(directory, name))
+    .find(existsSync)
+
 /** The path of a program. Undefined if it is missing. */
 export const locate = (name: Program): string | undefined => {
-  const own = KNOWN[name].path?.()
-  return (own === undefined ? PATH.split(delimiter).map((directory) => join(directory, name)) : [own]).find(existsSync)
+  const path = KNOWN[name].path?.() ?? onPath(name)
+  return path !== undefined && existsSync(path) ? path : undefined
 }
 
 /** The programs that a test may start when it declares these. */

@@ -1,7 +1,8 @@
-/** Declares the programs that tests start. A test is skipped when one of them is missing. */
+/** Declares the programs that tests start, and their conditions such as root. A test is skipped when one of them is missing. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import test, { type ExecutionContext, type TestFn } from 'ava'
+import test, { type ImplementationFn, type TestFn } from 'ava'
+import { CONDITIONS, type Condition } from './conditions.ts'
 import { allowedBy, locate, PATH, type Program } from './known.ts'
 
 process.env.PATH = PATH
@@ -9,17 +10,24 @@ process.env.PATH = PATH
 /** Set by `.ci/declared-only`, where a program starts only while this directory has its file `PID.PROGRAM`. */
 const DECLARED = process.env.CARAVAN_DECLARED
 
+type Need = Program | Condition
+
+const isProgram = (name: Need): name is Program => !(name in CONDITIONS)
+
+/** The needs of all tests of this file. Each file has a process of its own. */
+const ofFile: Need[] = []
+
 /** @throws Error in CI, which skips nothing. */
-const hasAll = (names: readonly Program[]): boolean => {
-  const missing = names.filter((name) => locate(name) === undefined)
-  if (missing.length > 0 && DECLARED !== undefined) throw new Error(`missing programs: ${missing.join(', ')}`)
+const hasAll = (names: readonly Need[]): boolean => {
+  const missing = [...ofFile, ...names].filter((name) => !(isProgram(name) ? locate(name) : CONDITIONS[name]()))
+  if (missing.length > 0 && DECLARED !== undefined) throw new Error(`this computer lacks: ${missing.join(', ')}`)
   return missing.length === 0
 }
 
 /** Lets this process and its children start the programs. @returns an undo function */
-const allow = (names: readonly Program[]): (() => void) => {
+const allow = (names: readonly Need[]): (() => void) => {
   if (DECLARED === undefined) return () => {}
-  const files = allowedBy(names).map((name) => join(DECLARED, `${process.pid}.${name}`))
+  const files = allowedBy(names.filter(isProgram)).map((name) => join(DECLARED, `${process.pid}.${name}`))
   const added = files.filter((file) => !existsSync(file))
   for (const file of added) writeFileSync(file, '')
   return () => {
@@ -27,15 +35,15 @@ const allow = (names: readonly Program[]): (() => void) => {
   }
 }
 
-type Declare = (title: string, run: (t: ExecutionContext) => Promise<void> | void) => void
+type Declare = (title: string, run: ImplementationFn<[]>) => void
 
-/** For one test: `needs('age')('title', async (t) => …)`, or `needs('age').serial(…)`. */
-export const needs = (...names: readonly Program[]): Declare & Readonly<{ serial: Declare }> => {
+/** For one test: `needs('age')('title', async (t) => …)`, or `needs('root', 'age').serial(…)`. */
+export const needs = (...names: readonly Need[]): Declare & Readonly<{ serial: Declare }> => {
   const through =
     (declare: Declare): Declare =>
     (title, run) => {
       if (!hasAll(names)) return test.skip(title, run)
-      if (DECLARED === undefined) return declare(title, run)
+      if (DECLARED === undefined || !names.some(isProgram)) return declare(title, run)
       // serial, so that no other test of the file can use its programs
       test.serial(title, (t) => {
         t.teardown(allow(names))
@@ -46,7 +54,8 @@ export const needs = (...names: readonly Program[]): Declare & Readonly<{ serial
 }
 
 /** For all tests and hooks of a file: `const test = fileNeeds('sshd')`, in place of the import from ava. */
-export const fileNeeds = (...names: readonly Program[]): TestFn => {
+export const fileNeeds = (...names: readonly Need[]): TestFn => {
+  ofFile.push(...names)
   if (!hasAll(names)) return Object.assign(test.skip.bind(test), test, { serial: test.skip })
   process.once('exit', allow(names))
   return test

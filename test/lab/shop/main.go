@@ -22,7 +22,9 @@ import (
 func main() {
 	switch os.Args[len(os.Args)-1] {
 	case "registry":
-		log.Fatal(http.ListenAndServe("127.0.0.1:5001", registry()))
+		log.Fatal(http.ListenAndServe("127.0.0.1:5001", registry(true)))
+	case "open-registry":
+		log.Fatal(http.ListenAndServe("127.0.0.1:5001", registry(false)))
 	case "migrate":
 		table := "shop.orders"
 		if os.Getenv("TAG") == "foreign" {
@@ -32,6 +34,9 @@ func main() {
 			log.Fatal(answer)
 		}
 	default:
+		if _, err := os.Stat("/alloc/poison"); err == nil {
+			panic("PAYMENT_URL is not set")
+		}
 		log.Println("serving", os.Getenv("TAG"))
 		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(serve)))
 	}
@@ -57,6 +62,16 @@ func serve(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/orders":
 		status, answer := sql("SELECT count(*) FROM shop.orders")
 		http.Error(w, answer, status)
+	case r.URL.Path == "/poison":
+		os.WriteFile("/alloc/poison", nil, 0o644)
+		time.AfterFunc(time.Second, func() { panic("PAYMENT_URL is not set") })
+	case r.URL.Path == "/upload":
+		if r.Method == "POST" {
+			os.WriteFile("/data/upload", []byte(r.URL.RawQuery), 0o644)
+		}
+		http.ServeFile(w, r, "/data/upload")
+	case r.URL.Path == "/env":
+		fmt.Fprint(w, os.Getenv(r.URL.RawQuery))
 	case r.URL.Path == "/key":
 		fmt.Fprint(w, os.Getenv("SESSION_KEY"))
 	case r.URL.Path == "/stream":
@@ -80,7 +95,7 @@ func serve(w http.ResponseWriter, r *http.Request) {
 }
 
 // Each tag is an image of its own, which has the tag in its environment. Source: OCI distribution specification, "Pull"
-func registry() http.HandlerFunc {
+func registry(requiresLogin bool) http.HandlerFunc {
 	program, _ := os.ReadFile("/proc/self/exe")
 	var layer bytes.Buffer
 	archive := tar.NewWriter(&layer)
@@ -96,7 +111,7 @@ func registry() http.HandlerFunc {
 	files := keep(layer.Bytes())
 	const kind = "application/vnd.oci.image."
 	return func(w http.ResponseWriter, r *http.Request) {
-		if user, password, _ := r.BasicAuth(); user != "team" || password != "example password" {
+		if user, password, _ := r.BasicAuth(); requiresLogin && (user != "team" || password != "example password") {
 			w.Header().Set("WWW-Authenticate", `Basic realm="lab"`)
 			w.WriteHeader(401)
 			return

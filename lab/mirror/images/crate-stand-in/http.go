@@ -71,7 +71,7 @@ func (n *node) answer(request *http.Request) answer {
 	for _, arg := range asked.Args {
 		args = append(args, fmt.Sprint(arg))
 	}
-	return n.sql(asked.Stmt, args)
+	return n.sql(name, asked.Stmt, args)
 }
 
 // allows is host-based authentication as Caravan sets it: crate from loopback, everybody else by a password.
@@ -96,7 +96,11 @@ func rows(column string, values ...any) answer {
 	for _, value := range values {
 		all = append(all, []any{value})
 	}
-	return answer{200, map[string]any{"cols": []string{column}, "rows": all, "rowcount": len(all), "duration": 0.1}}
+	return result([]string{column}, all)
+}
+
+func result(columns []string, all [][]any) answer {
+	return answer{200, map[string]any{"cols": columns, "rows": all, "rowcount": len(all), "duration": 0.1}}
 }
 
 // done is how CrateDB answers what has no rows.

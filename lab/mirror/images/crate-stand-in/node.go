@@ -15,8 +15,8 @@ import (
 
 // user of the cluster; the password is kept as it is, since this is no database.
 type user struct {
-	Password   string `json:"password"`
-	Privileges int    `json:"privileges"`
+	Password string      `json:"password"`
+	Grants   []privilege `json:"grants"`
 }
 
 // state is the cluster's: of two nodes the one with the higher version is right.

@@ -17,11 +17,13 @@ var statements = []struct {
 	run  func(n *node, found, args []string) answer
 }{
 	{regexp.MustCompile(`^(CREATE|ALTER) USER "?(\w+)"? (?:WITH|SET) \(password = \?\)$`), (*node).putUser},
-	{regexp.MustCompile(`^(GRANT|REVOKE) ALL PRIVILEGES (?:TO|FROM) "?(\w+)"?$`), (*node).grant},
+	{regexp.MustCompile(`^(GRANT|REVOKE) (ALL PRIVILEGES|(?:DQL|DML|DDL|AL)(?:, (?:DQL|DML|DDL|AL))*)(?: ON (SCHEMA|TABLE|VIEW) "?([^"]+?)"?)? (TO|FROM) "?(\w+)"?$`), (*node).grant},
+	{regexp.MustCompile(`^SELECT (count\(\*\)|class, ident, type) FROM sys\.privileges WHERE grantee = \?(?: AND class = '(\w+)')? AND state = 'GRANT'$`), (*node).listGrants},
 	{regexp.MustCompile(`^DROP (USER|TABLE) "?([\w.]+)"?$`), (*node).drop},
-	{regexp.MustCompile(`^CREATE TABLE (\w+) .*number_of_replicas = (\d)`), (*node).createTable},
-	{regexp.MustCompile(`^INSERT INTO (\w+) \(id\) VALUES \(\?\)$`), (*node).insertRow},
-	{regexp.MustCompile(`^SELECT count\(\*\) FROM (\w+)$`), (*node).countRows},
+	{regexp.MustCompile(`^CREATE TABLE (IF NOT EXISTS )?([\w.]+) \((?:.*number_of_replicas = (\d))?`), (*node).createTable},
+	{regexp.MustCompile(`^INSERT INTO ([\w.]+) \(id\) VALUES \(\?\)$`), (*node).insertRow},
+	{regexp.MustCompile(`^SELECT count\(\*\) FROM sys\.\w+$`), (*node).tellOfItself},
+	{regexp.MustCompile(`^SELECT count\(\*\) FROM ([\w.]+)$`), (*node).countRows},
 	{regexp.MustCompile(`^SELECT count\(\*\) FROM sys\.health WHERE health (=|<>) \?$`), (*node).countHealth},
 	{regexp.MustCompile(`WHERE nodes < (\d+) .* FROM sys\.allocations `), (*node).reasons},
 	{regexp.MustCompile(`^(?:SET|RESET) GLOBAL (?:TRANSIENT )?cluster\.routing\.allocation\.enable(?: = '(\w+)')?$`), (*node).allocate},
@@ -30,41 +32,18 @@ var statements = []struct {
 	{regexp.MustCompile(`^SELECT .*$`), (*node).tellOfItself},
 }
 
-func (n *node) sql(stmt string, args []string) answer {
+func (n *node) sql(name, stmt string, args []string) answer {
 	// a table of the schema doc is known by its name alone
 	stmt = strings.ReplaceAll(strings.ReplaceAll(stmt, `"doc".`, ""), `"."`, ".")
+	if no := n.forbids(name, stmt); no != nil {
+		return *no
+	}
 	for _, known := range statements {
 		if found := known.text.FindStringSubmatch(stmt); found != nil && strings.Count(stmt, "?") == len(args) {
 			return known.run(n, found, args)
 		}
 	}
 	return failure(400, 4000, "SQLParseException[the stand-in does not know: %s]", stmt)
-}
-
-func (n *node) putUser(found, args []string) answer {
-	return n.change(func(next *state) *answer {
-		known, exists := next.Users[found[2]]
-		if exists && found[1] == "CREATE" {
-			return refused(409, 4099, "RoleAlreadyExistsException[Role '%s' already exists]", found[2])
-		}
-		if !exists && found[1] == "ALTER" {
-			return refused(404, 40410, "RoleUnknownException[Role '%s' does not exist]", found[2])
-		}
-		next.Users[found[2]] = user{Password: args[0], Privileges: known.Privileges}
-		return nil
-	})
-}
-
-func (n *node) grant(found, _ []string) answer {
-	return n.change(func(next *state) *answer {
-		known, exists := next.Users[found[2]]
-		if !exists {
-			return refused(404, 40410, "RoleUnknownException[Role '%s' does not exist]", found[2])
-		}
-		known.Privileges = map[string]int{"GRANT": 4, "REVOKE": 0}[found[1]]
-		next.Users[found[2]] = known
-		return nil
-	})
 }
 
 func (n *node) drop(found, _ []string) answer {
@@ -87,13 +66,20 @@ func (n *node) drop(found, _ []string) answer {
 
 // createTable answers once each shard has a copy.
 func (n *node) createTable(found, _ []string) answer {
-	replicas, _ := strconv.Atoi(found[2])
+	if _, exists := n.table(found[2]); exists && found[1] != "" {
+		return done()
+	}
+	replicas, err := strconv.Atoi(found[3])
+	if err != nil {
+		// CrateDB's default is 0-1
+		replicas = min(1, n.number("gateway.expected_data_nodes", 1)-1)
+	}
 	created := table{ID: randomID(), Replicas: replicas}
 	given := n.change(func(next *state) *answer {
-		if _, exists := next.Tables[found[1]]; exists {
-			return refused(409, 4093, "RelationAlreadyExists[Relation 'doc.%s' already exists.]", found[1])
+		if _, exists := next.Tables[found[2]]; exists {
+			return refused(409, 4093, "RelationAlreadyExists[Relation '%s' already exists.]", qualified(found[2]))
 		}
-		next.Tables[found[1]] = created
+		next.Tables[found[2]] = created
 		return nil
 	})
 	for missing, tries := 1, 0; missing > 0 && tries < 100; tries++ {
@@ -160,7 +146,7 @@ func (n *node) reasons(found, _ []string) answer {
 	}
 	for name, known := range n.disk.Tables {
 		if _, _, lonely := n.health(known); lonely > 0 {
-			all = append(all, fmt.Sprintf("doc.%s has %d shards without another copy", name, lonely))
+			all = append(all, fmt.Sprintf("%s has %d shards without another copy", qualified(name), lonely))
 		}
 	}
 	if len(all) == 0 {
@@ -220,8 +206,6 @@ func (n *node) tellOfItself(found, args []string) answer {
 			return rows("count", 1)
 		}
 		return rows("count", 0)
-	case strings.Contains(stmt, "count(*) FROM sys.privileges"):
-		return rows("count", n.disk.Users[argument].Privileges)
 	case strings.HasPrefix(stmt, "SELECT count(*) FROM sys.nodes"):
 		return rows("count", len(alive))
 	case strings.HasPrefix(stmt, "SELECT count(*) FROM sys.node_checks"):
