@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 // Writes what docs have from elsewhere: tables made from schemas (the vars of each role, the ports of the cluster, the events,
-// the versions, the keys of the inventory), the help of each command, the recipes for CI, and the screen of the README. `--check` only compares.
+// the versions, the keys of the inventory), the help of each command, and the recipes for CI. `--check` only compares.
 import '../core/start.mjs'
 
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
@@ -40,19 +40,11 @@ const pages = new Map(
 const filled = (/** @type {string} */ path, /** @type {Record<string, string>} */ texts) =>
   Object.entries(texts).reduce((page, [name, text]) => withGenerated(page, name, text), read(path))
 const recipe = (/** @type {string} */ name) => `\`\`\`yaml\n${read(`docs/ci/${name}.yaml`)}\`\`\``
-const plan = read('test/terminal/screens/drift.txt').split('\n')
-const shortPlan = [...plan.slice(0, 4), '        …', ...plan.slice(9, 11), '…', ...plan.slice(-3)].join('\n')
 const firewall = 'docs/roles/firewall.md'
 const made = [
   ['docs/commands.md', withGenerated(read('docs/commands.md'), 'commands', await commandReference())],
   ['docs/events.md', withGenerated(read('docs/events.md'), 'events', eventTables())],
   ...pages.set(firewall, withGenerated(pages.get(firewall) ?? '', 'ports', portsTable(roles))),
-  [
-    'README.md',
-    filled('README.md', {
-      screen: `\`\`\`console\n$ npx zx playbooks/site.mjs --check\n${shortPlan}\`\`\``,
-    }),
-  ],
   ['docs/roles/people.md', filled('docs/roles/people.md', { person: keysTable(personSchema, '`people.NAME.`') })],
   ['docs/ci.md', filled('docs/ci.md', { github: recipe('github'), gitlab: recipe('gitlab') })],
   [

@@ -4,7 +4,7 @@ import { ansibleFlags, commonFlags, flagName } from '../../core/terminal/flags.t
 import { runHere } from '../../test/commands/in-process.ts'
 
 /** What works without a project; the other commands are its playbooks. */
-const OWN = ['init', 'doctor', 'template', 'docs', 'completion']
+const OWN = ['init', 'doctor', 'template', 'vars', 'docs', 'completion']
 
 const COMMON = Object.entries({ ...commonFlags, ...ansibleFlags }).map(([name, flag]) => ({
   ...flag,

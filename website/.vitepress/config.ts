@@ -41,7 +41,8 @@ const slugify = (title: string): string =>
 // The pages stay where they are, so that they read the same in the repository: their paths are those of the site.
 export default defineConfig({
   title: 'Caravan',
-  description: 'Nomad, Consul and CrateDB on Hetzner machines, over SSH, from zx playbooks',
+  description:
+    'Configures Debian servers over SSH from TypeScript, in place of Ansible. It includes a Nomad and Consul cluster',
   srcDir: '..',
   srcExclude: ['**/node_modules/**', 'test/**', 'lab/**', 'roles/**'],
   rewrites: { 'README.md': 'index.md' },

@@ -10,6 +10,8 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   'Every day': [
     'inventory',
     'ansible',
+    'jinja',
+    'facts',
     'hetzner',
     'status',
     'secrets',

@@ -4,5 +4,11 @@ import { common } from '../roles/common.ts'
 import { nginx } from '../roles/nginx.ts'
 import { postgres } from '../roles/postgres.ts'
 
-const web = [play(release, { on: 'web' }), play(activate, { on: 'web', serial: true }), play(nginx, { on: 'web' })]
-export const plays = [play(common), play(postgres, { on: 'db' }), ...web]
+export const plays = [
+  play(common),
+  play(postgres, { on: 'db' }),
+  play(release, { on: 'web' }),
+  // one host at a time, so that a bad release stops at the first
+  play(activate, { on: 'web', serial: true }),
+  play(nginx, { on: 'web' }),
+]

@@ -2,4 +2,6 @@
 import 'caravan/start'
 
 const { site } = await import('caravan')
-await site({ playbook: 'site', summary: 'Two web servers and a database.', ...(await import('./plays.mjs')) })
+const { plays } = await import('./plays.mjs')
+
+await site({ playbook: 'site', summary: 'Two web servers and a database.', plays, lab: () => import('caravan/lab') })

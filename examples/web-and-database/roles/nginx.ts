@@ -1,13 +1,20 @@
 import { absent, defineRole, file, packages, service, symlink, template, tree, z } from 'caravan'
 
-const Vars = z.strictObject({ domains: z.array(z.hostname()).default(['shop.example.com']) })
+const NginxVars = z.strictObject({
+  domains: z.array(z.hostname()).default(['shop.example.com']).meta({ description: 'Each gets a site' }),
+})
 
-export const nginx = defineRole('nginx', Vars, ({ vars }) => {
+/** nginx serves the static files, and passes all else to the application. */
+export const nginx = defineRole('nginx', NginxVars, ({ vars }) => {
   const sites = vars.domains.flatMap((name) => [
     file(`/etc/nginx/sites-available/${name}`, { content: template('vhost.conf.ejs', { name }) }),
     symlink(`/etc/nginx/sites-enabled/${name}`, `../sites-available/${name}`),
   ])
-  const reloadOn = [absent('/etc/nginx/sites-enabled/default'), ...sites]
-  const server = service('nginx', { enabled: true, running: true, reloadOn, validate: 'nginx -t' })
-  return [...packages(['nginx']), tree('/var/www/site', { source: 'files/site' }), ...reloadOn, server]
+  const configuration = [absent('/etc/nginx/sites-enabled/default'), ...sites]
+  return [
+    ...packages(['nginx']),
+    tree('/var/www/site', { source: 'files/site' }),
+    ...configuration,
+    service('nginx', { enabled: true, running: true, reloadOn: configuration, validate: 'nginx -t' }),
+  ]
 })
