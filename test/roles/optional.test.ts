@@ -11,7 +11,7 @@ import { defineRole, leftovers, type Play, play, z } from '../../core/index.ts'
 import { parseInventory } from '../../core/inventory/read.ts'
 import { plays } from '../../playbooks/plays.mjs'
 import ssh from '../../roles/ssh/index.ts'
-import { law, sandbox } from '../resources/law.ts'
+import { applyOnce, differences, law, sandbox } from '../resources/law.ts'
 import { byId, declared, facts, hosts, names, releasesOf, secretsOf, textOf } from './fixtures.ts'
 
 /** The entries of a server `a` and a client `b`, for the whole site. */
@@ -125,4 +125,37 @@ test('removes leftovers only where their marker exists', async (t) => {
   writeFileSync(marker, '')
   t.is((await law(t, room, resource)).length, 2)
   t.deepEqual(readdirSync(room), [])
+})
+
+test('lists each file of leftovers as a loss', async (t) => {
+  const room = sandbox(t)
+  const [marker, other] = [join(room, 'marker'), join(room, 'other')]
+  writeFileSync(marker, '')
+  const changes = await differences(leftovers('of it', { marker, files: [other] }))
+  t.deepEqual(
+    changes.flatMap(({ loses }) => loses),
+    [other, marker],
+  )
+})
+
+test('keeps the marker of leftovers while another file cannot be removed', async (t) => {
+  const room = sandbox(t)
+  const [marker, other] = [join(room, 'marker'), join(room, 'other')]
+  writeFileSync(marker, '')
+  mkdirSync(other)
+  t.not((await applyOnce(leftovers('of it', { marker, files: [other] }))).code, 0)
+  t.true(readdirSync(room).includes('marker'))
+})
+
+test('repeats the failed reload of leftovers in the next run', async (t) => {
+  const room = sandbox(t)
+  const options = { env: { CARAVAN_RUN_DIRECTORY: sandbox(t) } }
+  const resource = leftovers('of it', { marker: join(room, 'marker'), after: `mv ${room}/fixed ${room}/reloaded` })
+  writeFileSync(join(room, 'marker'), '')
+  t.not((await applyOnce(resource, options)).code, 0)
+  t.like(await differences(resource, options), [{ property: 'reload' }])
+  writeFileSync(join(room, 'fixed'), '')
+  await applyOnce(resource, options)
+  t.deepEqual(readdirSync(room), ['reloaded'])
+  t.deepEqual(await differences(resource, options), [])
 })

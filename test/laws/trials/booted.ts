@@ -73,12 +73,20 @@ export const IN_LAB: Readonly<Record<string, Subject>> = {
     trial: () => ({
       foreign: `${PACKAGED}
 printf '[Service]\\nExecStart=/bin/sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/old.service
-echo >/srv/app/marker; echo >/srv/app/old.conf; systemctl enable -q --now old`,
+echo new >/srv/app/shop.conf; echo >/srv/app/marker; echo >/srv/app/old.conf; systemctl enable -q --now old`,
       declarations: {
-        off: [leftovers('of old', { marker: '/srv/app/marker', units: ['old.service'], files: ['/srv/app/old.conf'] })],
+        off: [
+          leftovers('of old', {
+            marker: '/srv/app/marker',
+            units: ['old.service'],
+            files: ['/srv/app/old.conf'],
+            after: 'systemctl reload shop',
+          }),
+        ],
         foreign: [leftovers('of shop', { marker: '/srv/app/missing', units: ['shop.service'] })],
       },
-      implied: /^(unit old\.service|\/etc\/systemd\/system\/multi-user\.target\.wants\/old\.service): /,
+      implied:
+        /^(\/srv\/app\/loaded|unit old\.service|\/etc\/systemd\/system\/multi-user\.target\.wants\/old\.service): /,
       volatile: ON_DEMAND,
     }),
   },
