@@ -1,4 +1,5 @@
 import { isWithin, networkOf } from '../core/declare/networks.ts'
+import { type OptionsOf, optional, required } from '../core/declare/options.ts'
 import { apiType, type Change, declare, type Reach, type Resource } from '../core/declare/resource.ts'
 import { ApplyError, CaravanError } from '../core/errors.ts'
 import { ruleChange } from '../core/resources/common/rule-change.ts'
@@ -6,19 +7,29 @@ import { publicAddressOf, serverOf } from './addresses.ts'
 import { type Hetzner, ownProject } from './client.ts'
 import { CLUSTER_LABEL, type Thing } from './things.ts'
 
-export type CloudRule = Readonly<{
-  protocol: 'tcp' | 'udp' | 'icmp'
+const CLOUD_RULE = {
+  /** The protocol of the incoming traffic. */
+  protocol: required<'tcp' | 'udp' | 'icmp'>('text'),
   /** A port, or a range such as `20000-32000`. Not allowed with icmp. */
-  port?: string
-  from: readonly string[]
-  what: string
-}>
+  port: optional('text'),
+  /** The networks that may connect. */
+  from: required('list'),
+  /** The description of the rule. */
+  what: required('text'),
+}
 
-type Want = Readonly<{
-  rules: readonly CloudRule[]
-  hosts: readonly Readonly<{ name: string; address: string; privateIp: string }>[]
-  cluster: string
-}>
+export type CloudRule = OptionsOf<typeof CLOUD_RULE>
+
+const HETZNER_FIREWALL_OPTIONS = {
+  /** All rules of the firewall. */
+  rules: required<readonly CloudRule[]>('list'),
+  /** The hosts to apply it to. A server without a public address is skipped. */
+  hosts: required<readonly Readonly<{ name: string; address: string; privateIp: string }>[]>('list'),
+  /** The name of the cluster, for the label of a new firewall. */
+  cluster: required('text'),
+}
+
+type Want = OptionsOf<typeof HETZNER_FIREWALL_OPTIONS>
 
 type Have = Readonly<{
   firewall: Thing<'firewalls'> | undefined

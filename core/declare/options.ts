@@ -1,5 +1,5 @@
 import { DeclarationError } from '../errors.ts'
-import { isSecret } from '../secrets/secret.ts'
+import { isSecret, type Secret } from '../secrets/secret.ts'
 import { callSite } from '../text/call-site.ts'
 import { didYouMean } from '../text/nearest.ts'
 
@@ -8,6 +8,7 @@ const KINDS = {
   content: ['text or a secret', (value) => typeof value === 'string' || isSecret(value) || value instanceof Uint8Array],
   secret: ['a secret, such as secrets.value(…)', isSecret],
   mode: ["text, such as '0644'", (value) => typeof value === 'string'],
+  seconds: ['text', (value) => typeof value === 'string'],
   number: ['a number', (value) => typeof value === 'number'],
   flag: ['true or false', (value) => typeof value === 'boolean'],
   list: ['a list', Array.isArray],
@@ -17,6 +18,52 @@ const KINDS = {
 } as const satisfies Record<string, readonly [words: string, test: (value: unknown) => boolean]>
 
 type Kind = keyof typeof KINDS
+
+/** The type of an option that names only its kind. */
+export type TypeOfKind = {
+  text: string
+  content: string | Secret
+  secret: Secret
+  mode: string
+  seconds: `${number}s`
+  number: number
+  flag: boolean
+  list: readonly string[]
+  pattern: RegExp
+  any: unknown
+}
+
+// At run time an option is only its kind, so a schema does not delay the start. `value` exists for the compiler.
+export type OptionalOption<Value> = Kind & { readonly value: Value }
+export type RequiredOption<Value> = `${Kind}!` & { readonly value: Value }
+
+/** An entry of a schema: `optional('text')`, or with a type of its own `optional<'a' | 'b'>('text')`. */
+export function optional<Name extends keyof TypeOfKind>(kind: Name): OptionalOption<TypeOfKind[Name]>
+export function optional<Value>(kind: Kind): OptionalOption<Value>
+export function optional(kind: Kind): string {
+  return kind
+}
+
+/** Like `optional`, for an option that must be given. */
+export function required<Name extends keyof TypeOfKind>(kind: Name): RequiredOption<TypeOfKind[Name]>
+export function required<Value>(kind: Kind): RequiredOption<Value>
+export function required(kind: Kind): string {
+  return `${kind}!`
+}
+
+type Schema = Readonly<Record<string, { readonly value: unknown }>>
+
+export type WritableOptionsOf<Entries extends Schema> = {
+  [Name in keyof Entries as Entries[Name] extends Kind ? never : Name]: Entries[Name]['value']
+} & {
+  [Name in keyof Entries as Entries[Name] extends Kind ? Name : never]?: Entries[Name]['value']
+}
+
+/**
+ * The options of a schema. Editors show the comment of each entry, and docs/tables/options.ts puts it into a table.
+ * If it spreads a schema of another file, add that one's type with `&`, because tsc drops its comments from the package.
+ */
+export type OptionsOf<Entries extends Schema> = Readonly<WritableOptionsOf<Entries>>
 
 /** The kind of each option. A kind that ends in `!` is required. */
 export type Known<Options> = { readonly [Name in keyof Options]-?: Kind | `${Kind}!` }

@@ -1,3 +1,4 @@
+import { type OptionsOf, optional } from '../declare/options.ts'
 import { DeclarationError } from '../errors.ts'
 import { isPlainObject, isSecret, revealed, Secret, secretsIn } from '../secrets/secret.ts'
 import { callSite } from '../text/call-site.ts'
@@ -56,18 +57,17 @@ export const STRICT = {
   type: strictShell('-O inherit_errexit '),
 } as const
 
-/** Who runs a script, where, and with which variables. */
-export type Surroundings = Readonly<{
-  /** A name or number. Default: root. */
-  user?: string | undefined
-  /** The working directory. Default `/`. */
-  cwd?: string | undefined
-  /** Further environment variables. A secret is never an argument of a program. */
-  env?: Readonly<Record<string, string | number | Secret>> | undefined
-}>
+export const SURROUNDINGS = {
+  /** The name or number of the user who runs it. Default: root. */
+  user: optional<string | undefined>('text'),
+  /** The working directory. Default: the directory `/`. */
+  cwd: optional<string | undefined>('text'),
+  /** Further environment variables. A secret is never shown, and is in no process list. */
+  env: optional<Readonly<Record<string, string | number | Secret>> | undefined>('any'),
+}
 
-/** The kinds of `Surroundings`, for `checkOptions`. */
-export const SURROUNDINGS = { user: 'text', cwd: 'text', env: 'any' } as const
+/** Who runs a script, where, and with which variables. */
+export type Surroundings = OptionsOf<typeof SURROUNDINGS>
 
 /**
  * The script in these surroundings, in `shell` if that is given. It is a secret if it holds one.

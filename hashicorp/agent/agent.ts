@@ -1,32 +1,33 @@
+import { type OptionsOf, required } from '../../core/declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../core/declare/resource.ts'
 import { ForeignError } from '../../core/errors.ts'
 import { quote, words } from '../../core/remote/shell.ts'
 import { checkPath, declarationError } from '../../core/resources/common/declared.ts'
 import { sha256Of, unexpectedOutput } from '../../core/resources/common/observe.ts'
-import type { Secret } from '../../core/secrets/secret.ts'
 import { PROBE } from './probe.ts'
 
-/** Options of `agent`, which determine who set up an agent such as Consul's. */
-export type AgentOptions = Readonly<{
+const AGENT_OPTIONS = {
   /** A marker file that only Caravan writes. If it exists, Caravan set up the agent. */
-  sign: string
-  /** The agent's data directory in our configuration. */
-  data: string
+  sign: required('text'),
+  /** The agent's data directory in Caravan's configuration. */
+  data: required('text'),
   /** Entries that a started agent creates in `data`, such as `raft`. */
-  state: readonly string[]
+  state: required('list'),
   /** The gossip keyring file, relative to `data`. */
-  keyring: string
-  /** The gossip key of our cluster. */
-  key: Secret
+  keyring: required('text'),
+  /** The gossip key of the cluster. */
+  key: required('secret'),
   /** Loopback URLs where the API may listen, including a foreign agent's API. */
-  apis: readonly string[]
-  /** Our servers as that API lists them, such as `10.33.0.2:8300`. */
-  servers: readonly string[]
-  /** True: adopt a foreign agent. */
-  adopt: boolean
+  apis: required('list'),
+  /** The cluster's servers as that API lists them, such as `10.33.0.2:8300`. */
+  servers: required('list'),
+  /** Takes a foreign agent over, if it uses Caravan's locations and has only the inventory's servers. */
+  adopt: required('flag'),
   /** A command that removes the agent and its data. It is only shown to the user. */
-  wipe: string
-}>
+  wipe: required('text'),
+}
+
+export type AgentOptions = OptionsOf<typeof AGENT_OPTIONS>
 
 export type AgentWant = Omit<AgentOptions, 'key'> & Readonly<{ name: string; key: string }>
 

@@ -1,4 +1,5 @@
 import { markPath } from '../../core/declare/mark.ts'
+import { type OptionsOf, required } from '../../core/declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../core/declare/resource.ts'
 import { ForeignError } from '../../core/errors.ts'
 import { requestsOf } from '../../core/remote/requests.ts'
@@ -7,18 +8,22 @@ import { answersOf } from '../../core/resources/common/answers.ts'
 import { declarationError } from '../../core/resources/common/declared.ts'
 import { unexpectedOutput } from '../../core/resources/common/observe.ts'
 import { RUN, together } from '../../core/resources/common/together.ts'
-import type { Secret } from '../../core/secrets/secret.ts'
 
 /** The names that identify an agent in its cluster. */
 export type AgentName = Readonly<{ name: string; datacenter: string }>
 
-export type NamedOptions = AgentName &
-  Readonly<{
-    /** A read-only shell script that prints the running agent's name and datacenter. Timeout: 10 s. */
-    ask: string | Secret
-    /** The agent's configuration file, which is read when the server is not running. */
-    config: string
-  }>
+const NAMED_OPTIONS = {
+  /** The name of the host in the inventory. */
+  name: required('text'),
+  /** The datacenter in the inventory. */
+  datacenter: required('text'),
+  /** A read-only shell script that prints the running agent's name and datacenter. Timeout: 10 s. */
+  ask: required('content'),
+  /** The agent's configuration file, which is read when the server is not running. */
+  config: required('text'),
+}
+
+export type NamedOptions = OptionsOf<typeof NAMED_OPTIONS>
 
 export type NamedWant = NamedOptions & Readonly<{ agent: string }>
 

@@ -1,3 +1,4 @@
+import { type OptionsOf, optional, required } from '../../core/declare/options.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import type { HttpAccess, HttpRequest } from '../../core/resources/http/access.ts'
 import { type HttpHave, http } from '../../core/resources/http/http.ts'
@@ -12,11 +13,19 @@ export const consulApi = (token: Secret): HttpAccess => ({
   tokenHeader: 'X-Consul-Token',
 })
 
+const CONSUL_POLICY_OPTIONS = {
+  /** Consul's API with a token, as `consulApi` returns it. */
+  api: required<HttpAccess>('any'),
+  /** The description that Consul shows. */
+  description: required('text'),
+  /** The rules in HCL. */
+  rules: required('text'),
+}
+
+type ConsulPolicyOptions = OptionsOf<typeof CONSUL_POLICY_OPTIONS>
+
 /** A Consul policy, identified by its name. Source: consul's API, "ACL Policies" */
-export const consulPolicy = (
-  name: string,
-  { api, description, rules }: Readonly<{ api: HttpAccess; description: string; rules: string }>,
-): Resource => {
+export const consulPolicy = (name: string, { api, description, rules }: ConsulPolicyOptions): Resource => {
   const policy = { Name: name, Description: description, Rules: rules }
   return http(`consul policy ${name}`, {
     ...api,
@@ -26,16 +35,19 @@ export const consulPolicy = (
   })
 }
 
-/** Options for a Consul token that Caravan creates. */
-export type ConsulTokenOptions = Readonly<{
-  api: HttpAccess
+const CONSUL_TOKEN_OPTIONS = {
+  /** Consul's API with a token, as `consulApi` returns it. */
+  api: required<HttpAccess>('any'),
   /** A UUID. A different secret is a different token. */
-  secret: Secret
+  secret: required('secret'),
   /** The names of the token's policies. */
-  policies?: readonly string[]
-  /** The only node that the token may act for. */
-  node?: Readonly<{ name: string; datacenter: string }>
-}>
+  policies: optional('list'),
+  /** Gives the token the identity of this node. */
+  node: optional<Readonly<{ name: string; datacenter: string }>>('any'),
+}
+
+/** Options for a Consul token that Caravan creates. */
+export type ConsulTokenOptions = OptionsOf<typeof CONSUL_TOKEN_OPTIONS>
 
 type Listed = Readonly<{ AccessorID: string; SecretID: string; Policies?: unknown }>
 
@@ -70,11 +82,16 @@ export const consulToken = (description: string, options: ConsulTokenOptions): R
   })
 }
 
+const CONSUL_TOKENS_OPTIONS = {
+  ...CONSUL_TOKEN_OPTIONS,
+  /** The result of `secrets.other(name)`, which is undefined outside of a rotation. */
+  other: required<OtherValue | undefined>('any'),
+}
+
+type ConsulTokensOptions = OptionsOf<typeof CONSUL_TOKENS_OPTIONS>
+
 /** A token, plus a second token with the other value while its secret is being rotated. */
-export const consulTokens = (
-  description: string,
-  { other, ...options }: ConsulTokenOptions & Readonly<{ other: OtherValue | undefined }>,
-): readonly Resource[] => {
+export const consulTokens = (description: string, { other, ...options }: ConsulTokensOptions): readonly Resource[] => {
   const own = consulToken(description, options)
   if (other === undefined) return [own]
   const { secret, ended } = other

@@ -1,4 +1,4 @@
-import { checkOptions } from '../../core/declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../core/declare/options.ts'
 import {
   type Change,
   declare,
@@ -14,7 +14,7 @@ import { checkSeconds } from '../../core/resources/common/seconds.ts'
 import { checkStep, type Wanted } from '../../core/resources/common/step.ts'
 import type { HttpAccess } from '../../core/resources/http/access.ts'
 import { requestsTo } from '../../core/resources/http/client.ts'
-import { isSecret, type Secret } from '../../core/secrets/secret.ts'
+import { isSecret } from '../../core/secrets/secret.ts'
 import { withFiles } from './hcl.ts'
 import { type Advise, refuseChange, warningsAbout } from './job-advice.ts'
 import type { SubmittedJob } from './job-plan.ts'
@@ -26,31 +26,44 @@ import { registerJob } from './register-job.ts'
 
 export type { SubmittedJob }
 
+type JobRelease = Wanted & Readonly<{ of: (job: SubmittedJob) => string | undefined }>
+
+const NOMAD_JOB_OPTIONS = {
+  ...NOMAD_ACCESS,
+  /** The job in HCL, as `nomad job run` accepts it, without secrets. `file()` reads from the project. */
+  hcl: required<string>('content'),
+  /** The tasks whose logs are shown when a deployment fails. */
+  tasks: required('list'),
+  /** The timeout for the whole deployment. */
+  within: required('seconds'),
+  /** How the user can retry a failed deployment, such as `raise crate.attempt`. */
+  again: required('text'),
+  /**
+   * A script that must succeed before an allocation is replaced, or print why not. `$all` is `yes` if all allocations
+   * are replaced at once.
+   */
+  mayReplace: optional('content'),
+  /**
+   * Whether Caravan submitted the running job of this name. A foreign job is not replaced while it runs. Default: any
+   * such job is replaced.
+   */
+  isOurs: optional<(job: SubmittedJob) => boolean>('function'),
+  /**
+   * The job's release, such as `image('crate')`, with a function `of` that reads a running job's version. Default: any
+   * upgrade step.
+   */
+  release: optional<JobRelease>('any'),
+  /** Properties not worth a restart, such as `web.MaxClientDisconnect`. They wait until something else changes. */
+  notWorthRestart: optional('list'),
+  /**
+   * An argument that all allocations must share. A change that adds or removes it stops the whole job first. The plan
+   * then shows `outage`.
+   */
+  stopsFor: optional('text'),
+}
+
 /** A Nomad job. */
-export type NomadJobOptions = NomadAccess &
-  Readonly<{
-    /** The job in HCL, as `nomad job run` accepts it, without secrets. `file()` reads from the project. */
-    hcl: string
-    /** The tasks whose logs are shown when a deployment fails. */
-    tasks: readonly string[]
-    /** The timeout for the whole deployment. */
-    within: `${number}s`
-    /** How the user can retry a failed deployment, such as `raise crate.attempt`. */
-    again: string
-    /**
-     * A script that must succeed before an allocation is replaced, or print why not.
-     * `$all` is `yes` if all allocations are replaced at once.
-     */
-    mayReplace?: string | Secret
-    /** Whether Caravan submitted the running job of this name. Default: any such job is replaced. */
-    isOurs?: (job: SubmittedJob) => boolean
-    /** The job's release, such as `image('crate')`. `of` reads a running job's version. Default: any upgrade step. */
-    release?: Wanted & Readonly<{ of: (job: SubmittedJob) => string | undefined }>
-    /** Properties not worth a restart, such as `web.MaxClientDisconnect`. They wait until something else changes. */
-    notWorthRestart?: readonly string[]
-    /** An argument that all allocations must share. A change that adds or removes it stops the whole job first. */
-    stopsFor?: string
-  }>
+export type NomadJobOptions = OptionsOf<typeof NOMAD_JOB_OPTIONS> & NomadAccess
 
 export type NomadJobWant = Readonly<{
   access: HttpAccess
@@ -128,18 +141,8 @@ const hintFor = (problem: string): string => HINTS.find(([refusal]) => refusal.t
  */
 export const nomadJob = (name: string, options: NomadJobOptions): readonly Resource[] => {
   const resource = `nomadJob ${name}`
-  checkOptions(resource, options, {
-    ...NOMAD_ACCESS,
-    hcl: 'content!',
-    tasks: 'list!',
-    within: 'text!',
-    again: 'text',
-    mayReplace: 'content',
-    isOurs: 'function',
-    release: 'any',
-    notWorthRestart: 'list',
-    stopsFor: 'text',
-  })
+  // projects without a type check may leave out `again`
+  checkOptions(resource, options, { ...NOMAD_JOB_OPTIONS, again: optional('text') })
   checkNomadName(resource, name)
   if (isSecret(options.hcl))
     throw declarationError(resource, 'the job contains a secret, which Nomad would show to every reader of jobs')

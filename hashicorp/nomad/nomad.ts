@@ -1,19 +1,21 @@
+import { type OptionsOf, optional } from '../../core/declare/options.ts'
 import { checkText, declarationError } from '../../core/resources/common/declared.ts'
 import { checkAccess, type HttpAccess } from '../../core/resources/http/access.ts'
 import type { Secret } from '../../core/secrets/secret.ts'
 
-/** Access to Nomad's API on a host. */
-export type NomadAccess = Readonly<{
-  /** Scheme, host and port on the host's loopback. Default `https://127.0.0.1:4646`. */
-  url?: string
-  /** A file on the host with the CA that signed the API's certificate. */
-  ca?: string
+export const NOMAD_ACCESS = {
+  /** Scheme, host and port of Nomad's API on the host's loopback. Default: `'https://127.0.0.1:4646'`. */
+  url: optional('text'),
+  /** A file on the host with the CA that signed the API's certificate. Default: the CAs that the host trusts. */
+  ca: optional('text'),
   /** A token that may read and submit the job. It never appears in a program's arguments or environment. */
-  token?: Secret
-}>
+  token: optional<Secret>('any'),
+  /** Ignored. It is accepted so that you can spread the access options of `http`. */
+  tokenHeader: optional('text'),
+}
 
-/** The kinds of `NomadAccess`, for `checkOptions`. `tokenHeader` comes with a spread `HttpAccess`. */
-export const NOMAD_ACCESS = { url: 'text', ca: 'text', token: 'any', tokenHeader: 'text' } as const
+/** Access to Nomad's API on a host. */
+export type NomadAccess = OptionsOf<typeof NOMAD_ACCESS>
 
 export const nomadAccess = (resource: string, { url = 'https://127.0.0.1:4646', ca, token }: NomadAccess) => {
   const access: HttpAccess = {

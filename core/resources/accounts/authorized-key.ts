@@ -1,5 +1,5 @@
 import { readKey } from '../../declare/login-key.ts'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { fingerprintOf } from '../../declare/people.ts'
 import {
   type Change,
@@ -19,6 +19,16 @@ import { need } from '../common/need.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkName } from './accounts.ts'
 import { blobOf, editKeys, type KeyWant, readKeys } from './key-script.ts'
+
+const AUTHORIZED_KEY_OPTIONS = {
+  /**
+   * Removes the key from every file that sshd may read for the user, and from `~/.ssh/authorized_keys` and
+   * `authorized_keys2`. Default: `false`.
+   */
+  absent: optional('flag'),
+}
+
+type AuthorizedKeyOptions = OptionsOf<typeof AUTHORIZED_KEY_OPTIONS>
 
 /** `use` is explained at `KEY_FILES`. `unfit`: it is not a file that the user can read. */
 type KeyFile = { use: string; path: string; state: 'absent' | 'file' | 'unfit'; lines: string[] }
@@ -125,13 +135,9 @@ export const authorizedKeyType: ResourceType<KeyWant, Have> = {
  * A public key, with its options, in the file where sshd looks for a user's keys. Other keys stay. `absent` removes it
  * from every such file. @throws DeclarationError
  */
-export const authorizedKey = (
-  user: string,
-  key: string,
-  options: Readonly<{ absent?: boolean }> = {},
-): Resource<KeyWant> => {
+export const authorizedKey = (user: string, key: string, options: AuthorizedKeyOptions = {}): Resource<KeyWant> => {
   const resource = `authorizedKey ${user}`
-  checkOptions(resource, options, { absent: 'flag' })
+  checkOptions(resource, options, AUTHORIZED_KEY_OPTIONS)
   checkName(resource, user)
   const read = readKey(String(key))
   if (typeof read === 'string') throw declarationError(resource, `the key ${read}`)

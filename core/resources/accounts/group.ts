@@ -1,17 +1,18 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { type Change, declare, type PlanSoFar, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { checkName, checkNumber, type Entry, getent, ownerOf, parseGetent, refuseTaken } from './accounts.ts'
 
-/** Options of `group`. */
-export type GroupOptions = Readonly<{
-  /** True: a new group gets a low gid from the system range. Default false. */
-  system?: boolean
-  /** Default: not checked, and groupadd chooses the gid. */
-  gid?: number
-  /** True: removes the group. Its files keep its gid. Default false. */
-  absent?: boolean
-}>
+const GROUP_OPTIONS = {
+  /** A new group gets a low gid from the system range. Default: `false`. */
+  system: optional('flag'),
+  /** The number of the group. Default: unchanged, or chosen by groupadd. */
+  gid: optional('number'),
+  /** Removes the group, unless it is a user's primary group. Default: `false`. */
+  absent: optional('flag'),
+}
+
+export type GroupOptions = OptionsOf<typeof GROUP_OPTIONS>
 
 export type GroupWant = GroupOptions & Readonly<{ system: boolean }>
 
@@ -78,7 +79,7 @@ else groupadd ${system ? '--system' : ''} ${number} ${id}; fi`
 /** A group on the host. `user(name, { groups })` adds members. @throws DeclarationError */
 export const group = (name: string, options: GroupOptions = {}): Resource<GroupWant> => {
   const resource = `group ${name}`
-  checkOptions(resource, options, { system: 'flag', gid: 'number', absent: 'flag' })
+  checkOptions(resource, options, GROUP_OPTIONS)
   checkName(resource, name)
   checkNumber(resource, 'gid', options.gid)
   return declare(groupType, name, { ...options, system: options.system ?? false })

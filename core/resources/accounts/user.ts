@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import {
   type ApplyInput,
   type Change,
@@ -15,26 +15,33 @@ import { checkName, checkNumber, checkPasswdPath, refuseTaken } from './accounts
 import { type ExistingUser, parseUsers, probeUsers, type UserHave, type UserWant } from './observe-users.ts'
 import { FIRST_UID, failIfBusy, makeHome, putUser, removeUser, setPassword } from './user-script.ts'
 
-/** Options of `user`. An omitted property is not checked, and a new user gets useradd's default. */
-export type UserOptions = Readonly<{
-  /** True: a new user is a system user, with a low uid and no ageing, home directory or login shell. Default false. */
-  system?: boolean
-  uid?: number
-  /** An absolute path. It is created if it is missing, unless `system`. Existing files are not moved there. */
-  home?: string
-  /** An absolute path. */
-  shell?: string
+const USER_OPTIONS = {
+  /** A new user is a system user, with a low uid and no ageing, home directory or login shell. Default: `false`. */
+  system: optional('flag'),
+  /** The number of the user. Default: unchanged, or chosen by useradd. */
+  uid: optional('number'),
   /**
-   * The name of an existing primary group. Default for a new user: a group with the user's name, created if missing.
+   * An absolute path. It is created if it is missing, unless `system`. Existing files are not moved there.
+   * Default: unchanged, or chosen by useradd.
    */
-  group?: string
+  home: optional('text'),
+  /** The absolute path of the login shell. A new `system` user gets nologin. Default: unchanged, or chosen by useradd. */
+  shell: optional('text'),
+  /**
+   * The name of an existing primary group. Default: unchanged, or a group with the new user's name, created if missing.
+   */
+  group: optional('text'),
   /** Names of existing supplementary groups. Memberships are only added, so those from other sources stay. */
-  groups?: readonly string[]
-  /** The password in plain text. Only its hash reaches the host. */
-  password?: Secret
-  /** True: removes the account, its memberships and its own group. Its home and other files stay. Default false. */
-  absent?: boolean
-}>
+  groups: optional('list'),
+  /** The password in plain text. Only its hash reaches the host. Default: unchanged. */
+  password: optional('secret'),
+  /**
+   * Removes the account, its memberships and its own group. Its home, crontab and other files stay. Default: `false`.
+   */
+  absent: optional('flag'),
+}
+
+export type UserOptions = OptionsOf<typeof USER_OPTIONS>
 
 const PROPERTIES = ['uid', 'group', 'home', 'shell'] as const
 
@@ -101,16 +108,7 @@ export const userType: ResourceType<UserWant, UserHave> = {
 /** A user on the host. @throws DeclarationError */
 export const user = (name: string, options: UserOptions = {}): Resource<UserWant> => {
   const resource = `user ${name}`
-  checkOptions(resource, options, {
-    system: 'flag',
-    uid: 'number',
-    home: 'text',
-    shell: 'text',
-    group: 'text',
-    groups: 'list',
-    password: 'secret',
-    absent: 'flag',
-  })
+  checkOptions(resource, options, USER_OPTIONS)
   for (const account of [name, options.group ?? [], options.groups ?? []].flat()) checkName(resource, account)
   checkNumber(resource, 'uid', options.uid)
   checkPasswdPath(resource, options.home)

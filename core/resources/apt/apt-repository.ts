@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { DeclarationError, ForeignError } from '../../errors.ts'
 import { declarationError } from '../common/declared.ts'
@@ -10,28 +10,36 @@ import { aptUpdate } from './apt-update.ts'
 import { listedTwice } from './listed-twice.ts'
 import { fingerprintsOf, keyringOf } from './openpgp.ts'
 
-/** The key that signs a repository. Set exactly one of `content` and `source`. */
-export type RepositoryKey = Readonly<{
-  /** An OpenPGP keyring, as armored text or bytes. */
-  content?: string | Uint8Array
+const REPOSITORY_KEY = {
+  /** An OpenPGP keyring, as armored text or bytes. Set either this or `source`. */
+  content: optional<string | Uint8Array>('any'),
   /** A keyring file on the controller, relative to the working directory. */
-  source?: string
-  /** The published fingerprint, 40 or 64 hex digits. With a list, the keyring must hold at least one and no other. */
-  fingerprint: string | readonly string[]
-}>
+  source: optional('text'),
+  /**
+   * The published fingerprint, 40 or 64 hex digits. With a list, such as an old key and its successor, the keyring must
+   * hold at least one of them and no other.
+   */
+  fingerprint: required<string | readonly string[]>('any'),
+}
+
+/** The key that signs a repository. Set exactly one of `content` and `source`. */
+export type RepositoryKey = OptionsOf<typeof REPOSITORY_KEY>
+
+const APT_REPOSITORY_OPTIONS = {
+  /** Such as `['https://apt.releases.hashicorp.com']`. */
+  uris: required('list'),
+  /** Such as `['bookworm']`. A suite that ends with `/` is a path and has no components. */
+  suites: required('list'),
+  /** Such as `['main']`. Required unless the suites are paths. */
+  components: optional('list'),
+  /** dpkg's architecture names. Default: the host's architectures. */
+  architectures: optional('list'),
+  /** The key that signs the repository. */
+  key: required<RepositoryKey>('any'),
+}
 
 /** Source: sources.list(5), "deb822-style format" */
-export type RepositoryOptions = Readonly<{
-  /** Such as `['https://apt.releases.hashicorp.com']`. */
-  uris: readonly string[]
-  /** Such as `['bookworm']`. A suite that ends with `/` is a path and has no components. */
-  suites: readonly string[]
-  /** Such as `['main']`. */
-  components?: readonly string[]
-  /** dpkg's architecture names. Default: the host's architectures. */
-  architectures?: readonly string[]
-  key: RepositoryKey
-}>
+export type RepositoryOptions = OptionsOf<typeof APT_REPOSITORY_OPTIONS>
 
 type Content = Readonly<{ path: string; content: Uint8Array }>
 export type RepositoryWant = Readonly<{ sources: Content; keyring: Content }>
@@ -91,13 +99,7 @@ export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
 /** An apt repository with its own key. It is written only after apt has verified it. @throws DeclarationError */
 export const aptRepository = (name: string, options: RepositoryOptions): Resource<RepositoryWant> => {
   const resource = `aptRepository ${name}`
-  checkOptions(resource, options, {
-    uris: 'list!',
-    suites: 'list!',
-    components: 'list',
-    architectures: 'list',
-    key: 'any!',
-  })
+  checkOptions(resource, options, APT_REPOSITORY_OPTIONS)
   // apt skips files with other names
   if (!/^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,99}$/.test(name))
     throw declarationError(resource, 'its name must be letters, digits, "-", "_" and "."')

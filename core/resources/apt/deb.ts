@@ -1,23 +1,25 @@
 /** Packages that come from a `.deb` file. Source: dpkg-deb(1); apt-get(8), install */
+
 import { readFileSync } from 'node:fs'
+import { type OptionsOf, optional } from '../../declare/options.ts'
 import { sourcePath } from '../../local/project.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { checkUrl } from '../artifact/declared.ts'
 import { checkPath, declarationError, nameOf } from '../common/declared.ts'
 import { sha256Of } from '../common/observe.ts'
 
-/** The options of `packages` for a `.deb` file. Set at most one of `source`, `url` and `path`. */
-export type DebOptions = Readonly<{
-  /** A `.deb` file on the controller, relative to the project. */
-  source?: string
+export const DEB = {
+  /** A `.deb` file on the controller, relative to the project. Set at most one of `source`, `url` and `path`. */
+  source: optional('text'),
   /** A `.deb` file that the host downloads with curl, within 30 minutes. It needs `sha256`. */
-  url?: string
+  url: optional('text'),
   /** A `.deb` file on the host. It needs `sha256` if a user other than root can change it. */
-  path?: string
-  sha256?: string
-}>
+  path: optional('text'),
+  /** The hex checksum of the `.deb` file. */
+  sha256: optional('text'),
+}
 
-export const DEB = { source: 'text', url: 'text', path: 'text', sha256: 'text' } as const
+export type DebOptions = OptionsOf<typeof DEB>
 
 /** Undefined: the package comes from a repository. @throws DeclarationError */
 export const debOf = (resource: string, { source, url, path, sha256 }: DebOptions): DebOptions | undefined => {

@@ -1,5 +1,5 @@
 /** Source: debconf-set-selections(1), debconf-devel(7) */
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, Secret } from '../../secrets/secret.ts'
@@ -7,15 +7,18 @@ import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 
 const TYPES = ['string', 'boolean', 'select', 'multiselect', 'password', 'note', 'text'] as const
+type QuestionType = (typeof TYPES)[number]
 
-/** Options of `debconf`. */
-export type DebconfOptions = Readonly<{
-  type: (typeof TYPES)[number]
+const DEBCONF_OPTIONS = {
+  /** One of `string`, `boolean`, `select`, `multiselect`, `password`, `note` and `text`. */
+  type: required<QuestionType>('text'),
   /** The choices of a `multiselect` are joined by `, `. A secret requires the type `password`. */
-  value: string | boolean | Secret
+  value: required<string | boolean | Secret>('any'),
   /** The package that asks. Default: the question up to its first `/`. */
-  package?: string
-}>
+  package: optional('text'),
+}
+
+export type DebconfOptions = OptionsOf<typeof DEBCONF_OPTIONS>
 
 type Want = Readonly<{ type: string; value: string | Secret; package: string }>
 
@@ -47,7 +50,7 @@ echo; perl -e ${quote(PRINT_ANSWER)} -- ${quote(question)}`,
 /** The answer to a question that a package asks when it is installed. @throws DeclarationError */
 export const debconf = (question: string, options: DebconfOptions): Resource<Want> => {
   const resource = `debconf ${question}`
-  checkOptions(resource, options, { type: 'text!', value: 'any!', package: 'text' })
+  checkOptions(resource, options, DEBCONF_OPTIONS)
   const { type, value, package: asker = String(question).replace(/\/.*/, '') } = options
   if (!/^[\w.+-]+\/\S+$/.test(question) || !/^[a-z\d][a-z\d.+-]*$/.test(asker))
     throw declarationError(resource, 'it is not a question of a package, such as postfix/mailname')

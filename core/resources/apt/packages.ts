@@ -1,24 +1,32 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { declarationError } from '../common/declared.ts'
 import { DEB, type DebOptions, debOf } from './deb.ts'
 import type { PackageWant } from './observe-packages.ts'
 import { packageType } from './package-type.ts'
 
+const PACKAGES_OPTIONS = {
+  /** The name in apt, such as `docker.io`, or `libc6:arm64` for another architecture. */
+  name: required('text'),
+  /**
+   * Such as `20.10.24+dfsg1-1+b3`. It may be a downgrade. With `*`, as in `20.10.*`, an installed version that matches
+   * stays. Default: any installed version.
+   */
+  version: optional('text'),
+  /** True: apt does not upgrade the package automatically. False: apt may upgrade it. Default: unchanged. */
+  hold: optional('flag'),
+  /** Skips recommended packages, if all packages in the same apt run are minimal. Default: `false`. */
+  minimal: optional('flag'),
+  /**
+   * The suite or codename to install from, such as `bookworm-backports`. It must be in apt's sources. A version from
+   * another suite is upgraded once.
+   */
+  release: optional('text'),
+  ...DEB,
+}
+
 /** A package and its options. */
-export type PackageOptions = DebOptions &
-  Readonly<{
-    /** The name in apt, such as `docker.io`, or `libc6:arm64` for another architecture. */
-    name: string
-    /** Such as `20.10.24+dfsg1-1+b3` or `20.10.*`. It may be a downgrade. Default: any installed version. */
-    version?: string
-    /** The suite or codename to install from, such as `bookworm-backports`. It must be in apt's sources. */
-    release?: string
-    /** True: apt does not upgrade the package automatically. False: apt may upgrade it. Default: unchanged. */
-    hold?: boolean
-    /** True: skips recommended packages, if all packages in the same apt run are minimal. Default false. */
-    minimal?: boolean
-  }>
+export type PackageOptions = OptionsOf<typeof PACKAGES_OPTIONS> & DebOptions
 
 /** Makes a package resource require the newest version. Packages with a version or an origin, and absent ones, are returned unchanged. */
 export const asNewest = (resource: Resource): Resource => {
@@ -36,14 +44,7 @@ export const asNewest = (resource: Resource): Resource => {
 export const packages = (all: readonly (string | PackageOptions)[]): readonly Resource<PackageWant>[] =>
   listOf(all).map((entry) => {
     const options: PackageOptions = typeof entry === 'string' ? { name: entry } : entry
-    checkOptions(`package ${options?.name}`, options, {
-      name: 'text!',
-      version: 'text',
-      hold: 'flag',
-      minimal: 'flag',
-      release: 'text',
-      ...DEB,
-    })
+    checkOptions(`package ${options?.name}`, options, PACKAGES_OPTIONS)
     const { name, version, hold, minimal, release } = options
     checkName(name)
     // Source: deb-version(7)

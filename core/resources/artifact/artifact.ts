@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { MAX_DOWNLOAD } from '../../declare/products.ts'
 import {
   type Change,
@@ -13,40 +13,53 @@ import type { Upgrades } from '../../declare/upgrades.ts'
 import { compareVersions } from '../../declare/version.ts'
 import { ApplyError } from '../../errors.ts'
 import { nameOf } from '../common/declared.ts'
-import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
+import {
+  OWNER_AND_GROUP,
+  OWNERSHIP,
+  type OwnerAndGroup,
+  type Ownership,
+  ownershipChanges,
+  ownershipOf,
+} from '../common/ownership.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { checkStep } from '../common/step.ts'
 import { type ArtifactFormat, checkArtifact, formatOf } from './declared.ts'
 import { artifactScript, type Installation, prefetchScript } from './script.ts'
 import { lookAtStamps, parseStamps, type Stamp, versionIn } from './stamp.ts'
 
-/** A pinned download. The mode applies to each installed file. Default mode: `'0755'`. */
-export type ArtifactOptions = OwnershipOptions &
-  Readonly<{
-    /** An archive if the path ends with `.zip`, `.tgz` or `.tar` with any compression. Otherwise the file itself. */
-    url: string
-    /** The hex checksum of the download. */
-    sha256: string
-    /** A file, or a directory with a final `/`, such as `/opt/cni/bin/`. The directory must exist. */
-    to: string
-    /** The file in the archive, such as `build/dataplaneapi`. Default: all files, installed into a directory. */
-    member?: string
-    /** The number of leading directories to strip when all files are installed. Default 0. */
-    strip?: number
-    /** Where to download: on the host, or on the controller for hosts without a network. Default `host`. */
-    by?: 'host' | 'controller'
-    /** The download timeout. Default `'600s'`. */
-    deadline?: `${number}s`
-    /** The size limit in bytes. A larger download is aborted. Default 1 GiB. */
-    maxSize?: number
-    /** The version and its supported upgrade steps, as `releases` returns them. Default: any step is allowed. */
-    version?: string
-    upgrades?: Upgrades
-    /** True: the version was not requested explicitly, so a newer version on the host is an error. Default false. */
-    kept?: boolean
-    /** True: each probe hashes the files, instead of trusting inode, size and time. Default false. */
-    paranoid?: boolean
-  }>
+const ARTIFACT_OPTIONS = {
+  ...OWNER_AND_GROUP,
+  /** The octal mode of each installed file. Default: `'0755'`. */
+  mode: optional('mode'),
+  /** An archive if the path ends with `.zip`, `.tgz` or `.tar` with any compression. Otherwise the file itself. */
+  url: required('text'),
+  /** The hex checksum of the download. */
+  sha256: required('text'),
+  /** A file, or a directory with a final `/`, such as `/opt/cni/bin/`. The directory must exist. */
+  to: required('text'),
+  /** The file in the archive, such as `build/dataplaneapi`. Default: all files, installed into a directory. */
+  member: optional('text'),
+  /** The number of leading directories to strip when all files are installed. Default: `0`. */
+  strip: optional('number'),
+  /** Where to download: on the host, or on the controller for hosts without a network. Default: `'host'`. */
+  by: optional<'host' | 'controller'>('text'),
+  /** The download timeout. Default: `'600s'`. */
+  deadline: optional('seconds'),
+  /** The size limit in bytes. A larger download is aborted. Default: `1024 ** 3`, which is 1 GiB. */
+  maxSize: optional('number'),
+  /** The version of the download, as `releases` returns it. */
+  version: optional('text'),
+  /** The supported upgrade steps, as `releases` returns them. Default: any step is allowed. */
+  upgrades: optional<Upgrades>('any'),
+  /** The version was not requested explicitly, so a newer version on the host is an error. Default: `false`. */
+  kept: optional('flag'),
+  /** Each probe hashes the files, instead of trusting inode, size and time. Default: `false`. */
+  paranoid: optional('flag'),
+  /** Ignored. It is accepted because `releases` returns it. */
+  product: optional('text'),
+}
+
+export type ArtifactOptions = OptionsOf<typeof ARTIFACT_OPTIONS> & OwnerAndGroup
 
 export type ArtifactWant = Ownership &
   Readonly<{
@@ -102,24 +115,6 @@ export const artifactType: ResourceType<ArtifactWant, Stamp> = {
   },
 }
 
-// `product` comes with a spread release
-const OPTIONS = {
-  ...OWNERSHIP,
-  url: 'text!',
-  sha256: 'text!',
-  to: 'text!',
-  member: 'text',
-  strip: 'number',
-  by: 'text',
-  deadline: 'text',
-  maxSize: 'number',
-  version: 'text',
-  upgrades: 'any',
-  kept: 'flag',
-  paranoid: 'flag',
-  product: 'text',
-} as const
-
 /**
  * A pinned download. It is installed only if its sha256 matches, and a stamp identifies it afterwards.
  * Files that a newer version lacks are not removed.
@@ -127,7 +122,7 @@ const OPTIONS = {
  */
 export const artifact = (name: string, options: ArtifactOptions): Resource<ArtifactWant> => {
   const resource = `artifact ${name}`
-  checkOptions(resource, options, OPTIONS)
+  checkOptions(resource, options, ARTIFACT_OPTIONS)
   checkArtifact(resource, name, options)
   const {
     version,

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -12,23 +12,33 @@ import {
 import type { CertificateAuthority } from '../../secrets/authority.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { lookAt, NO_CONTENT, type PathState, parseLook, unexpectedOutput } from '../common/observe.ts'
-import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
+import {
+  OWNER_AND_GROUP,
+  type OwnerAndGroup,
+  type Ownership,
+  ownershipChanges,
+  ownershipOf,
+} from '../common/ownership.ts'
 import { fixOwnership, replaceFile } from '../common/replace.ts'
 import { endOf, issue } from './issue.ts'
 
-/** Options of `certificate`. Default mode: `'0600'`, because the key is in the same file. */
-export type CertificateOptions = OwnershipOptions &
-  Readonly<{
-    /** The common name, such as `server.dc1.consul`. */
-    subject: string
-    /** The exact list of DNS names and IP addresses. */
-    names: readonly string[]
-    ca: CertificateAuthority
-    /** The lifetime of a new certificate in days. Default 365. */
-    days?: number
-    /** True: a new certificate is not valid for a client. Default false. */
-    serverOnly?: boolean
-  }>
+const CERTIFICATE_OPTIONS = {
+  ...OWNER_AND_GROUP,
+  /** Octal digits. The file also holds the key. Default: `'0600'`. */
+  mode: optional('mode'),
+  /** The common name, such as `server.dc1.consul`. */
+  subject: required('text'),
+  /** The exact list of DNS names and IP addresses. */
+  names: required('list'),
+  /** The CA, as `{ certificate, signingKey }`. Its key is requested only for signing. */
+  ca: required<CertificateAuthority>('any'),
+  /** The lifetime of a new certificate, from 1 to 3650 days. It never outlasts the CA. Default: `365`. */
+  days: optional('number'),
+  /** A new certificate is not valid for a client. Default: `false`. */
+  serverOnly: optional('flag'),
+}
+
+export type CertificateOptions = OptionsOf<typeof CERTIFICATE_OPTIONS> & OwnerAndGroup
 
 export type CertificateWant = Ownership &
   Readonly<{ subject: string; names: readonly string[]; ca: CertificateAuthority; days: number; serverOnly?: boolean }>
@@ -129,14 +139,7 @@ const dueAt = (notBefore: number, notAfter: number): number => notAfter - (notAf
  */
 export const certificate = (path: string, options: CertificateOptions): Resource<CertificateWant> => {
   const resource = `certificate ${path}`
-  checkOptions(resource, options, {
-    ...OWNERSHIP,
-    subject: 'text!',
-    names: 'list!',
-    ca: 'any!',
-    days: 'number',
-    serverOnly: 'flag',
-  })
+  checkOptions(resource, options, CERTIFICATE_OPTIONS)
   checkFilePath('certificate', path)
   const { subject, names, ca, days = 365, serverOnly } = options
   // Source: RFC 5280 A.1, ub-common-name

@@ -1,3 +1,4 @@
+import { type OptionsOf, optional } from '../../declare/options.ts'
 import type { Change } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { checkAccount, checkMode, declarationError } from './declared.ts'
@@ -11,14 +12,22 @@ export type Ownership = Readonly<{
   mode: string
 }>
 
-export type OwnershipOptions = Readonly<{
-  /** Name or number of a user. Default `root`. */
-  owner?: string | number
-  /** Name or number of a group. Default `root`. */
-  group?: string | number
-  /** Octal, such as `'0644'`. */
-  mode?: string
-}>
+export const OWNER_AND_GROUP = {
+  /** The name or number of a user. Default: `'root'`. */
+  owner: optional<string | number>('any'),
+  /** The name or number of a group. Default: `'root'`. */
+  group: optional<string | number>('any'),
+}
+
+export type OwnerAndGroup = OptionsOf<typeof OWNER_AND_GROUP>
+
+export const OWNERSHIP = {
+  ...OWNER_AND_GROUP,
+  /** Octal digits. A mode that opens a secret to all users is rejected. Default: `'0644'`, or `'0600'` for a secret. */
+  mode: optional('mode'),
+}
+
+export type OwnershipOptions = OptionsOf<typeof OWNERSHIP>
 
 export const ownershipOf = (resource: string, options: OwnershipOptions, mode: string): Ownership => ({
   owner: checkAccount(resource, 'owner', options.owner ?? 'root'),
@@ -56,6 +65,3 @@ const accountChange = (property: string, want: string, name: string, number: str
  */
 export const setOwnership = ({ owner, group, mode }: Ownership, word: string): string =>
   `chown -h ${quote(`${owner}:${group}`)} -- ${word}\nchmod 0${mode} -- ${word}`
-
-/** The kinds of `OwnershipOptions`, for `checkOptions`. */
-export const OWNERSHIP = { owner: 'any', group: 'any', mode: 'mode' } as const

@@ -1,15 +1,20 @@
+import { type OptionsOf, optional } from '../../declare/options.ts'
 import { printBytes, quote, words } from '../../remote/shell.ts'
 import { asActor, give } from './actor.ts'
 import { nameOf, parentOf, temporaryOf } from './declared.ts'
 import { sha256Of } from './observe.ts'
 import { type Ownership, setOwnership } from './ownership.ts'
 
-export type Validation = Readonly<{
-  /** A command that checks the candidate `"$1"` in a private directory, such as `'visudo -cf "$1"'`. Timeout: 60 s. */
-  validate?: string
-  /** Files on the host that the validator needs beside the candidate. Missing files are skipped. */
-  siblings?: readonly string[]
-}>
+export const VALIDATION = {
+  /**
+   * A `sh` command that checks the candidate `"$1"` in a private directory within 60 s, such as `'visudo -cf "$1"'`.
+   */
+  validate: optional('text'),
+  /** Files on the host that are copied beside the candidate for `validate`. Missing files are skipped. */
+  siblings: optional('list'),
+}
+
+export type Validation = OptionsOf<typeof VALIDATION>
 
 export type Replacement = Ownership & Validation & Readonly<{ path: string; content: Uint8Array }>
 

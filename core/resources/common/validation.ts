@@ -21,6 +21,3 @@ export const checkValidation = (
   for (const sibling of siblings) checkPath(resource, sibling)
   return { validate, siblings }
 }
-
-/** The kinds of `Validation`, for `checkOptions`. */
-export const VALIDATION = { validate: 'text', siblings: 'list' } as const

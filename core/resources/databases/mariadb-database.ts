@@ -1,17 +1,18 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName } from './declared.ts'
 import { identifier, literal, mariadb } from './mariadb-client.ts'
 
-/** Options of `mariadbDatabase`. Both are defaults for new tables. What you leave out stays, or is that of the server. */
-export type MariadbDatabaseOptions = Readonly<{
-  /** Such as `utf8mb4`. */
-  charset?: string
-  /** Such as `utf8mb4_unicode_ci`. */
-  collation?: string
-}>
+const MARIADB_DATABASE_OPTIONS = {
+  /** The character set of new tables, such as `utf8mb4`. Default: unchanged, or chosen by the server. */
+  charset: optional('text'),
+  /** The collation of new tables, such as `utf8mb4_unicode_ci`. Default: unchanged, or chosen by the server. */
+  collation: optional('text'),
+}
+
+export type MariadbDatabaseOptions = OptionsOf<typeof MARIADB_DATABASE_OPTIONS>
 
 /** Null: there is no such database. */
 type Have = Readonly<{ charset: string; collation: string }> | null
@@ -44,7 +45,7 @@ export const mariadbDatabase = (
   options: MariadbDatabaseOptions = {},
 ): Resource<MariadbDatabaseOptions> => {
   const resource = `mariadbDatabase ${name}`
-  checkOptions(resource, options, { charset: 'text', collation: 'text' })
+  checkOptions(resource, options, MARIADB_DATABASE_OPTIONS)
   for (const [key, value] of Object.entries(options))
     if (value !== undefined && !/^\w+$/.test(value)) throw declarationError(resource, `its ${key} must be one word`)
   return declare(mariadbDatabaseType, checkName(resource, name, 64), options)

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { Secret } from '../../secrets/secret.ts'
 import { declarationError } from '../common/declared.ts'
@@ -8,17 +8,24 @@ import { CREATED, changeOf, checkName, checkPassword, DROPPED, listOf, NEW_PASSW
 import { literal, mariadb } from './mariadb-client.ts'
 import { checkGrants, type Grants, parseGrants, regrant } from './mariadb-grants.ts'
 
-/** Options of `mariadbUser`. */
-export type MariadbUserOptions = Readonly<{
-  /** From where the user connects, such as `10.0.0.%`. Default `localhost`. */
-  host?: string
-  /** Default: it stays as it is, and a new user logs in only through the socket, as the account of its name. */
-  password?: string | Secret
-  /** All its privileges on databases and tables, such as `{ 'shop.*': ['ALL'] }`. Default: they stay as they are. */
-  privileges?: Grants
-  /** True: drops the user. */
-  absent?: boolean
-}>
+const MARIADB_USER_OPTIONS = {
+  /** From where the user connects, such as `10.0.0.%`. Default: `'localhost'`. */
+  host: optional('text'),
+  /**
+   * Only its hash reaches the host. A new user without a password logs in only through the socket, as the account of
+   * its name. Default: unchanged.
+   */
+  password: optional('content'),
+  /**
+   * All its privileges on databases and tables, such as `{ 'shop.*': ['ALL'] }`. Others are revoked. In a database's
+   * name, `_` and `%` are MariaDB's wildcards. Default: unchanged.
+   */
+  privileges: optional<Grants>('any'),
+  /** Drops the user. Default: `false`. */
+  absent: optional('flag'),
+}
+
+export type MariadbUserOptions = OptionsOf<typeof MARIADB_USER_OPTIONS>
 
 /** `verifier`: what MariaDB stores of the password. */
 type Want = Readonly<{ name: string; host: string; verifier?: Secret; grants?: Grants; absent: boolean }>
@@ -85,7 +92,7 @@ const verifierOf = (password: Secret): Secret =>
 /** A user of the host's MariaDB. @throws DeclarationError */
 export const mariadbUser = (name: string, options: MariadbUserOptions = {}): Resource<Want> => {
   const resource = `mariadbUser ${name}`
-  checkOptions(resource, options, { host: 'text', password: 'content', privileges: 'any', absent: 'flag' })
+  checkOptions(resource, options, MARIADB_USER_OPTIONS)
   const { password, privileges, absent = false } = options
   const host = checkName(resource, options.host ?? 'localhost', 255).toLowerCase()
   if (isAdministrator({ name, host }) && (absent || privileges !== undefined))

@@ -1,22 +1,23 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName } from './declared.ts'
-import { connect, identifier, idOn, literal, type PostgresServer, psql } from './psql.ts'
+import { connect, identifier, idOn, literal, POSTGRES_SERVER, type PostgresServer, psql } from './psql.ts'
 
-/** Options of `postgresDatabase`. */
-export type PostgresDatabaseOptions = PostgresServer &
-  Readonly<{
-    /** Default: it stays as it is, and a new database belongs to `postgres`. */
-    owner?: string
-    /** Such as `UTF8`. It is fixed when the database is created. Default: that of the server. */
-    encoding?: string
-    /** Such as `C.UTF-8`, which the host must have. It is fixed like `encoding`. Default: that of the server. */
-    locale?: string
-    /** Extensions that it must have. Others stay. */
-    extensions?: readonly string[]
-  }>
+const POSTGRES_DATABASE_OPTIONS = {
+  /** The user who owns it. Default: unchanged, or `postgres` for a new database. */
+  owner: optional('text'),
+  /** Such as `UTF8`. It is fixed when the database is created. Default: that of the server. */
+  encoding: optional('text'),
+  /** Such as `C.UTF-8`, which the host must have. It is fixed like `encoding`. Default: that of the server. */
+  locale: optional('text'),
+  /** Extensions that it must have. Others stay. */
+  extensions: optional('list'),
+  ...POSTGRES_SERVER,
+}
+
+export type PostgresDatabaseOptions = OptionsOf<typeof POSTGRES_DATABASE_OPTIONS> & PostgresServer
 
 type Want = PostgresDatabaseOptions & Readonly<{ name: string }>
 
@@ -78,13 +79,7 @@ SELECT json_build_object(${columns}, 'extensions', ARRAY(SELECT extname FROM pg_
 /** A database of the host's PostgreSQL. It is never dropped. @throws DeclarationError */
 export const postgresDatabase = (name: string, options: PostgresDatabaseOptions = {}): Resource<Want> => {
   const resource = `postgresDatabase ${name}`
-  checkOptions(resource, options, {
-    owner: 'text',
-    encoding: 'text',
-    locale: 'text',
-    extensions: 'list',
-    port: 'number',
-  })
+  checkOptions(resource, options, POSTGRES_DATABASE_OPTIONS)
   const { owner, encoding, locale, extensions = [] } = options
   for (const given of [owner, encoding, locale, ...extensions]) if (given !== undefined) checkName(resource, given, 63)
   return declare(postgresDatabaseType, idOn(resource, name, options), {

@@ -1,11 +1,11 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import type { Secret } from '../../secrets/secret.ts'
 import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName, checkPassword, DROPPED, listOf, NEW_PASSWORD } from './declared.ts'
 import { verifierOf, verifies } from './postgres-password.ts'
-import { identifier, idOn, literal, type PostgresServer, psql } from './psql.ts'
+import { identifier, idOn, literal, POSTGRES_SERVER, type PostgresServer, psql } from './psql.ts'
 
 /** Each attribute's column in `pg_authid`. */
 const COLUMNS = {
@@ -20,16 +20,20 @@ const COLUMNS = {
 type Attribute = keyof typeof COLUMNS
 const ATTRIBUTES = Object.keys(COLUMNS) as readonly Attribute[]
 
-/** Options of `postgresUser`. */
-export type PostgresUserOptions = PostgresServer &
-  Readonly<{
-    /** Default: it stays as it is, and a new user has none. */
-    password?: string | Secret
-    /** All attributes of the user. Default: `['login']`, and all for `postgres`. */
-    attributes?: readonly Attribute[]
-    /** True: drops the user. PostgreSQL refuses that while the user owns something or has privileges. */
-    absent?: boolean
-  }>
+const POSTGRES_USER_OPTIONS = {
+  /** Only its hash reaches the host. Default: unchanged, or none for a new user. */
+  password: optional('content'),
+  /**
+   * All attributes of the user, out of `login`, `superuser`, `createdb`, `createrole`, `replication` and `bypassrls`.
+   * Default: `['login']`, or all for `postgres`.
+   */
+  attributes: optional<readonly Attribute[]>('list'),
+  /** Drops the user. PostgreSQL refuses that while the user owns something or has privileges. Default: `false`. */
+  absent: optional('flag'),
+  ...POSTGRES_SERVER,
+}
+
+export type PostgresUserOptions = OptionsOf<typeof POSTGRES_USER_OPTIONS> & PostgresServer
 
 type Want = PostgresServer &
   Readonly<{ name: string; password?: Secret; attributes: readonly Attribute[]; absent: boolean }>
@@ -76,7 +80,7 @@ COMMIT;`,
 /** A user of the host's PostgreSQL. @throws DeclarationError */
 export const postgresUser = (name: string, options: PostgresUserOptions = {}): Resource<Want> => {
   const resource = `postgresUser ${name}`
-  checkOptions(resource, options, { password: 'content', attributes: 'list', absent: 'flag', port: 'number' })
+  checkOptions(resource, options, POSTGRES_USER_OPTIONS)
   const isAdministrator = name === 'postgres'
   const { password, attributes = isAdministrator ? ATTRIBUTES : ['login'], absent = false, port } = options
   const unknown = attributes.find((attribute) => !ATTRIBUTES.includes(attribute))

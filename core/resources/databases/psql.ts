@@ -1,12 +1,15 @@
 /** SQL for PostgreSQL. Source: psql(1), "Lexical Structure" of PostgreSQL's manual */
+import { type OptionsOf, optional } from '../../declare/options.ts'
 import { heredoc } from '../../remote/shell.ts'
 import { declarationError } from '../common/declared.ts'
 
+export const POSTGRES_SERVER = {
+  /** The port of the server's socket. Default: that of the host's default cluster. */
+  port: optional('number'),
+}
+
 /** Which server of the host is meant. */
-export type PostgresServer = Readonly<{
-  /** The port of its socket. Default: that of the host's default cluster. */
-  port?: number
-}>
+export type PostgresServer = OptionsOf<typeof POSTGRES_SERVER>
 
 export const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
 

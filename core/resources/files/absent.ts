@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { escapeField, quote, words } from '../../remote/shell.ts'
@@ -7,12 +7,14 @@ import { cutLast } from '../common/answers.ts'
 import { checkPath, declarationError } from '../common/declared.ts'
 import { lookAt, NO_CONTENT, type PathState, parseLook, stillIs } from '../common/observe.ts'
 
-export type AbsentOptions = Readonly<{
-  /** True: removes a directory with its content. Default false: removes only an empty directory. */
-  recursive?: boolean
-  /** True: a directory that is not empty at apply time stays, without an error. Default false. */
-  unlessFull?: boolean
-}>
+const ABSENT_OPTIONS = {
+  /** Removes a directory with its content. Otherwise a directory must be empty. Default: `false`. */
+  recursive: optional('flag'),
+  /** A directory that is not empty at apply time stays, without an error. Default: `false`. */
+  unlessFull: optional('flag'),
+}
+
+export type AbsentOptions = OptionsOf<typeof ABSENT_OPTIONS>
 
 export type AbsentWant = Readonly<{ recursive: boolean; unlessFull?: boolean }>
 
@@ -68,7 +70,7 @@ ${asActor(id, remove(id, want))}`,
 
 /** Removes a path. A directory must have no mounts, and be empty unless `recursive`. @throws DeclarationError */
 export const absent = (path: string, options: AbsentOptions = {}): Resource<AbsentWant> => {
-  checkOptions(`absent ${path}`, options, { recursive: 'flag', unlessFull: 'flag' })
+  checkOptions(`absent ${path}`, options, ABSENT_OPTIONS)
   const { recursive = false, unlessFull = false } = options
   checkPath('absent', path)
   if (isSystemPath(path)) throw declarationError(`absent ${path}`, 'this is a part of the system and is never removed')

@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -13,8 +13,8 @@ import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
 import { count } from '../../text/layout.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
-import { failWith, type Validation } from '../common/replace.ts'
-import { checkValidation, VALIDATION } from '../common/validation.ts'
+import { failWith, VALIDATION, type Validation } from '../common/replace.ts'
+import { checkValidation } from '../common/validation.ts'
 import {
   type Anchor,
   anchorOf,
@@ -32,22 +32,29 @@ import {
 } from './edit.ts'
 import { isPublic, masked } from './old-content.ts'
 
-/** Options of `block`. */
-export type BlockOptions = Validation &
-  Readonly<{
-    /** Identifies the block within the file. Letters, digits, `.`, `_` and `-`. */
-    name?: string
-    /** Instead of `name`, the marker of Ansible's blockinfile, such as `# {mark} ANSIBLE MANAGED BLOCK`. */
-    marker?: string
-    /** The lines between the markers. A secret is never shown, but the file's own mode decides who can read it. */
-    content?: string | Secret
-    /** True: removes the block with its markers, and needs no `content`. */
-    absent?: boolean
-    /** A new block goes after the last line that matches this. Default: at the end. */
-    after?: RegExp
-    /** A new block goes before the last line that matches this. */
-    before?: RegExp
-  }>
+const BLOCK_OPTIONS = {
+  ...VALIDATION,
+  /** Identifies the block within the file, with letters, digits, `.`, `_` and `-`. Set either this or `marker`. */
+  name: optional('text'),
+  /**
+   * The marker of a block that you take over from Ansible's blockinfile, where it defaults to
+   * `'# {mark} ANSIBLE MANAGED BLOCK'`.
+   */
+  marker: optional('text'),
+  /**
+   * The lines between the markers, required unless `absent`. Empty text leaves the markers. A secret is never shown,
+   * but the file's own mode decides who can read it.
+   */
+  content: optional('content'),
+  /** Removes the block with its markers. The file stays. Default: `false`. */
+  absent: optional('flag'),
+  /** A new block goes after the last line that matches this. Default: at the end. */
+  after: optional('pattern'),
+  /** A new block goes before the last line that matches this. */
+  before: optional('pattern'),
+}
+
+export type BlockOptions = OptionsOf<typeof BLOCK_OPTIONS> & Validation
 
 /** `content` is undefined if the block must be absent. */
 export type BlockWant = Validation & Readonly<{ content: string | Secret | undefined; marker: string; anchor?: Anchor }>
@@ -98,13 +105,9 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
 /** Marked lines in a foreign file, such as /etc/hosts. The rest of the file stays. @throws DeclarationError */
 export const block = (path: string, options: BlockOptions): Resource<BlockWant> => {
   checkOptions(`block ${path}`, options, {
-    ...VALIDATION,
-    name: options?.marker === undefined ? 'text!' : 'text',
-    marker: 'text',
-    content: options?.absent ? 'content' : 'content!',
-    absent: 'flag',
-    after: 'pattern',
-    before: 'pattern',
+    ...BLOCK_OPTIONS,
+    ...(options?.marker === undefined && { name: required('text') }),
+    ...(!options?.absent && { content: required('content') }),
   })
   const { content, absent, after, before } = options
   checkFilePath('block', path)

@@ -1,25 +1,37 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { asActor, give } from '../common/actor.ts'
 import { checkPath, parentOf } from '../common/declared.ts'
 import { NO_CONTENT, type PathState } from '../common/observe.ts'
-import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges, ownershipOf } from '../common/ownership.ts'
+import {
+  OWNER_AND_GROUP,
+  type OwnerAndGroup,
+  type Ownership,
+  ownershipChanges,
+  ownershipOf,
+} from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
 import { failWith } from '../common/replace.ts'
 
-/** Options of `directory`. Default mode: `'0755'`. */
-export type DirectoryOptions = OwnershipOptions &
-  Readonly<{
-    /** True: also creates missing parent directories, owned by root with mode `0755`. Default false. */
-    parents?: boolean
-    /**
-     * True: `teardown --purge` deletes it with its content. Use it only if just this role writes there. Default false.
-     */
-    purge?: boolean
-    /** True: programs keep secrets in it, so removing the role always deletes it with its content. Default false. */
-    secret?: boolean
-  }>
+const DIRECTORY_OPTIONS = {
+  ...OWNER_AND_GROUP,
+  /** Octal digits. Default: `'0755'`. */
+  mode: optional('mode'),
+  /**
+   * Also creates missing parent directories. They get the mode `0755`, and not the declared owner. Default: `false`.
+   */
+  parents: optional('flag'),
+  /**
+   * `teardown --purge` deletes it with its content. Set it only if the role's programs alone write there.
+   * Default: `false`.
+   */
+  purge: optional('flag'),
+  /** Programs keep secrets in it, so removing the role always deletes it with its content. Default: `false`. */
+  secret: optional('flag'),
+}
+
+export type DirectoryOptions = OptionsOf<typeof DIRECTORY_OPTIONS> & OwnerAndGroup
 
 export type DirectoryWant = Ownership & Readonly<{ parents: boolean; purge?: true; secret?: true }>
 
@@ -65,7 +77,7 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
 /** A directory. Its content stays. The apply fails if anything else is at the path. @throws DeclarationError */
 export const directory = (path: string, options: DirectoryOptions = {}): Resource<DirectoryWant> => {
   checkPath('directory', path)
-  checkOptions(`directory ${path}`, options, { ...OWNERSHIP, parents: 'flag', purge: 'flag', secret: 'flag' })
+  checkOptions(`directory ${path}`, options, DIRECTORY_OPTIONS)
   const ownership = ownershipOf(`directory ${path}`, options, '0755')
   return declare(directoryType, path, {
     ...{ ...ownership, parents: options.parents ?? false },

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import {
   ANY_USER,
   type ApplyInput,
@@ -26,24 +26,31 @@ import {
   ownershipOfFile,
 } from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
-import { judgeContent, replaceAsActor, type Validation } from '../common/replace.ts'
-import { checkValidation, VALIDATION } from '../common/validation.ts'
+import { judgeContent, replaceAsActor, VALIDATION, type Validation } from '../common/replace.ts'
+import { checkValidation } from '../common/validation.ts'
 import { replaceMany } from './many-files.ts'
 import { isPublic, masked } from './old-content.ts'
 
-/** Options of `file`. Set exactly one of `content` and `source`. Default mode: `'0644'`, or `'0600'` for a secret. */
-export type FileOptions = OwnershipOptions &
-  Validation &
-  Readonly<{
-    /** Bytes, or text that is written as UTF-8. A secret is never shown. */
-    content?: string | Uint8Array | Secret
-    /** A file on the controller, relative to the working directory or the project. It is read when the resource is declared. */
-    source?: string
-    /** True: treats the content as a secret, whatever its source. Default false. */
-    sensitive?: boolean
-    /** True: an existing file keeps the owner, group and mode that you leave out. Default false. */
-    keepPermissions?: boolean
-  }>
+const FILE_OPTIONS = {
+  ...OWNERSHIP,
+  ...VALIDATION,
+  /** Bytes, or text that is written as UTF-8. A secret is never shown. Set either this or `source`. */
+  content: optional<string | Uint8Array | Secret>('content'),
+  /**
+   * A file on the controller, relative to the project or the working directory. It is read when the resource is
+   * declared.
+   */
+  source: optional('text'),
+  /** Treats the content as a secret, whatever its source. Default: `false`. */
+  sensitive: optional('flag'),
+  /**
+   * An existing file keeps the owner, group and mode that you leave out, as with Ansible. A secret still closes the
+   * file to other users. Default: `false`.
+   */
+  keepPermissions: optional('flag'),
+}
+
+export type FileOptions = OptionsOf<typeof FILE_OPTIONS> & OwnershipOptions & Validation
 
 /** A secret has no `sha256`, because a short secret can be guessed from its hash. */
 export type FileWant = Ownership &
@@ -135,14 +142,7 @@ const applyFiles = async (inputs: readonly Input[]): Promise<readonly Batched[]>
 /** A regular file with this content. Its directory must exist. @throws DeclarationError */
 export const file = (path: string, options: FileOptions): Resource<FileWant> => {
   const resource = `file ${path}`
-  checkOptions(resource, options, {
-    ...OWNERSHIP,
-    ...VALIDATION,
-    content: 'content',
-    source: 'text',
-    sensitive: 'flag',
-    keepPermissions: 'flag',
-  })
+  checkOptions(resource, options, FILE_OPTIONS)
   checkFilePath('file', path)
   const content = contentOf(resource, options)
   return declare(fileType, path, {

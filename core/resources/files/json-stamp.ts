@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { type OptionsOf, optional } from '../../declare/options.ts'
 import { quote } from '../../remote/shell.ts'
 import { parentOf } from '../common/declared.ts'
 import type { PathState } from '../common/observe.ts'
@@ -6,13 +7,21 @@ import type { Ownership } from '../common/ownership.ts'
 import { replaceFile } from '../common/replace.ts'
 import { type Json, type JsonObject, objectIn, takenBack, unitePatches } from './json-patch.ts'
 
+export const JSON_LEAVING = {
+  /**
+   * Keys whose objects are removed when another key's value changes. `{ 'log-opts': 'log-driver' }` removes the options
+   * together with their driver.
+   */
+  belongsTo: optional<Readonly<Record<string, string>>>('any'),
+  /**
+   * A path on the host for a copy of `merge`. A key that you drop from `merge` is then removed, unless somebody changed
+   * it. Not for secrets.
+   */
+  stamp: optional('text'),
+}
+
 /** Options that remove keys from the file. */
-export type JsonLeaving = Readonly<{
-  /** Keys whose objects are removed when another key's value changes: `{ 'log-opts': 'log-driver' }`. */
-  belongsTo?: Readonly<Record<string, string>>
-  /** A path on the host for a copy of `merge`. Keys dropped from `merge` then leave the file. Not for secrets. */
-  stamp?: string
-}>
+export type JsonLeaving = OptionsOf<typeof JSON_LEAVING>
 
 /** Extends the patch with the keys to remove. `former`: the values that Caravan last wrote. */
 export const withLeaving = (

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   ANY_USER,
   type Change,
@@ -15,28 +15,34 @@ import { hidden, isSecret, revealed, Secret, secretsIn } from '../../secrets/sec
 import { onlyGive } from '../common/actor.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { ANY, lookAt, type PathState, type Present, parseLook, sha256Of, stillIs } from '../common/observe.ts'
-import {
-  OWNERSHIP,
-  type Ownership,
-  type OwnershipOptions,
-  ownershipChanges,
-  ownershipOfFile,
-} from '../common/ownership.ts'
-import { failWith, judgeContent, replaceAsActor, type Validation } from '../common/replace.ts'
-import { checkValidation, VALIDATION } from '../common/validation.ts'
+import { type Ownership, ownershipChanges, ownershipOfFile } from '../common/ownership.ts'
+import { failWith, judgeContent, replaceAsActor, VALIDATION, type Validation } from '../common/replace.ts'
+import { checkValidation } from '../common/validation.ts'
 import { isObject, type Json, type JsonObject, objectIn, patchChanges, unitePatches } from './json-patch.ts'
-import { formerIn, type JsonLeaving, keepStamp, withLeaving } from './json-stamp.ts'
+import { formerIn, JSON_LEAVING, type JsonLeaving, keepStamp, withLeaving } from './json-stamp.ts'
 import { patchedText } from './json-text.ts'
 import { isPublic } from './old-content.ts'
 
-/** Options of `json`. An existing file keeps the owner, group and mode that are left out. See `ownershipFor`. */
-export type JsonOptions = OwnershipOptions &
-  Validation &
-  JsonLeaving &
-  Readonly<{
-    /** Merged key by key, and null removes a key. All values are hidden if one is a secret. Source: RFC 7396 */
-    merge: SecretJsonObject
-  }>
+const JSON_OPTIONS = {
+  /** The name or number of a user. Default: unchanged, or root for a new file. */
+  owner: optional<string | number>('any'),
+  /** The name or number of a group. Default: unchanged, or root for a new file. */
+  group: optional<string | number>('any'),
+  /**
+   * Octal digits. Without it, a file with a secret gets `0600` if it is new or open to everybody. Default: unchanged,
+   * or `0644` for a new file.
+   */
+  mode: optional('mode'),
+  ...VALIDATION,
+  /**
+   * A merge patch (RFC 7396). Objects are merged, `null` removes a key, and all else is replaced. All values are hidden
+   * if one is a secret.
+   */
+  merge: required<SecretJsonObject>('any'),
+  ...JSON_LEAVING,
+}
+
+export type JsonOptions = OptionsOf<typeof JSON_OPTIONS> & Validation & JsonLeaving
 
 type SecretJson = Json | Secret | readonly SecretJson[] | SecretJsonObject
 type SecretJsonObject = { readonly [key: string]: SecretJson }
@@ -121,7 +127,8 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
 /** Keys in a JSON file that also has foreign keys, such as Docker's daemon.json. @throws DeclarationError */
 export const json = (path: string, options: JsonOptions): Resource<JsonWant> => {
   const resource = `json ${path}`
-  checkOptions(resource, options, { ...OWNERSHIP, ...VALIDATION, merge: 'any', belongsTo: 'any', stamp: 'text' })
+  // a missing merge gets its own message below
+  checkOptions(resource, options, { ...JSON_OPTIONS, merge: optional('any') })
   checkFilePath('json', path)
   const given = revealed(options.merge)
   const secrets = secretsIn(options.merge)

@@ -1,11 +1,11 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType, type Warning } from '../../declare/resource.ts'
-import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
+import { isSecret, revealed } from '../../secrets/secret.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { need } from '../common/need.ts'
-import type { Validation } from '../common/replace.ts'
-import { checkValidation, VALIDATION } from '../common/validation.ts'
+import { VALIDATION, type Validation } from '../common/replace.ts'
+import { checkValidation } from '../common/validation.ts'
 import { anchorOf, asEditor, editedAt, forGrep, literally } from './edit.ts'
 import {
   editLines,
@@ -17,24 +17,28 @@ import {
   parseLines,
 } from './line-script.ts'
 
-/** Options of `line`. */
-export type LineOptions = Validation &
-  Readonly<{
-    /** The whole line. A secret is never shown, and needs `match`. */
-    line?: string | Secret
-    /** Finds the line to replace. Default: the line itself. */
-    match?: RegExp
-    /** Which of several matches are replaced. `'first'` also applies to `after` and `before`. Default `'last'`. */
-    occurrence?: Occurrence
-    /** True: removes every line that matches. */
-    absent?: boolean
-    /** A new line goes after the last line that matches this. Default: at the end. */
-    after?: RegExp
-    /** A new line goes before the last line that matches this. */
-    before?: RegExp
-    /** True: creates a missing file. Default: that is an error. */
-    create?: boolean
-  }>
+const LINE_OPTIONS = {
+  ...VALIDATION,
+  /** The whole line, required unless `absent` has a `match`. A secret is never shown, and needs `match`. */
+  line: optional('content'),
+  /** Finds the line to replace. Default: the line itself. */
+  match: optional('pattern'),
+  /**
+   * Which matches are replaced: `'first'`, `'last'` or `'all'`. `'first'` also applies to `after` and `before`.
+   * Default: the last, with a warning if an earlier match is not a comment.
+   */
+  occurrence: optional<Occurrence>('text'),
+  /** Removes every line that matches. Default: `false`. */
+  absent: optional('flag'),
+  /** A new line goes after the last line that matches this. Default: at the end. */
+  after: optional('pattern'),
+  /** A new line goes before the last line that matches this. */
+  before: optional('pattern'),
+  /** Creates a missing file, which is otherwise an error. Default: `false`. */
+  create: optional('flag'),
+}
+
+export type LineOptions = OptionsOf<typeof LINE_OPTIONS> & Validation
 
 type Want = LineWant & Readonly<{ path: string }>
 
@@ -73,16 +77,7 @@ const SEPARATOR = ' //'
 /** One line of a file that has other owners too. The rest of the file stays. @throws DeclarationError */
 export const line = (path: string, options: LineOptions): Resource<Want> => {
   const resource = `line ${path}`
-  checkOptions(resource, options, {
-    ...VALIDATION,
-    line: 'content',
-    match: 'pattern',
-    occurrence: 'text',
-    absent: 'flag',
-    after: 'pattern',
-    before: 'pattern',
-    create: 'flag',
-  })
+  checkOptions(resource, options, LINE_OPTIONS)
   checkFilePath('line', path)
   const { match, occurrence, absent, after, before, create } = options
   const text = revealed(options.line) as string | undefined

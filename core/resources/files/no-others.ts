@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, required } from '../../declare/options.ts'
 import type { Resource } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { checkPath } from '../common/declared.ts'
@@ -13,19 +13,21 @@ export const keptFiles = z
     description: 'Foreign files to keep in its configuration directory or unit drop-ins, such as override.conf',
   })
 
-/** The program that reads a directory, and the files that are allowed there. */
-export type NoOthersOptions = Readonly<{
+const NO_OTHERS_IN_OPTIONS = {
   /** The program's role. Its var `keep` allows foreign files. */
-  role: string
+  role: required('text'),
   /** The suffixes of the files that the program reads, such as `['.hcl', '.json']`. */
-  endings: readonly string[]
+  endings: required('list'),
   /** Paths of the files that roles write, and of kept foreign files. */
-  except: readonly string[]
-}>
+  except: required('list'),
+}
+
+/** The program that reads a directory, and the files that are allowed there. */
+export type NoOthersOptions = OptionsOf<typeof NO_OTHERS_IN_OPTIONS>
 
 /** Rejects foreign files in a directory that a program reads as a whole: they may override ours. */
 export const noOthersIn = (directory: string, options: NoOthersOptions): Resource<PreconditionOptions> => {
-  checkOptions(`noOthersIn ${directory}`, options, { role: 'text!', endings: 'list!', except: 'list!' })
+  checkOptions(`noOthersIn ${directory}`, options, NO_OTHERS_IN_OPTIONS)
   const { role, endings, except } = options
   checkPath('precondition', directory)
   const read = endings.map((ending) => `-name ${quote(`*${ending}`)}`).join(' -o ')

@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType, stamped } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -8,15 +8,24 @@ import { eachProbe } from '../common/each.ts'
 import { MOUNTS_BELOW } from '../common/mounts.ts'
 import { need } from '../common/need.ts'
 import { type PathState, parseStat } from '../common/observe.ts'
-import { OWNERSHIP, type Ownership, type OwnershipOptions, ownershipChanges } from '../common/ownership.ts'
+import { type Ownership, ownershipChanges } from '../common/ownership.ts'
 import { isSystemPath } from './absent.ts'
 
-/** Options of `permissions`. An omitted property stays as it is. */
-export type PermissionsOptions = OwnershipOptions &
-  Readonly<{
-    /** True: everything below a directory gets the owner and group too. Links and mounts are not followed. */
-    recursive?: boolean
-  }>
+const PERMISSIONS_OPTIONS = {
+  /** The name or number of a user. Default: unchanged. */
+  owner: optional<string | number>('any'),
+  /** The name or number of a group. Default: unchanged. */
+  group: optional<string | number>('any'),
+  /** Octal digits, such as `'0644'`. Not with `recursive`. Default: unchanged. */
+  mode: optional('mode'),
+  /**
+   * Sets owner and group below a directory too. It follows no link, enters no mount, and rejects directories of the
+   * system such as `/usr/bin`. Default: `false`.
+   */
+  recursive: optional('flag'),
+}
+
+export type PermissionsOptions = OptionsOf<typeof PERMISSIONS_OPTIONS>
 
 type Want = Partial<Ownership> & Readonly<{ recursive: boolean }>
 /** `below`: whether something in the directory has another owner or group. */
@@ -74,7 +83,7 @@ ${recursive ? giveBelow(id, owner + (group ? `:${group}` : '')) : ''}`,
 /** The owner, group or mode of a file or directory whose content is not declared. @throws DeclarationError */
 export const permissions = (path: string, options: PermissionsOptions): Resource<Want> => {
   const resource = `permissions ${path}`
-  checkOptions(resource, options, { ...OWNERSHIP, recursive: 'flag' })
+  checkOptions(resource, options, PERMISSIONS_OPTIONS)
   const { owner, group, mode, recursive = false } = options ?? {}
   if (checkPath('permissions', path) === '/' || (recursive && (isSystemPath(path) || !path.slice(1).includes('/'))))
     throw declarationError(resource, 'this is a part of the system')

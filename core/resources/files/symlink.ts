@@ -1,14 +1,18 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf } from '../../declare/options.ts'
 import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { asActor, give } from '../common/actor.ts'
 import { checkAccount, checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { lookAt, NO_CONTENT, type PathState, parseLook, stillIs, unexpectedOutput } from '../common/observe.ts'
-import { type OwnershipOptions, ownershipChanges } from '../common/ownership.ts'
+import { OWNER_AND_GROUP, type OwnerAndGroup, ownershipChanges } from '../common/ownership.ts'
 import { beginReplace, endReplace } from '../common/replace.ts'
 
+const SYMLINK_OPTIONS = {
+  ...OWNER_AND_GROUP,
+}
+
 /** The ownership of the link itself. A link has no mode. */
-export type SymlinkOptions = Pick<OwnershipOptions, 'owner' | 'group'>
+export type SymlinkOptions = OptionsOf<typeof SYMLINK_OPTIONS> & OwnerAndGroup
 
 export type SymlinkWant = Readonly<{ target: string; owner: string; group: string }>
 
@@ -63,7 +67,7 @@ echo`,
 /** A symbolic link. The target need not exist; the link's directory must. @throws DeclarationError */
 export const symlink = (path: string, target: string, options: SymlinkOptions = {}): Resource<SymlinkWant> => {
   const resource = `symlink ${path}`
-  checkOptions(resource, options, { owner: 'any', group: 'any' })
+  checkOptions(resource, options, SYMLINK_OPTIONS)
   checkFilePath('symlink', path)
   checkText(resource, 'the target', target)
   if (target === '') throw declarationError(resource, 'the target is empty')

@@ -1,34 +1,39 @@
+import { type OptionsOf, optional, required } from '../../declare/options.ts'
 import { Unknown } from '../../declare/resource.ts'
 import type { Secret } from '../../secrets/secret.ts'
 import { checkPath, declarationError } from '../common/declared.ts'
 
-export type HttpRequest = Readonly<{
-  /** Default `GET`. */
-  method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-  /** With its query, such as `/v1/acl/policies?prefix=a`. */
-  path: string
+const HTTP_REQUEST = {
+  /** The HTTP method. Default: `'GET'`. */
+  method: optional<'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'>('text'),
+  /** The path with its query, such as `/v1/acl/policies?prefix=a`. */
+  path: required('text'),
   /** Plain JSON, which may hold a `Secret` in place of any text. */
-  body?: unknown
+  body: optional('any'),
   /** For a change: skip it if the `observe` response now contains this text. This prevents a duplicate. */
-  unless?: string
+  unless: optional('text'),
   /** For a change: skip it if the `observe` response no longer contains this text. The API would reject it. */
-  still?: string
-}>
+  still: optional('text'),
+}
 
-export type HttpAccess = Readonly<{
+export type HttpRequest = OptionsOf<typeof HTTP_REQUEST>
+
+export const HTTP_ACCESS = {
   /** Scheme, host and port on the host's loopback, such as `https://127.0.0.1:8501`. */
-  url: string
+  url: required('text'),
   /** Authenticates the request. It never appears in a program's arguments or environment. */
-  token?: Secret
-  /** A file on the host whose first line is the token, for hosts that have their own token. */
-  tokenFile?: string
-  /** The header that carries the token, such as `X-Nomad-Token`. Default: `Authorization`, as a bearer. */
-  tokenHeader?: string
+  token: optional<Secret>('any'),
+  /** A file on the host whose first line is the header's whole value, for hosts that have their own token. */
+  tokenFile: optional('text'),
+  /** The header that carries the token, such as `X-Nomad-Token`. Default: a bearer token in `Authorization`. */
+  tokenHeader: optional('text'),
   /** The user for HTTP basic authentication. The token is then the password. */
-  user?: string
+  user: optional('text'),
   /** A file on the host with the CA that signed the API's certificate. Default: the CAs that the host trusts. */
-  ca?: string
-}>
+  ca: optional('text'),
+}
+
+export type HttpAccess = OptionsOf<typeof HTTP_ACCESS>
 
 /** The `Unknown` for a failed request. See `ASK` for the statuses 0 and 127, which are not from HTTP. */
 export const noAnswer = (status: number, text = ''): Unknown => {

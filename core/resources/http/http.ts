@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { type Change, declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -8,7 +8,7 @@ import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { isObject, type Json, patchChanges } from '../files/json-patch.ts'
-import { checkAccess, checkRequest, type HttpAccess, type HttpRequest, noAnswer } from './access.ts'
+import { checkAccess, checkRequest, HTTP_ACCESS, type HttpAccess, type HttpRequest, noAnswer } from './access.ts'
 import { type Answer, ASK, accessOf, answersIn, requestsTo } from './client.ts'
 
 export type HttpPredicate = (body: Json) => boolean
@@ -16,25 +16,31 @@ export type HttpPredicate = (body: Json) => boolean
 /** The request that makes the change, or a function of the observed state. `undefined`: the state is unknown. */
 export type HttpApply = HttpRequest | ((have: HttpHave | undefined) => HttpRequest)
 
+const HTTP_OPTIONS = {
+  ...HTTP_ACCESS,
+  /** The request of every probe: a path, such as `/v1/acl/policy/name/dns`, or a read-only request. */
+  observe: required<string | HttpRequest>('any'),
+  /** Finds the object if the response is a list. Returns undefined if there is none. Must not change `body`. */
+  find: optional<(body: Json) => unknown>('function'),
+  /**
+   * The required part of the response. Objects are compared key by key, and keys that are not named are ignored. `null`
+   * requires that a key is absent. All other values must be equal, and text may be a `Secret`. A predicate may replace
+   * any value, or the whole.
+   */
+  want: required<unknown | HttpPredicate>('any'),
+  /** Statuses that mean the object does not exist. A `null` response means the same. Default: `[404]`. */
+  absent: optional<readonly number[]>('list'),
+  /**
+   * The `HttpRequest` that makes the change, or a function from the observed state to it. It must return 2xx and be
+   * safe to repeat.
+   */
+  apply: required<HttpApply>('any'),
+  /** The timeout of `apply`. Default: `'60s'`. */
+  within: optional('seconds'),
+}
+
 /** An object behind an HTTP API on the host's loopback. */
-export type HttpOptions = HttpAccess &
-  Readonly<{
-    /** The request of every probe: a path, such as `/v1/acl/policy/name/dns`, or a read-only request. */
-    observe: string | HttpRequest
-    /** Finds the object if the response is a list. Returns undefined if there is none. Must not change `body`. */
-    find?: (body: Json) => unknown
-    /**
-     * The required part of the response. Objects are compared key by key, and keys that are not named are ignored.
-     * `null` requires that a key is absent. All other values must be equal, and text may be a `Secret`. A predicate may
-     * replace any value, or the whole.
-     */
-    want: unknown | HttpPredicate
-    /** Statuses that mean the object does not exist. A `null` response means the same. Default `[404]`. */
-    absent?: readonly number[]
-    apply: HttpApply
-    /** The timeout of `apply`. Default `'60s'`. */
-    within?: `${number}s`
-  }>
+export type HttpOptions = OptionsOf<typeof HTTP_OPTIONS> & HttpAccess
 
 export type HttpWant = HttpAccess &
   Readonly<{
@@ -97,20 +103,8 @@ case $code in 2??${request.method === 'DELETE' ? ' | 404' : ''}) ;; *) refused >
  */
 export const http = (name: string, options: HttpOptions): Resource<HttpWant> => {
   const resource = `http ${name}`
-  checkOptions(resource, options, {
-    url: 'text!',
-    token: 'any',
-    tokenFile: 'text',
-    tokenHeader: 'text',
-    user: 'text',
-    ca: 'text',
-    observe: 'any!',
-    find: 'function',
-    want: 'any',
-    absent: 'list',
-    apply: 'any!',
-    within: 'text',
-  })
+  // a missing want gets its own message below
+  checkOptions(resource, options, { ...HTTP_OPTIONS, want: optional('any') })
   const { observe, absent = [404], within = '60s', ...rest } = options
   checkText(resource, 'its name', name)
   checkAccess(resource, options)

@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, required } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
@@ -8,7 +8,15 @@ import { unexpectedOutput } from '../common/observe.ts'
 import { failWith } from '../common/replace.ts'
 import { ruleChange } from '../common/rule-change.ts'
 
-export type NftTableWant = Readonly<{ content: string }>
+const NFT_TABLE_OPTIONS = {
+  /**
+   * Input for `nft -f`. It must replace the whole table and name no other table: `table inet web`, then
+   * `delete table inet web`, then the table.
+   */
+  content: required('text'),
+}
+
+export type NftTableWant = OptionsOf<typeof NFT_TABLE_OPTIONS>
 
 /** Live and wanted rules as this host's nft prints them. `refused`: why nft rejects the wanted rules. */
 export type NftTableHave = Readonly<{ live: string | undefined } & ({ wanted: string } | { refused: string })>
@@ -57,12 +65,11 @@ ${printBytes(Buffer.from(want.content))}} | timeout 30 ${NFT} -f -`,
 
 /**
  * A live nftables table, such as `nftTable('inet web', { content })`. To load it at boot, add a `file` and a `service`.
- * `content` is input for `nft -f`. It must replace the whole table and name no other table: `table inet web`, then
- * `delete table inet web`, then the table. The change is atomic. A rule added or removed by hand is drift.
+ * The change is atomic. A rule added or removed by hand is drift.
  * @throws DeclarationError
  */
 export const nftTable = (id: string, options: NftTableWant): Resource<NftTableWant> => {
-  checkOptions(`nftTable ${id}`, options, { content: 'text!' })
+  checkOptions(`nftTable ${id}`, options, NFT_TABLE_OPTIONS)
   const { content } = options
   const resource = `nftTable ${id}`
   if (!/^(inet|ip|ip6|arp|bridge|netdev) [A-Za-z][\w/.-]*$/.test(id))

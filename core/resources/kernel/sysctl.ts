@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -9,11 +9,13 @@ import { unexpectedOutput } from '../common/observe.ts'
 import { OUR_DROP_IN, readLater } from '../common/read-later.ts'
 import { beginReplace, endReplace, failWith } from '../common/replace.ts'
 
+const SYSCTL_OPTIONS = {
+  /** A greater value is accepted and never lowered. Whole numbers only. Default: `false`. */
+  atLeast: optional('flag'),
+}
+
 /** How a kernel setting is compared. */
-export type SysctlOptions = Readonly<{
-  /** True: a greater value is accepted and never lowered. Whole numbers only. Default false. */
-  atLeast?: boolean
-}>
+export type SysctlOptions = OptionsOf<typeof SYSCTL_OPTIONS>
 
 export type SysctlWant = Readonly<{ value: string; atLeast: boolean }>
 
@@ -86,7 +88,7 @@ later=$(${readLater(
  */
 export const sysctl = (key: string, value: string | number, options: SysctlOptions = {}): Resource<SysctlWant> => {
   const resource = `sysctl ${key}`
-  checkOptions(resource, options, { atLeast: 'flag' })
+  checkOptions(resource, options, SYSCTL_OPTIONS)
   if (!/^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)+$/.test(key))
     throw declarationError(resource, 'this is not a key of sysctl', 'write it with dots, such as net.ipv4.ip_forward')
   const text = normal(`${value}`)

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -17,19 +17,27 @@ import { fstabLine, type Mounted, parseMountinfo, unescapeField } from './mounts
 import { optionsChange, remountOptions } from './remount.ts'
 import { FSTAB, HINDRANCE, isNow, mountScript } from './script.ts'
 
+const MOUNT_OPTIONS = {
+  /**
+   * A device such as `/dev/disk/by-id/scsi-0HC_Volume_1` or `UUID=…`, `tmpfs`, or a directory for a bind mount.
+   * Unstable names such as `/dev/sdb` are rejected.
+   */
+  source: required('text'),
+  /** Such as `ext4`, or `none` for a bind mount. */
+  fsType: required('text'),
+  /**
+   * Such as `['discard', 'nofail', 'x-systemd.before=nomad.service']`. With `noauto` it is not mounted now.
+   * Default: `['defaults']`.
+   */
+  options: optional('list'),
+  /** 1: dump(8) backs up the file system. Default: `0`. */
+  dump: optional<0 | 1>('number'),
+  /** The fsck(8) order at boot: 2 for file systems other than root, 0 for no check. Default: `0`. */
+  pass: optional<0 | 1 | 2>('number'),
+}
+
 /** A line of /etc/fstab. Source: fstab(5) */
-export type MountOptions = Readonly<{
-  /** A device such as `/dev/disk/by-id/scsi-0HC_Volume_1` or `UUID=…`, `tmpfs`, or a directory for a bind mount. */
-  source: string
-  /** Such as `ext4`; `none` for a bind mount. */
-  fsType: string
-  /** Such as `['discard', 'nofail', 'x-systemd.before=nomad.service']`. With `noauto` it is not mounted now. Default: none. */
-  options?: readonly string[]
-  /** 1: dump(8) backs up the file system. Default 0. */
-  dump?: 0 | 1
-  /** The fsck(8) order at boot: 2 for file systems other than root, 0 for no check. Default 0. */
-  pass?: 0 | 1 | 2
-}>
+export type MountOptions = OptionsOf<typeof MOUNT_OPTIONS>
 
 export type MountWant = Readonly<{ fields: readonly string[] }>
 
@@ -108,13 +116,7 @@ ${all.map(lookAtMount).join('\n')}`,
 /** A file system, mounted now and at each boot. It never formats, unmounts or covers files. @throws DeclarationError */
 export const mount = (path: string, options: MountOptions): Resource<MountWant> => {
   const resource = `mount ${path}`
-  checkOptions(resource, options, {
-    source: 'text!',
-    fsType: 'text!',
-    options: 'list',
-    dump: 'number',
-    pass: 'number',
-  })
+  checkOptions(resource, options, MOUNT_OPTIONS)
   checkPath('mount', path)
   if (path === '/') throw declarationError(resource, 'the root file system cannot be managed as a mount')
   const { source, fsType, options: given = [] } = options

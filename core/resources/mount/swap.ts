@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, required } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType, stamped } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -7,6 +7,13 @@ import { eachProbe } from '../common/each.ts'
 import { failWith } from '../common/replace.ts'
 import { literally } from '../files/edit.ts'
 import { line } from '../files/line.ts'
+
+const SWAP_OPTIONS = {
+  /** Whole MiB or GiB, such as `'512M'` or `'2G'`. */
+  size: required<`${number}${'M' | 'G'}`>('text'),
+}
+
+type SwapOptions = OptionsOf<typeof SWAP_OPTIONS>
 
 type Want = Readonly<{ mib: number }>
 /** `kind`: `absent`, `swap`, or `other`. */
@@ -60,10 +67,10 @@ is_on || swapon -- "$path"`,
   restarts: { nonDisruptive: (changes) => changes.every(({ property }) => property !== 'size'), inputs: stamped },
 }
 
-/** A swap file that is in use now and after each boot. `size` is such as `'512M'` or `'2G'`. @throws DeclarationError */
-export const swap = (path: string, options: Readonly<{ size: `${number}${'M' | 'G'}` }>): readonly Resource[] => {
+/** A swap file that is in use now and after each boot. @throws DeclarationError */
+export const swap = (path: string, options: SwapOptions): readonly Resource[] => {
   const resource = `swap ${path}`
-  checkOptions(resource, options, { size: 'text!' })
+  checkOptions(resource, options, SWAP_OPTIONS)
   if (!/^[\w/.-]+$/.test(checkFilePath('swap', path)))
     throw declarationError(resource, 'its path must be letters, digits, "/", ".", "_" and "-"')
   const [, number, unit] = /^([1-9]\d{0,5})([MG])$/.exec(options.size) ?? []

@@ -1,17 +1,19 @@
 import { isIPv4 } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, required } from '../../declare/options.ts'
 import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { applyNetplan, FAILED, FILE, judgeNetplan, KEEP, look, RESTORE, save } from './netplan-script.ts'
 
+const NETPLAN_OPTIONS = {
+  /** IPv4 addresses, queried before all other name servers. An empty list removes Caravan's file. */
+  nameservers: required('list'),
+}
+
 /** The netplan settings of an interface. */
-export type NetplanOptions = Readonly<{
-  /** IPv4 addresses, queried before all other name servers. An empty list removes our file. */
-  nameservers: readonly string[]
-}>
+export type NetplanOptions = OptionsOf<typeof NETPLAN_OPTIONS>
 
 export type NetplanHave = Readonly<{
   /** The interface's name in the netplan files. Undefined: netplan does not configure it. */
@@ -53,7 +55,7 @@ export const netplanType: ResourceType<NetplanOptions, NetplanHave> = {
 /** An interface's name servers, set through netplan. Undone if it cuts off the host. @throws DeclarationError */
 export const netplan = (networkInterface: string, options: NetplanOptions): Resource<NetplanOptions> => {
   const resource = `netplan ${networkInterface}`
-  checkOptions(resource, options, { nameservers: 'list!' })
+  checkOptions(resource, options, NETPLAN_OPTIONS)
   const { nameservers } = options
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,14}$/.test(networkInterface))
     throw declarationError(resource, 'this is not the name of a network interface')

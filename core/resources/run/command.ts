@@ -1,5 +1,5 @@
 import { dirname } from 'node:path/posix'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   declare,
   NOT_NEEDED,
@@ -23,24 +23,35 @@ import { limited, RUN, together } from '../common/together.ts'
 import { pathsOf } from '../systemd/observe.ts'
 import { NO_REBOOT, rebootsAtOnce } from './reboots.ts'
 
+const COMMAND_OPTIONS = {
+  ...SURROUNDINGS,
+  /** Runs it when one of these has changed since it last succeeded. With `unless`, either of them is a reason. */
+  on: optional<readonly Resource[]>('list'),
+  /** Directories that `run` deletes with their content. They are reported before confirmation. */
+  loses: optional('list'),
+  /**
+   * The only resources that the guard reads. It is checked again after one changes. The list may be empty. Default: all
+   * before it in its role, or none without `unless`.
+   */
+  after: optional<readonly Resource[]>('list'),
+  /** A script for bash that ends at its first failed line or stage of a pipe. The process list shows a string. */
+  run: required('content'),
+  /**
+   * The guard, required without `on`. It is a read-only script whose last command succeeds within 10 s when `run` is
+   * not needed.
+   */
+  unless: optional('content'),
+  /** The timeout of `run`, in whole seconds. Default: `'600s'`. */
+  within: optional('seconds'),
+  /**
+   * Skips the first run on a host that you take over, if `on` is unchanged since Caravan's first change there.
+   * Default: `false`.
+   */
+  alreadyDone: optional('flag'),
+}
+
 /** A command and its guard. */
-export type CommandOptions = Surroundings &
-  Readonly<{
-    /** A script that ends at its first failed line or stage of a pipe. A string is visible in the process list. */
-    run: string | Secret
-    /** A read-only script whose last command succeeds within 10 s when `run` is not needed. Exit status 127: unknown. */
-    unless?: string | Secret
-    /** Runs it when one of these has changed since it last succeeded. With `unless`, either of them is a reason. */
-    on?: readonly Resource[]
-    /** True: it counts as done on a host where Caravan has never changed one of `on`. For a host that you take over. */
-    alreadyDone?: boolean
-    /** The timeout of `run`, in whole seconds. Default `'600s'`. */
-    within?: `${number}s`
-    /** Directories that `run` deletes with their content. They are reported before confirmation. Default: none. */
-    loses?: readonly string[]
-    /** The resources that the guard reads. It is checked again after one changes. Default: all before it in its role. */
-    after?: readonly Resource[]
-  }>
+export type CommandOptions = OptionsOf<typeof COMMAND_OPTIONS> & Surroundings
 
 export type CommandWant = Readonly<{
   run: string | Secret
@@ -101,15 +112,7 @@ exit $status`,
 /** Runs a command when its guard fails or its inputs changed. Afterwards the guard must succeed. @throws DeclarationError */
 export const command = (name: string, options: CommandOptions): Resource<CommandWant> => {
   const resource = `command ${name}`
-  const lists = { on: 'list', loses: 'list', after: 'list' } as const
-  checkOptions(resource, options, {
-    ...SURROUNDINGS,
-    ...lists,
-    run: 'content!',
-    unless: 'content',
-    within: 'text',
-    alreadyDone: 'flag',
-  })
+  checkOptions(resource, options, COMMAND_OPTIONS)
   const { within = '600s', loses, on, after = options.unless === undefined ? [] : undefined } = options
   checkText(resource, 'its name', name)
   if (checkText(resource, 'run', revealed(options.run) as string).trim() === '')

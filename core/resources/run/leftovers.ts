@@ -1,20 +1,23 @@
 import { hash } from 'node:crypto'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkPath } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 
-export type LeftoversOptions = Readonly<{
+const LEFTOVERS_OPTIONS = {
   /** A file that only this feature writes. If it is missing, nothing is changed. It is removed last. */
-  marker: string
+  marker: required('text'),
   /** Units to stop and disable. Their files in /etc/systemd/system are removed. */
-  units?: readonly string[]
-  files?: readonly string[]
+  units: optional('list'),
+  /** Further files to remove. */
+  files: optional('list'),
   /** A command that runs afterwards, such as a reload. */
-  after?: string
-}>
+  after: optional('text'),
+}
+
+export type LeftoversOptions = OptionsOf<typeof LEFTOVERS_OPTIONS>
 
 const filesOf = ({ marker, units = [], files = [] }: LeftoversOptions): readonly string[] => [
   ...[...units.map((unit) => `/etc/systemd/system/${unit}`), ...files].filter((path) => path !== marker),
@@ -69,7 +72,7 @@ const leftoversType: ResourceType<LeftoversOptions, (typeof STATES)[number]> = {
 
 /** Removes the units and files of a feature that was turned off. Its probe starts no program. @throws DeclarationError */
 export const leftovers = (name: string, options: LeftoversOptions): Resource<LeftoversOptions> => {
-  checkOptions(`leftovers ${name}`, options, { marker: 'text!', units: 'list', files: 'list', after: 'text' })
+  checkOptions(`leftovers ${name}`, options, LEFTOVERS_OPTIONS)
   for (const path of filesOf(options)) checkPath('leftovers', path)
   return declare(leftoversType, name, { ...options })
 }

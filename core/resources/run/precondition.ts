@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
@@ -7,17 +7,20 @@ import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { limited, RUN, together } from '../common/together.ts'
 
-/** A condition that must hold before a host is changed. */
-export type PreconditionOptions = Readonly<{
+const PRECONDITION_OPTIONS = {
   /** A read-only shell script that succeeds if the condition holds, or prints the obstacles. Timeout: 10 s. */
-  check: string
+  check: required('text'),
   /** How the user can fix the problem. */
-  hint: string
+  hint: required('text'),
   /**
-   * Matches output lines that an earlier change may fix. If the run has an earlier change, the apply waits for that.
+   * Matches output lines that an earlier change of the run may fix. The run then waits for that, and fails if they
+   * remain.
    */
-  mendable?: RegExp
-}>
+  mendable: optional<RegExp>('any'),
+}
+
+/** A condition that must hold before a host is changed. */
+export type PreconditionOptions = OptionsOf<typeof PRECONDITION_OPTIONS>
 
 /** The obstacles. Undefined: there are none. */
 export type PreconditionHave = string | undefined
@@ -64,7 +67,8 @@ exit 1`,
 /** Stops a change on a problem that only the user can fix, such as a foreign file. @throws DeclarationError */
 export const precondition = (name: string, options: PreconditionOptions): Resource<PreconditionOptions> => {
   const resource = `precondition ${name}`
-  checkOptions(resource, options, { check: 'text!', hint: 'text', mendable: 'any' })
+  // projects without a type check may leave out the hint
+  checkOptions(resource, options, { ...PRECONDITION_OPTIONS, hint: optional('text') })
   checkText(resource, 'its name', name)
   if (/^(|true|:)$/.test(checkText(resource, 'check', options.check).trim()))
     throw declarationError(resource, 'its check always succeeds')

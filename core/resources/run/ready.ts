@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { requestsOf } from '../../remote/requests.ts'
 import { quote } from '../../remote/shell.ts'
@@ -10,15 +10,17 @@ import { checkSeconds } from '../common/seconds.ts'
 import { limited, RUN, together } from '../common/together.ts'
 import { printDropIns } from '../systemd/overrides.ts'
 
-/** The condition to wait for. */
-export type ReadyOptions = Readonly<{
+const READY_OPTIONS = {
   /** A read-only shell script that succeeds when the condition holds. Timeout per try: 10 s. A secret is not shown. */
-  check: string | Secret
+  check: required('content'),
   /** How long to wait, in whole seconds, such as `'30s'`. */
-  within: `${number}s`
+  within: required('seconds'),
   /** The systemd unit whose last journal lines are shown on timeout. */
-  unit?: string
-}>
+  unit: optional('text'),
+}
+
+/** The condition to wait for. */
+export type ReadyOptions = OptionsOf<typeof READY_OPTIONS>
 
 export type ReadyWant = Readonly<{ check: string | Secret; within: number; unit?: string }>
 
@@ -43,7 +45,7 @@ export const readyType: ResourceType<ReadyWant, boolean> = {
 
 /** Waits for a condition on the host. The check must be able to fail, unlike `dig +short`. @throws DeclarationError */
 export const ready = (name: string, options: ReadyOptions): Resource<ReadyWant> => {
-  checkOptions(`ready ${name}`, options, { check: 'content!', within: 'text!', unit: 'text' })
+  checkOptions(`ready ${name}`, options, READY_OPTIONS)
   const { check, within, unit } = options
   const resource = `ready ${name}`
   checkText(resource, 'its name', name)

@@ -1,17 +1,20 @@
+import { type OptionsOf, required } from '../../declare/options.ts'
 import { STAMPS } from '../../declare/stamps.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { MISSING_LINKS } from './links.ts'
 import { printDropIns } from './overrides.ts'
 
-/** Reloads first, and restarts only after the reload took effect. */
-export type ReloadFirst = Readonly<{
+const RELOAD_FIRST = {
   /** A command that succeeds once the reload took effect. */
-  check: string
+  check: required('text'),
   /** The timeout for `check`, such as `10s`. */
-  within: `${number}s`
+  within: required('seconds'),
   /** A command that succeeds if the reload has nothing to protect. The unit then restarts at once. */
-  needless: string
-}>
+  needless: required('text'),
+}
+
+/** Reloads first, and restarts only after the reload took effect. */
+export type ReloadFirst = OptionsOf<typeof RELOAD_FIRST>
 
 export type ServiceWork = Readonly<{
   unit: string

@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, optional, type WritableOptionsOf } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -17,35 +17,36 @@ import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeSer
 import { MASKS } from './overrides.ts'
 import { type ReloadFirst, rehearsal, serviceScript } from './script.ts'
 
-/** Options of `service`. An omitted property is not checked. */
-export type ServiceOptions = {
-  /** Whether the unit starts at boot. */
-  enabled?: boolean
+const SERVICE_OPTIONS = {
+  /** Whether the unit starts at boot. `true` also unmasks it. Default: unchanged. */
+  enabled: optional('flag'),
   /**
-   * Whether the unit runs. Default: unchanged. `activating` counts as running, so check readiness with `ready` or a
-   * gate.
+   * Whether the unit runs. `activating` counts as running, so check readiness with `ready` or a gate.
+   * Default: unchanged.
    */
-  running?: boolean
+  running: optional('flag'),
   /** Restarts the unit when one of these changes, or if the unit started before their last change. */
-  restartOn?: readonly Resource[]
+  restartOn: optional<readonly Resource[]>('list'),
   /** Like `restartOn`, but reloads. A restart replaces the reload. Use `ready` to verify that a reload took effect. */
-  reloadOn?: readonly Resource[]
-  /** Starts without waiting for the unit to report readiness (`systemctl --no-block`). */
-  noBlock?: boolean
-  /** The timeout for systemctl to start, stop, restart or reload the unit. Default `'600s'`. */
-  within?: `${number}s`
+  reloadOn: optional<readonly Resource[]>('list'),
+  /** Starts without waiting for the unit to report readiness (`systemctl --no-block`). Default: `false`. */
+  noBlock: optional('flag'),
+  /** The timeout for systemctl to start, stop, restart or reload the unit. Default: `'600s'`. */
+  within: optional('seconds'),
   /** Before a restart, reloads and waits for a check. If the check never passes, fails without restarting. */
-  reloadBeforeRestart?: ReloadFirst
+  reloadBeforeRestart: optional<ReloadFirst>('any'),
   /**
-   * A command that fails if the configuration would keep the unit from starting. It is then not started, restarted or
-   * reloaded. The plan runs it too, with the planned files of /etc.
+   * A command that must succeed before the unit is started, restarted or reloaded. The plan runs it too, with the
+   * planned files of `/etc`, unless it may need another change.
    */
-  validate?: string
-  /** Accepted foreign drop-ins, such as `override.conf`. Any other that changes how the unit runs is rejected. */
-  keep?: readonly string[]
+  validate: optional('text'),
+  /** The names of foreign overrides that are accepted, such as `['override.conf']`. */
+  keep: optional('list'),
   /** Required units, such as its socket. A mask on them is then detected before the package is installed. */
-  needs?: readonly string[]
+  needs: optional('list'),
 }
+
+export type ServiceOptions = WritableOptionsOf<typeof SERVICE_OPTIONS>
 
 const NO_UNIT = 'no unit'
 
@@ -116,10 +117,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
  * A name without a suffix means `.service`. @throws DeclarationError. Source: systemctl(1), systemd.unit(5).
  */
 export const service = (name: string, options: ServiceOptions): Resource<ServiceOptions> => {
-  checkOptions(`service ${name}`, options, {
-    ...{ enabled: 'flag', running: 'flag', restartOn: 'list', reloadOn: 'list', noBlock: 'flag' },
-    ...{ within: 'text', reloadBeforeRestart: 'any', validate: 'text', keep: 'list', needs: 'list' },
-  })
+  checkOptions(`service ${name}`, options, SERVICE_OPTIONS)
   if (!/^[A-Za-z0-9:_.\\@-]{1,200}$/.test(name))
     throw new DeclarationError(`service ${JSON.stringify(name)}: not a unit name`)
   checkInputs(`service ${name}`, [...(options.restartOn ?? []), ...(options.reloadOn ?? [])])

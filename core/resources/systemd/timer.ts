@@ -1,35 +1,35 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import type { Resource } from '../../declare/resource.ts'
 import { SURROUNDINGS, type Surroundings, strictScript } from '../../remote/as-user.ts'
 import { quote } from '../../remote/shell.ts'
-import type { Secret } from '../../secrets/secret.ts'
 import { declarationError } from '../common/declared.ts'
 import { file } from '../files/file.ts'
 import { service } from './service.ts'
 import { failIfTaken, HEADER, timerName, UNITS } from './timer-name.ts'
 
-/** Options of `timer`. */
-export type TimerOptions = Surroundings &
-  Readonly<{
-    /** A shell command, which ends at its first failure. Its output goes to the journal. */
-    run: string | Secret
-    /** When it runs, such as `daily`, `03:00` or `Mon *:0/15`. Source: systemd.time(7), "Calendar Events" */
-    at: string
-    /** True: removes the timer, its service and its script. A running job is not stopped. Default false. */
-    absent?: boolean
-  }>
+const TIMER_OPTIONS = {
+  ...SURROUNDINGS,
+  /** A shell command, which ends at its first failure. Its output goes to the journal. */
+  run: required('content'),
+  /** A calendar event of systemd.time(7), such as `daily`, `03:00` or `Mon *:0/15`. */
+  at: required('text'),
+  /**
+   * Removes the timer, its service and its script, and needs no other option. A running job continues.
+   * Default: `false`.
+   */
+  absent: optional('flag'),
+}
+
+export type TimerOptions = OptionsOf<typeof TIMER_OPTIONS> & Surroundings
 
 type AbsentTimer = Partial<TimerOptions> & Readonly<{ absent: true }>
 
 /** Runs a command on a schedule, and after a boot if it missed one. Source: systemd.timer(5). @throws DeclarationError */
 export const timer = (name: string, options: TimerOptions | AbsentTimer): readonly Resource[] => {
   const resource = `timer ${name}`
-  const required = options?.absent ? '' : '!'
   checkOptions<Partial<TimerOptions> | AbsentTimer>(resource, options, {
-    ...SURROUNDINGS,
-    run: `content${required}`,
-    at: `text${required}`,
-    absent: 'flag',
+    ...TIMER_OPTIONS,
+    ...(options?.absent && { run: optional('content'), at: optional('text') }),
   })
   if (!/^\w[\w.-]{0,99}$/.test(name))
     throw declarationError(resource, 'its name must be letters, digits, ".", "_" and "-"')

@@ -1,4 +1,4 @@
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { type Change, declare, type Resource, type ResourceType, stamped, writtenBy } from '../../declare/resource.ts'
 import { count } from '../../text/layout.ts'
 import { checkUrl } from '../artifact/declared.ts'
@@ -10,17 +10,22 @@ import { pathIn, rowsLost, summaryOf } from './names.ts'
 import { checkSource, sumOf } from './source.ts'
 import { OWNER, type OwnerOptions, ownedOf, writesInto } from './staging.ts'
 
-/** Options of `archive`. Set `source`, or `url` with `sha256`. */
-export type ArchiveOptions = OwnerOptions &
-  Readonly<{
-    /** A tarball or zip file on the controller. */
-    source?: string
-    /** The host downloads it, up to 4 GiB and within 30 minutes. */
-    url?: string
-    sha256?: string
-    /** The number of leading directories to leave out. Default 0. */
-    strip?: number
-  }>
+const ARCHIVE_OPTIONS = {
+  ...OWNER,
+  /** A tarball or zip file in the project. Set either this or `url`. */
+  source: optional('text'),
+  /** The host downloads it, up to 4 GiB and within 30 minutes. */
+  url: optional('text'),
+  /** The hex checksum of the archive, required with `url`. Default: that of `source`. */
+  sha256: optional('text'),
+  /**
+   * The number of leading directories to leave out, up to 9. It requires a single directory at the top, and ignores a
+   * Mac's files beside it. Default: `0`.
+   */
+  strip: optional('number'),
+}
+
+export type ArchiveOptions = OptionsOf<typeof ARCHIVE_OPTIONS> & OwnerOptions
 
 const diff = (want: ArchiveWant, { unpacked, missing, edited }: ArchiveHave): readonly Change[] => {
   const to = headerOf(want)
@@ -61,7 +66,7 @@ export const archiveType: ResourceType<ArchiveWant, ArchiveHave> = {
 /** Unpacks a tarball or zip file into a directory, with its modes and links. @throws DeclarationError */
 export const archive = (path: string, options: ArchiveOptions): Resource<ArchiveWant> => {
   const resource = `archive ${path}`
-  checkOptions(resource, options, { ...OWNER, source: 'text', url: 'text', sha256: 'text', strip: 'number' })
+  checkOptions(resource, options, ARCHIVE_OPTIONS)
   const { url, strip = 0 } = options ?? {}
   if (checkPath('archive', path) === '/') throw declarationError(resource, 'it needs a directory below /')
   if ((url === undefined) === (options?.source === undefined))

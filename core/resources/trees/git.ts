@@ -1,5 +1,5 @@
 import { unescape as percentDecoded } from 'node:querystring'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
   declare,
@@ -17,21 +17,24 @@ import { checkout, type GitHave, type GitWant, parseGit, probeGit } from './git-
 import { rowsLost } from './names.ts'
 import { inside, ownDirectory, ownedOf, writesInto } from './staging.ts'
 
-/** Options of `git`. */
-export type GitOptions = Readonly<{
+const GIT_OPTIONS = {
   /** A URL without a password, or a path on the host. */
-  repo: string
-  /** A branch, a tag or a whole commit id. Each probe asks the repository about a branch or tag. Default: its default branch. */
-  ref?: string
-  /** The user who owns the checkout and runs git. Default `root`. */
-  owner?: string
+  repo: required('text'),
+  /** A branch, a tag or a whole commit id. Default: `'HEAD'`, the default branch. */
+  ref: optional('text'),
+  /** The user who owns the checkout and runs git. Default: `'root'`. */
+  owner: optional('text'),
   /** The path of a private key on the host, which a `file` declares. */
-  key?: string
+  key: optional('text'),
   /** The server's public key, such as `ssh-ed25519 AAAA…`. Default: the owner's known hosts. */
-  hostKey?: string
-  /** True: discards local changes that stand in the way. The plan lists them. Default: they are an error. */
-  force?: boolean
-}>
+  hostKey: optional('text'),
+  /**
+   * Discards local changes that stand in the way, which are otherwise an error. The plan lists them. Default: `false`.
+   */
+  force: optional('flag'),
+}
+
+export type GitOptions = OptionsOf<typeof GIT_OPTIONS>
 
 /** The most files that a line names. `--diff` and `--json` have all of them. */
 const NAMED = 50
@@ -111,14 +114,7 @@ const withoutLogin = (resource: string, repo: string): Pick<GitWant, 'repo' | 'l
 /** A checkout of a repository, with its submodules. @throws DeclarationError */
 export const git = (path: string, options: GitOptions): Resource<GitWant> => {
   const resource = `git ${path}`
-  checkOptions(resource, options, {
-    repo: 'text!',
-    ref: 'text',
-    owner: 'text',
-    key: 'text',
-    hostKey: 'text',
-    force: 'flag',
-  })
+  checkOptions(resource, options, GIT_OPTIONS)
   const { repo, ref = 'HEAD', key, hostKey, force = false } = options
   checkPath('git', path)
   if (!/^[^-\s\0][^\n\0]*$/.test(repo)) throw declarationError(resource, 'repo is not a repository')

@@ -1,4 +1,5 @@
 /** What `tree`, `archive` and `git` share: their owner does all the work inside their directory. */
+import { type OptionsOf, optional } from '../../declare/options.ts'
 import type { Written } from '../../declare/resource.ts'
 import { asUser, STRICT } from '../../remote/as-user.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
@@ -6,17 +7,17 @@ import { asActor } from '../common/actor.ts'
 import { checkAccount, temporaryOf } from '../common/declared.ts'
 import { failWith } from '../common/replace.ts'
 
-/** Who owns the files. */
-export type OwnerOptions = Readonly<{
-  /** The name of a user. Default `root`. */
-  owner?: string
+export const OWNER = {
+  /** The name of a user. Default: `'root'`. */
+  owner: optional('text'),
   /** The name of a group. Default: the owner's, or that of a set-group-ID directory. */
-  group?: string
-}>
+  group: optional('text'),
+}
+
+/** Who owns the files. */
+export type OwnerOptions = OptionsOf<typeof OWNER>
 
 export type Owned = Readonly<{ owner: string; group?: string }>
-
-export const OWNER = { owner: 'text', group: 'text' } as const
 
 export const ownedOf = (resource: string, { owner = 'root', group }: OwnerOptions): Owned => ({
   owner: checkAccount(resource, 'owner', owner),

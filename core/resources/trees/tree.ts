@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers'
-import { checkOptions } from '../../declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type ApplyInput,
   declare,
@@ -40,16 +40,23 @@ import {
 import { diffTree, modeOf, octal, ownershipOf, TOP, workOf } from './tree-diff.ts'
 import { findUnspared, parseTree, probeTree, type TreeHave, type TreeWant } from './tree-probe.ts'
 
-/** Options of `tree`. */
-export type TreeOptions = OwnerOptions &
-  Readonly<{
-    /** A directory of the project, with at most 50,000 files and 1 GiB. */
-    source: string
-    /** The mode of files. Directories and executable files also get `x` with each `r`. Default `'0644'`. */
-    mode?: string
-    /** True: deletes everything else in the directory, except mounts and what other resources declare. Default false. */
-    exclusive?: boolean
-  }>
+const TREE_OPTIONS = {
+  ...OWNER,
+  /** A directory of the project, with at most 50,000 files and 1 GiB. */
+  source: required('text'),
+  /**
+   * The mode of files. Directories and executable files also get `x` with each `r`. Default: files get `0644`, and a
+   * shared web root keeps its mode.
+   */
+  mode: optional('mode'),
+  /**
+   * Deletes all other files, after the new ones are in place. Mounts, `lost+found` and the paths of other resources
+   * stay. A source without files is rejected. Default: `false`.
+   */
+  exclusive: optional('flag'),
+}
+
+export type TreeOptions = OptionsOf<typeof TREE_OPTIONS> & OwnerOptions
 
 type Input = ApplyInput<TreeWant, TreeHave>
 
@@ -161,7 +168,7 @@ export const treeType: ResourceType<TreeWant, TreeHave> = {
 /** A directory of the controller on the host. Only files that differ travel. @throws DeclarationError */
 export const tree = (path: string, options: TreeOptions): Resource<TreeWant> => {
   const resource = `tree ${path}`
-  checkOptions(resource, options, { ...OWNER, source: 'text!', mode: 'mode', exclusive: 'flag' })
+  checkOptions(resource, options, TREE_OPTIONS)
   const { exclusive = false } = options
   const owned = ownedOf(resource, options)
   const isSystem = isSystemPath(path)

@@ -1,4 +1,4 @@
-import { checkOptions } from '../../../core/declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../../core/declare/options.ts'
 import { declare, type Resource, type ResourceType, Unknown } from '../../../core/declare/resource.ts'
 import { declarationError } from '../../../core/resources/common/declared.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
@@ -10,17 +10,20 @@ import { type Grant, grantChanges, grantStatements, grantsIn, quoted } from './g
 import { CRATE, enter, type Place, sql } from './local-node.ts'
 import { ROLE, statement } from './statements.ts'
 
+const CRATE_USER_OPTIONS = {
+  ...NOMAD_ACCESS,
+  /** CrateDB's Nomad job, in the namespace `default`. */
+  job: required('text'),
+  /** The task that runs a CrateDB node. */
+  task: required('text'),
+  /** The user's password. */
+  password: required<Secret>('any'),
+  /** The user has only DQL, DML and DDL in these schemas, and other grants are revoked. Default: all privileges. */
+  schemas: optional('list'),
+}
+
 /** Access to Nomad is needed to check which job a container belongs to. */
-export type CrateUserOptions = NomadAccess &
-  Readonly<{
-    /** CrateDB's Nomad job, in the namespace `default`. */
-    job: string
-    /** The task that runs a CrateDB node. */
-    task: string
-    password: Secret
-    /** The user may read, write and define tables only in these schemas. Default: it has all privileges. */
-    schemas?: readonly string[]
-  }>
+export type CrateUserOptions = OptionsOf<typeof CRATE_USER_OPTIONS> & NomadAccess
 
 export type CrateUserWant = Place & Readonly<{ password: Secret; schemas?: readonly string[] }>
 
@@ -67,13 +70,7 @@ export const crateUserType: ResourceType<CrateUserWant, CrateUserHave> = {
  */
 export const crateUser = (name: string, options: CrateUserOptions): Resource<CrateUserWant> => {
   const resource = `crateUser ${name}`
-  checkOptions(resource, options, {
-    ...NOMAD_ACCESS,
-    job: 'text!',
-    task: 'text!',
-    password: 'any!',
-    schemas: 'list',
-  })
+  checkOptions(resource, options, CRATE_USER_OPTIONS)
   const { job, task, password, schemas } = options
   if (!/^[a-z_][a-z0-9_]{0,62}$/.test(name) || name === 'crate')
     throw declarationError(

@@ -1,3 +1,4 @@
+import { type OptionsOf, optional, required } from '../../../core/declare/options.ts'
 import {
   type Change,
   declare,
@@ -17,6 +18,7 @@ import {
 } from '../../../core/resources/common/declared.ts'
 import { sha256Of } from '../../../core/resources/common/observe.ts'
 import {
+  OWNERSHIP,
   type Ownership,
   type OwnershipOptions,
   ownershipChanges,
@@ -27,6 +29,7 @@ import {
   fixOwnership,
   judgeContent,
   replaceFile,
+  VALIDATION,
   type Validation,
 } from '../../../core/resources/common/replace.ts'
 import { checkValidation } from '../../../core/resources/common/validation.ts'
@@ -36,21 +39,22 @@ import { type HaproxyConfigHave, PACKAGED, parseConfigs, probeConfigs, STAMP } f
 import { refuseInvalid } from './refused.ts'
 import { type Config, parseConfig, renderConfig, versionIn } from './text.ts'
 
-/** The default mode is `'0644'`, or `'0600'` if the content is a secret. */
-export type HaproxyConfigOptions = OwnershipOptions &
-  Validation &
-  Readonly<{
-    /** The whole text. Sections with the same name are joined. Password hashes are never shown. */
-    content: string | Secret
-    /** Whether foreign changes are kept or replaced. Default `keep`. */
-    foreign?: 'keep' | 'replace'
-    /** Sections in which foreign changes are always reverted. Default: none. */
-    own?: readonly string[]
-    /** Maps section names to their former names. Foreign changes move to the renamed section. */
-    formerly?: Readonly<Record<string, string>>
-    /** The host directory that records the last written text. Default `/var/lib/caravan/haproxy`. */
-    state?: string
-  }>
+const HAPROXY_CONFIG_OPTIONS = {
+  ...OWNERSHIP,
+  ...VALIDATION,
+  /** The whole text. Sections with the same name are joined. Password hashes are never shown. */
+  content: required('content'),
+  /** Whether foreign changes are kept or replaced. Default: `'keep'`. */
+  foreign: optional<'keep' | 'replace'>('text'),
+  /** Sections in which foreign changes are always reverted. */
+  own: optional('list'),
+  /** Maps section names to their former names. Foreign changes move to the renamed section. */
+  formerly: optional<Readonly<Record<string, string>>>('any'),
+  /** The host directory that records the last written text. Default: `'/var/lib/caravan/haproxy'`. */
+  state: optional('text'),
+}
+
+export type HaproxyConfigOptions = OptionsOf<typeof HAPROXY_CONFIG_OPTIONS> & OwnershipOptions & Validation
 
 export type HaproxyConfigWant = Ownership &
   Validation &
