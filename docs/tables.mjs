@@ -1,6 +1,7 @@
 #!/usr/bin/env zx
 // Writes what docs have from elsewhere: tables made from schemas (the vars of each role, the ports of the cluster, the events,
-// the versions, the keys of the inventory), the help of each command, and the recipes for CI. `--check` only compares.
+// the versions, the keys of the inventory, the options of resources), the help of each command, and the recipes for CI.
+// `--check` only compares.
 import '../core/start.mjs'
 
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
@@ -16,6 +17,7 @@ const { readCatalogue } = await import('../core/artifacts/catalogue.ts')
 const { versionsTable } = await import('./tables/versions.ts')
 const { eventTables } = await import('./tables/events.ts')
 const { commandReference } = await import('./tables/commands.ts')
+const { withOptionTables } = await import('./tables/options.ts')
 const { withGenerated } = await import('./tables/generated.ts')
 
 const url = (/** @type {string} */ path) => new URL(`../${path}`, import.meta.url)
@@ -43,6 +45,7 @@ const recipe = (/** @type {string} */ name) => `\`\`\`yaml\n${read(`docs/ci/${na
 const firewall = 'docs/roles/firewall.md'
 const made = [
   ['docs/commands.md', withGenerated(read('docs/commands.md'), 'commands', await commandReference())],
+  ['docs/resources.md', withOptionTables(read('docs/resources.md'))],
   ['docs/events.md', withGenerated(read('docs/events.md'), 'events', eventTables())],
   ...pages.set(firewall, withGenerated(pages.get(firewall) ?? '', 'ports', portsTable(roles))),
   ['docs/roles/people.md', filled('docs/roles/people.md', { person: keysTable(personSchema, '`people.NAME.`') })],
