@@ -8,11 +8,11 @@ import { send } from './source.ts'
 import {
   CHECK_TARGETS,
   DELETE,
+  ensureOwnedDirectory,
   groupStaged,
   inside,
   MERGE,
   openStage,
-  ownDirectory,
   pinned,
   REFUSE_UNLISTED,
   STAGE,
@@ -138,7 +138,7 @@ ${want.url === undefined ? '' : download(want.url)}
 sum=$(sha256sum <"$archive")
 [ "\${sum%% *}" = ${want.sha256} ] || refuse_path "its sha256 is \${sum%% *}, not ${want.sha256}"
 [ -d ${quote(path)} ] || is_new=1
-${ownDirectory(path, want)}
+${ensureOwnedDirectory(path, want)}
 [ -z "\${is_new-}" ] || stat -L --printf 'directory:%g  .\\0' -- ${quote(path)} >"$marks"
 ${openStage(path, want)}
 trap 'unstage; rm -rf -- "$work"' EXIT

@@ -42,15 +42,15 @@ const diff = (want: ArchiveWant, { unpacked, missing, edited }: ArchiveHave): re
 }
 
 /** Leaves out the files that other resources declare, such as an installer that is `absent`. */
-const among = (self: Resource<ArchiveWant>, resources: readonly Resource[]): ArchiveWant => {
-  const { want } = self
-  const others = resources.filter((resource) => resource !== self)
-  const declaredByOthers = others
+const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): ArchiveWant => {
+  const { want } = archive
+  const neighbours = resources.filter((resource) => resource !== archive)
+  const declaredByOthers = neighbours
     .flatMap(writtenBy)
     .filter(({ becomes, edits }) => becomes === 'nothing' || (becomes === 'a file' && !edits))
     .filter(({ path }) => path.startsWith(`${want.path}/`) && !path.endsWith('/'))
     .map(({ path }) => `.${path.slice(want.path.length)}`)
-  const otherArchives = others.filter(({ type }) => type === archiveType).map(({ id }) => id)
+  const otherArchives = neighbours.filter(({ type }) => type === archiveType).map(({ id }) => id)
   return { ...want, otherArchives, declaredByOthers }
 }
 

@@ -15,7 +15,7 @@ import { checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { checkout, type GitHave, type GitWant, parseGit, probeGit } from './git-script.ts'
 import { rowsLost } from './names.ts'
-import { inside, ownDirectory, ownedOf, writesInto } from './staging.ts'
+import { ensureOwnedDirectory, inside, ownedOf, writesInto } from './staging.ts'
 
 const GIT_OPTIONS = {
   /** A URL without a password, or a path on the host. */
@@ -77,7 +77,7 @@ export const gitType: ResourceType<GitWant, GitHave> = {
   ...eachProbe<GitWant, GitHave>('git', probeGit, parseGit),
   diff,
   apply: ({ id, want, have }) =>
-    `${ownDirectory(id, want)}\n${inside(id, want, checkout(want, Unknown.is(have) ? undefined : have))}`,
+    `${ensureOwnedDirectory(id, want)}\n${inside(id, want, checkout(want, Unknown.is(have) ? undefined : have))}`,
   warnings: ({ ref }, { unconfirmed }) =>
     unconfirmed === ''
       ? []

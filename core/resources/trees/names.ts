@@ -40,8 +40,8 @@ export const pathIn = (directory: string, name: string): string => directory + n
 
 /** Such as `4 paths (a, b, c, …)`. */
 export const summaryOf = (names: readonly string[]): string => {
-  const first = names.slice(0, 3).map((name) => name.replace(/^\.\//, ''))
-  return `${count(names.length, 'path')} (${first.join(', ')}${names.length > first.length ? ', …' : ''})`
+  const examples = names.slice(0, 3).map((name) => name.replace(/^\.\//, ''))
+  return `${count(names.length, 'path')} (${examples.join(', ')}${names.length > examples.length ? ', …' : ''})`
 }
 
 /** The `diff` of a change that destroys these names. */

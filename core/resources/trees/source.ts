@@ -53,14 +53,15 @@ const hashFile = (path: string): string => {
 
 const listDirectory = (source: string): Entries => {
   const entries = new Map<string, Entry>()
-  let total = 0
+  let totalBytes = 0
   const walk = (directory: string): void => {
     for (const found of readdirSync(source + directory.slice(1), { withFileTypes: true })) {
       const name = `${directory}/${found.name}`
       const path = source + name.slice(1)
       const { size: bytes, mode } = found.isFile() ? statSync(path) : { size: 0, mode: 0 }
-      total += bytes
-      if (entries.size >= LIMITS.entries || total > LIMITS.bytes) throw new Error('it has over 50,000 files or 1 GiB')
+      totalBytes += bytes
+      if (entries.size >= LIMITS.entries || totalBytes > LIMITS.bytes)
+        throw new Error('it has over 50,000 files or 1 GiB')
       const kind = found.isFile() ? 'f' : found.isDirectory() ? 'd' : found.isSymbolicLink() ? 'l' : undefined
       if (kind === undefined) throw new Error(`${path} is not a file, a directory or a link`)
       const content = kind === 'f' ? hashFile(path) : kind === 'l' ? readlinkSync(path) : ''

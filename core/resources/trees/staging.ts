@@ -68,7 +68,7 @@ export const WRITABLE = `[ -w . ] || { echo "$(id -un) cannot write in $PWD: giv
  * Creates a missing directory with its parents, and fails unless the owner is the user who works there.
  * The directory gets its name last, so that an interrupted run does not leave it with the wrong owner.
  */
-export const ownDirectory = (path: string, { owner, group }: Owned): string => {
+export const ensureOwnedDirectory = (path: string, { owner, group }: Owned): string => {
   const temporary = quote(temporaryOf(path))
   return `
 if [ ! -d ${quote(path)} ]; then
@@ -91,7 +91,7 @@ export const STAGED = `${STAGE}/files`
 const UNSTAGE = `[ ! -d ${STAGE} ] || find ${STAGE} -type d ! -perm -u+rwx -exec chmod u+rwx -- {} \\;
 rm -rf -- ${STAGE}`
 
-/** Makes an empty stage. The function `unstage` removes it, and so does a failure. It follows `ownDirectory`. */
+/** Makes an empty stage. The function `unstage` removes it, and so does a failure. It follows `ensureOwnedDirectory`. */
 export const openStage = (path: string, owned: Owned): string => `
 unstage() ${inside(path, owned, UNSTAGE)}
 trap unstage EXIT

@@ -45,16 +45,16 @@ const isRight = (want: TreeWant, have: TreeHave, name: string, entry: Entry): bo
 
 /** What the apply does, by name. */
 export const workOf = (want: TreeWant, have: TreeHave) => {
-  const wrong = new Map(
+  const differing = new Map(
     [['.', TOP] as const, ...want.entries].filter(([name, entry]) => !isRight(want, have, name, entry)),
   )
   const spared = new Set([...want.declaredByOthers, ...have.mounts].flatMap(withParents))
-  const others = have.listed.filter((name) => !want.entries.has(name) && !spared.has(name))
+  const surplus = have.listed.filter((name) => !want.entries.has(name) && !spared.has(name))
   // A rename cannot put a directory in the place of a file, or the reverse.
-  const inTheWay = [...wrong]
+  const inTheWay = [...differing]
     .filter(([name, { kind }]) => have.found.has(name) && (kind === 'd') !== (have.found.get(name)?.kind === 'd'))
     .map(([name]) => name)
-  return { wrong, others, inTheWay, spared }
+  return { differing, surplus, inTheWay, spared }
 }
 
 const refuseBlocked = (want: TreeWant, have: TreeHave, { inTheWay, spared }: ReturnType<typeof workOf>): void => {
@@ -80,11 +80,11 @@ const topChanges = (want: TreeWant, have: TreeHave, top: Found): readonly Change
 export const diffTree = (want: TreeWant, have: TreeHave): readonly Change[] => {
   const work = workOf(want, have)
   refuseBlocked(want, have, work)
-  const { wrong, others, inTheWay } = work
-  const below = [...wrong].filter(([name]) => name !== '.')
+  const { differing, surplus, inTheWay } = work
+  const differingBelow = [...differing].filter(([name]) => name !== '.')
   const ownership = want.group === undefined ? want.owner : `${want.owner}:${want.group}`
-  const wantedRows = below.map(([name, entry]) => rowOf(name, modeOf(want, entry), ownership, entry.content))
-  const foundRows = below.flatMap(([name]) => {
+  const wantedRows = differingBelow.map(([name, entry]) => rowOf(name, modeOf(want, entry), ownership, entry.content))
+  const foundRows = differingBelow.flatMap(([name]) => {
     const found = have.found.get(name)
     return found === undefined ? [] : rowOf(name, found.mode, `${found.owner[0]}:${found.group[0]}`, found.content)
   })
@@ -92,14 +92,14 @@ export const diffTree = (want: TreeWant, have: TreeHave): readonly Change[] => {
   const top = have.found.get('.')
   if (top === undefined) return [{ property: 'state', from: 'absent', to: count(want.entries.size, 'path'), diff }]
   const pathsOf = (names: readonly string[]) => names.map((name) => pathIn(have.path, name))
-  const changes = wrong.has('.') ? [...topChanges(want, have, top)] : []
-  if (below.length > 0) {
-    const from = summaryOf(below.map(([name]) => name))
+  const changes = differing.has('.') ? [...topChanges(want, have, top)] : []
+  if (differingBelow.length > 0) {
+    const from = summaryOf(differingBelow.map(([name]) => name))
     changes.push({ property: 'content', from, to: 'as in its source', diff, loses: pathsOf(inTheWay) })
   }
-  if (others.length > 0) {
-    const loses = pathsOf(others)
-    changes.push({ property: 'others', from: summaryOf(others), to: 'deleted', diff: rowsLost(others), loses })
+  if (surplus.length > 0) {
+    const loses = pathsOf(surplus)
+    changes.push({ property: 'others', from: summaryOf(surplus), to: 'deleted', diff: rowsLost(surplus), loses })
   }
   if (have.found.has(STAGE)) changes.push({ property: 'interrupted copy', from: STAGE, to: 'deleted' })
   return changes

@@ -24,13 +24,13 @@ import {
   CHECK_TARGETS,
   DELETE,
   EXCEPT,
+  ensureOwnedDirectory,
   groupStaged,
   inside,
   MERGE,
   OWNER,
   type OwnerOptions,
   openStage,
-  ownDirectory,
   ownedOf,
   pinned,
   REFUSE_UNLISTED,
@@ -106,25 +106,28 @@ list | except <(known) | refuse_unlisted deleted`
 const apply = async (input: Input): Promise<string> => {
   const { id, want } = input
   const have = Unknown.is(input.have) ? parseTree('', id) : input.have
-  const { wrong, others, inTheWay } = workOf(want, have)
+  const { differing, surplus, inTheWay } = workOf(want, have)
   const isDirectory = (name: string) => (name === '.' ? !want.isSystem : have.found.get(name)?.kind === 'd')
-  const directories = [...wrong].filter(([name, { kind }]) => kind === 'd' && isDirectory(name))
+  const directories = [...differing].filter(([name, { kind }]) => kind === 'd' && isDirectory(name))
   const blocking = new Set(inTheWay)
-  const first = [...inTheWay, ...others.filter((name) => withParents(name).some((parent) => blocking.has(parent)))]
-  const last = others.filter((name) => !withParents(name).some((parent) => blocking.has(parent)))
+  const deletedBeforeMerge = [
+    ...inTheWay,
+    ...surplus.filter((name) => withParents(name).some((parent) => blocking.has(parent))),
+  ]
+  const deletedAfterMerge = surplus.filter((name) => !withParents(name).some((parent) => blocking.has(parent)))
   // Root deletes, because the owner cannot empty a directory of another user.
   const remove = (names: readonly string[]) =>
     names.length === 0 ? '' : pinned(id, `${printNames(names.toReversed())} | ${DELETE}`)
   return `
-${ownDirectory(id, want)}
+${ensureOwnedDirectory(id, want)}
 ${directories.map(([name, entry]) => giveDirectory(want, have, name, entry)).join('\n')}
 ${openStage(id, want)}
-${await stageFiles(input, new Set([...wrong.keys()].flatMap(withParents)))}
+${await stageFiles(input, new Set([...differing.keys()].flatMap(withParents)))}
 ${groupStaged(id, want)}
 ${inside(id, want, CHECK_TARGETS)}
-${remove(first)}
+${remove(deletedBeforeMerge)}
 ${inside(id, want, MERGE)}
-${remove(last)}
+${remove(deletedAfterMerge)}
 ${want.exclusive ? inside(id, want, refuseUnlisted(want)) : ''}`
 }
 
@@ -133,8 +136,8 @@ const among = (tree: Resource<TreeWant>, resources: readonly Resource[]): TreeWa
   const { id, want } = tree
   const declaredByOthers: string[] = []
   let ignoresGroup = false
-  for (const other of resources.filter((resource) => resource !== tree))
-    for (const { path, becomes, ownership } of writtenBy(other)) {
+  for (const neighbour of resources.filter((resource) => resource !== tree))
+    for (const { path, becomes, ownership } of writtenBy(neighbour)) {
       const isInside = path.startsWith(`${id}/`)
       ignoresGroup ||=
         becomes === 'as it is' && ownership?.group !== undefined && (isInside || id.startsWith(`${path}/`))
@@ -144,9 +147,9 @@ const among = (tree: Resource<TreeWant>, resources: readonly Resource[]): TreeWa
       const fits = kind === undefined || becomes === 'as it is' || (kind === 'd' && /directory|mount/.test(becomes))
       if (!fits || (name === '.' && want.exclusive))
         throw new ConflictError(
-          `${describe(tree)} (${tree.at}) and ${describe(other)} (${other.at}) both declare ${path}`,
+          `${describe(tree)} (${tree.at}) and ${describe(neighbour)} (${neighbour.at}) both declare ${path}`,
           {
-            resource: describe(other),
+            resource: describe(neighbour),
             hint: fits ? 'leave out exclusive' : 'take it out of the source, or leave out the other resource',
           },
         )
