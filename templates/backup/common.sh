@@ -11,6 +11,12 @@ alone() {
   flock -w 300 9 || fail 'another backup or restore is running on this host'
 }
 
+# remove_abandoned DIRECTORY: removes the work directories of calls that were killed two days ago.
+# find fails when another call removes its own directory meanwhile, even with -ignore_readdir_race.
+remove_abandoned() {
+  find "$1" -maxdepth 1 -name 'backup.??????' -mmin +2880 -exec rm -rf {} + 2>/dev/null || :
+}
+
 # attempt COMMAND ...: runs it in a subshell, and sets `problem` to the reason of its failure, or to nothing.
 # Do not call this in a condition, where sh ignores `set -e`.
 attempt() {

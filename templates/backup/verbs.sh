@@ -48,8 +48,7 @@ find_newest() {
 }
 
 mkdir -p /var/lib/caravan
-# left by calls that were killed
-find /var/lib/caravan -ignore_readdir_race -maxdepth 1 -name 'backup.??????' -mmin +2880 -exec rm -rf {} +
+remove_abandoned /var/lib/caravan
 work=$(mktemp -d /var/lib/caravan/backup.XXXXXX)
 trap end EXIT
 trap 'exit 1' HUP INT TERM PIPE

@@ -260,3 +260,14 @@ test('puts a name into a statement as it is, even with braces in it', async (t) 
   const { out } = await call(`sql swap '{"copy":"{table} $(id)","table":"größe {"}'; json .stmt "$work/request"`)
   t.deepEqual(out, ['ALTER CLUSTER SWAP TABLE {table} $(id) TO größe { WITH (drop_source = true)'])
 })
+
+test('removes an abandoned work directory while other calls remove their own', async (t) => {
+  const { call } = running(t, { directory: '/mnt/x' })
+  const ran = await call(`cd "$work"
+mkdir backup.killed backup.active; touch -d '3 days ago' backup.killed
+others=$(seq -f backup.%06g 300)
+for round in $(seq 20); do mkdir $others; rmdir $others; done &
+for round in $(seq 100); do remove_abandoned .; done
+wait; ls`)
+  t.deepEqual(ran, { code: 0, out: ['backup.active'], err: '' })
+})
