@@ -70,9 +70,11 @@ const MARK_FIRST_CHANGE = `[ -e ${FIRST_CHANGE} ] || install -D -m 644 /dev/null
 
 /** A wait releases the lock, since a deployment may take an hour. The next change takes it again. */
 const lockFor = (fragments: readonly Fragment[], index: number, run: string): readonly string[] => {
-  const [before, own] = [fragments[index - 1], fragments[index]].map((one) => one !== undefined && hasChange(one))
-  if (own && index > 0 && !before) return [hold(run)]
-  if (own || !(before || index === 0) || !fragments.some(hasChange)) return []
+  const [before, current] = [fragments[index - 1], fragments[index]].map(
+    (fragment) => fragment !== undefined && hasChange(fragment),
+  )
+  if (current && index > 0 && !before) return [hold(run)]
+  if (current || !(before || index === 0) || !fragments.some(hasChange)) return []
   const isLast = !fragments.slice(index).some(hasChange)
   return [`${isLast ? 'rm -rf $uploads; ' : ''}uploads=; exec 9>&-`]
 }

@@ -72,7 +72,9 @@ const applySegment = async (
   const nonce = newNonce()
   const plain = await fragmentsOf(works, transport)
   const fragments =
-    guard === undefined ? plain : plain.map((one, index) => (index > 0 ? one : armedFirst(one, guard.armed)))
+    guard === undefined
+      ? plain
+      : plain.map((fragment, index) => (index > 0 ? fragment : armedFirst(fragment, guard.armed)))
   const reader = frameReader(nonce, fragments.length, reporter(fragments, progress))
   const result = await transport
     .run(applyScript(nonce, run, fragments, checksApproved), {
@@ -158,11 +160,11 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
       const made = (await (many ? type.batches?.applyAll?.(inputs) : type.apply(first))) ?? ''
       let done = 0
       for (const { count, text } of typeof made === 'string' ? [{ count: group.length, text: made }] : made) {
-        const own = group.slice(done, done + count)
+        const batched = group.slice(done, done + count)
         done += count
         fragments.push({
-          works: own,
-          text: `${own.map(({ resource }) => onlyRoot(resource) + stamping(resource)).join('')}${text}`,
+          works: batched,
+          text: `${batched.map(({ resource }) => onlyRoot(resource) + stamping(resource)).join('')}${text}`,
         })
       }
     } catch (error) {

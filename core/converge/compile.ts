@@ -54,9 +54,9 @@ export const compile = (
   const chosen = new Map<string, number>()
   const wanted = new Set<string>()
   const conflicts: ConflictError[] = []
-  const own = playsOfHost(plays, host, inventory)
+  const hostPlays = playsOfHost(plays, host, inventory)
   for (const [index, play] of plays.entries()) {
-    if (!own.includes(play)) continue
+    if (!hostPlays.includes(play)) continue
     const declare = () => resourcesOf(play, inputFor(plays, play, host, inventory, selected.has(index), providers))
     const resources = selected.has(index) ? declare() : ifAvailable(declare)
     if (resources === undefined) continue
@@ -94,19 +94,20 @@ const isOff = ({ role }: Play, hosts: readonly Host[], { cluster }: Inventory): 
 
 // The cluster health check is a resource, so that it runs as part of the probe.
 const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readonly Resource[] => {
-  const own = role.resources(input)
-  return cluster === undefined ? own : [...own, serverHealth(cluster, input.host, input.secrets)]
+  const declared = role.resources(input)
+  return cluster === undefined ? declared : [...declared, serverHealth(cluster, input.host, input.secrets)]
 }
 
-const mergeResources = (one: Resource, other: Resource): Resource | undefined => {
-  if (one.type !== other.type || one.id !== other.id) return undefined
-  if (sameWant(one.want, other.want)) return one
-  const want = one.type.owners?.merge?.(one.want, other.want)
-  return want === undefined ? undefined : amended(one, { want })
+const mergeResources = (first: Resource, second: Resource): Resource | undefined => {
+  if (first.type !== second.type || first.id !== second.id) return undefined
+  if (sameWant(first.want, second.want)) return first
+  const want = first.type.owners?.merge?.(first.want, second.want)
+  return want === undefined ? undefined : amended(first, { want })
 }
 
 // Resources nested in wants (restartOn) are compared by identity, not by source line.
-const sameWant = (one: unknown, other: unknown): boolean => isDeepStrictEqual(withoutPlaces(one), withoutPlaces(other))
+const sameWant = (first: unknown, second: unknown): boolean =>
+  isDeepStrictEqual(withoutPlaces(first), withoutPlaces(second))
 
 const withoutPlaces = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(withoutPlaces)

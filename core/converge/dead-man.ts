@@ -13,18 +13,18 @@ const secondsOf = ({ within = 60 }: DeadMan): number => within
 
 /** Saves the present state and starts the timer that restores it. Source: systemd.timer(5), AccuracySec */
 export const arm = (deadMan: DeadMan): string => {
-  const own = `${directory}/${deadMan.name}`
+  const stateDirectory = `${directory}/${deadMan.name}`
   const script = `cd "\${0%/*}" || exit 1\n(\n${deadMan.restore}\n)\nstatus=$?\n${forget(deadMan)}\nexit $status\n`
   return `
 umask 077
 ${forget(deadMan)}
-mkdir -p ${own}
-( cd ${own}; set -e
+mkdir -p ${stateDirectory}
+( cd ${stateDirectory}; set -e
 ${deadMan.save}
 )
-printf %s ${quote(script)} >${own}/.restore
+printf %s ${quote(script)} >${stateDirectory}/.restore
 ${deadMan.atBoot ? armBoot(deadMan) : ''}
-systemd-run --quiet --collect --unit=${unitOf(deadMan)} --on-active=${secondsOf(deadMan)} --timer-property=AccuracySec=1s sh ${own}/.restore`
+systemd-run --quiet --collect --unit=${unitOf(deadMan)} --on-active=${secondsOf(deadMan)} --timer-property=AccuracySec=1s sh ${stateDirectory}/.restore`
 }
 
 const unitOf = ({ name }: DeadMan): string => `caravan-dead-man-${name}`

@@ -1,6 +1,6 @@
 /** A play's `packagesWith`: its new packages join the transaction of an earlier play. */
 import type { Play } from '../declare/play.ts'
-import type { HostRun, RunInput } from './host-run.ts'
+import { type HostRun, isOutdated, type RunInput } from './host-run.ts'
 import type { Planned } from './plan.ts'
 
 const keyOf = ({ kind, resource: { type, want }, changes }: Planned): string | undefined => {
@@ -15,21 +15,21 @@ export const withEarlyPackages = (
   hostRun: HostRun,
   { plays }: RunInput,
 ): readonly Planned[] => {
-  const own = works.filter(({ resource }) => resource.type.batches?.transaction !== undefined)
-  const [key, ...otherKeys] = new Set(own.map(keyOf))
+  const packages = works.filter(({ resource }) => resource.type.batches?.transaction !== undefined)
+  const [key, ...otherKeys] = new Set(packages.map(keyOf))
   // Later plays were observed only for the plan, and any change outdates that.
-  if (key === undefined || otherKeys.length > 0 || hostRun.touched || hostRun.stale) return works
+  if (key === undefined || otherKeys.length > 0 || isOutdated(hostRun)) return works
   const joining: Planned[] = []
-  for (const [later, planned] of Map.groupBy(hostRun.approved.values(), (one) => one.play)) {
+  for (const [later, planned] of Map.groupBy(hostRun.approved.values(), (work) => work.play)) {
     const { packagesWith, needs } = plays[later] as Play
     if (later <= play || packagesWith !== plays[play]?.role || needs.length > 0) continue
     // A package may depend on the changes before it, such as a repository.
-    const end = planned.findIndex((one) => keyOf(one) !== key)
+    const end = planned.findIndex((work) => keyOf(work) !== key)
     if (end === 0) continue
     joining.push(...planned.slice(0, end === -1 ? undefined : end))
     hostRun.early.add(later)
   }
-  return works.toSpliced(works.indexOf(own.at(-1) as Planned) + 1, 0, ...joining)
+  return works.toSpliced(works.indexOf(packages.at(-1) as Planned) + 1, 0, ...joining)
 }
 
 /**

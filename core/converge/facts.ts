@@ -78,78 +78,78 @@ const readerOf = (output: string) => {
     .slice(0, 256 * 1024)
     .split('\n')
     .map((line) => line.slice(0, 200).split(' '))
-  const all = (key: string) => lines.filter(([first]) => first === key).map((line) => line.slice(1))
-  const one = (key: string): readonly string[] => {
-    const [values] = all(key)
+  const rows = (key: string) => lines.filter(([first]) => first === key).map((line) => line.slice(1))
+  const row = (key: string): readonly string[] => {
+    const [values] = rows(key)
     if (values === undefined || values.includes('')) throw incomprehensible(key)
     return values
   }
   const number = (key: string): number => {
-    const value = Number(one(key)[0])
+    const value = Number(row(key)[0])
     if (!Number.isFinite(value)) throw incomprehensible(key)
     return value
   }
-  return { all, one, number }
+  return { rows, row, number }
 }
 
 /** Parses the output of `factsFragment`. @throws ProbeError if a fact is missing */
 export const parseFacts = (output: string, host: Host): ObservedFacts => {
-  const { all, one, number } = readerOf(output)
-  const addresses = all('address').map(([name = '', address = '']) => [name, address] as const)
+  const { rows, row, number } = readerOf(output)
+  const addresses = rows('address').map(([name = '', address = '']) => [name, address] as const)
   const privateInterface = addresses.find(([, address]) => address === host.privateIp)?.[0]
-  const mtu = all('mtu').find(([name]) => name === privateInterface)?.[1]
-  const [id = '', version = '', codename = ''] = one('os')
-  const connection = connectionIn(all('ssh')[0])
+  const mtu = rows('mtu').find(([name]) => name === privateInterface)?.[1]
+  const [id = '', version = '', codename = ''] = row('os')
+  const connection = connectionIn(rows('ssh')[0])
   const facts: Facts = Object.freeze({
-    arch: one('arch')[0] ?? '',
+    arch: row('arch')[0] ?? '',
     os: Object.freeze({ id, version, codename }),
-    kernel: one('kernel')[0] ?? '',
+    kernel: row('kernel')[0] ?? '',
     systemd: number('systemd'),
     cpus: number('cpus'),
-    cpuSpeed: one('speed')[0] === 'yes',
+    cpuSpeed: row('speed')[0] === 'yes',
     memory: Math.floor(number('memory') / 1024),
     cgroup: number('cgroup') === 2 ? 2 : 1,
-    resolved: one('resolved')[0] === 'yes',
-    hostsTemplate: one('hosts')[0] === 'template',
+    resolved: row('resolved')[0] === 'yes',
+    hostsTemplate: row('hosts')[0] === 'template',
     privateInterface,
     privateMtu: mtu === undefined ? undefined : Number(mtu),
-    publicInterface: all('default')[0]?.[0],
-    ipv6Only: all('default')[0]?.[1] === '6',
+    publicInterface: rows('default')[0]?.[0],
+    ipv6Only: rows('default')[0]?.[1] === '6',
     sshPort: connection?.port,
-    ...identityIn(all),
+    ...identityIn(rows),
   })
   return {
     facts,
     addresses,
     clock: number('time'),
-    timeSynchronised: one('synchronised')[0] === 'yes',
-    applied: one('applied')[0] ?? '',
+    timeSynchronised: row('synchronised')[0] === 'yes',
+    applied: row('applied')[0] ?? '',
     connection,
   }
 }
 
-const identityIn = (all: (key: string) => readonly (readonly string[])[]): Partial<Facts> => {
+const identityIn = (rows: (key: string) => readonly (readonly string[])[]): Partial<Facts> => {
   const listed = (key: string): readonly Address[] =>
-    all(key).map(([name = '', address = '', prefix = '']) => {
+    rows(key).map(([name = '', address = '', prefix = '']) => {
       // a point-to-point address has no prefix
       const length = /^\d+$/.test(prefix) ? Number(prefix) : address.includes(':') ? 128 : 32
       return { interface: name, address, prefix: length }
     })
   const defaultOf = (route: string, addresses: readonly Address[]): DefaultAddress | undefined => {
-    const words = all(route)[0] ?? []
+    const words = rows(route)[0] ?? []
     const after = (word: string) => (words.includes(word) ? words[words.indexOf(word) + 1] : undefined)
     const [found, gateway] = [addresses.find(({ address }) => address === after('src')), after('via')]
     return found && { ...found, interface: after('dev') ?? found.interface, ...(gateway !== undefined && { gateway }) }
   }
-  const hostname = all('name')[0]?.[0]
-  const names = all('names')[0]?.slice(1).filter(Boolean)
+  const hostname = rows('name')[0]?.[0]
+  const names = rows('names')[0]?.slice(1).filter(Boolean)
   return {
     hostname,
     fqdn: names && (names.find((name) => name.includes('.')) ?? names[0] ?? hostname),
     ipv4: defaultOf('route4', listed('address')),
     ipv6: defaultOf('route6', listed('v6address')),
     addresses: listed('address'),
-    pointRelease: all('release')[0]?.[0],
+    pointRelease: rows('release')[0]?.[0],
   }
 }
 

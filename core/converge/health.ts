@@ -135,13 +135,13 @@ export const judged = (check: HealthCheck, text: string, status: number): Pick<H
 }
 
 /** Fails a `same` check on every host if the answers differ between hosts. */
-export const compared = (all: readonly Health[]): readonly Health[] => {
+export const compared = (results: readonly Health[]): readonly Health[] => {
   const answers = Map.groupBy(
-    all.filter(({ check }) => check.same === true),
+    results.filter(({ check }) => check.same === true),
     ({ role, check }) => `${role} ${check.name}`,
   )
-  return all.map((one) => {
-    const others = answers.get(`${one.role} ${one.check.name}`) ?? []
-    return others.some(({ answer }) => answer !== one.answer) ? { ...one, well: false } : one
+  return results.map((result) => {
+    const others = answers.get(`${result.role} ${result.check.name}`) ?? []
+    return others.some(({ answer }) => answer !== result.answer) ? { ...result, well: false } : result
   })
 }

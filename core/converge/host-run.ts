@@ -82,11 +82,11 @@ export type HostRun = {
   readonly seconds: { connect: number; probe: number; apply: number; wait: number }
 }
 
-/** `all` returns the run's hosts once they are all created. */
-export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun[]): HostRun => ({
+/** `hostRuns` returns the run's hosts once they are all created. */
+export const newHostRun = (host: Host, fleet: Fleet, hostRuns: () => readonly HostRun[]): HostRun => ({
   host,
   ...(isController(host)
-    ? { transport: localTransport(), api: { ...countingFetch(), ...reachOf(all) } }
+    ? { transport: localTransport(), api: { ...countingFetch(), ...reachOf(hostRuns) } }
     : { transport: fleet.transport(host), api: undefined }),
   compiled: [],
   entries: [],
@@ -107,12 +107,14 @@ export const newHostRun = (host: Host, fleet: Fleet, all: () => readonly HostRun
 /** Timeout for a host to respond over a new connection. */
 const TIMEOUT_SECONDS = 10
 
-const reachOf = (all: () => readonly HostRun[]): Reach => ({
+const reachOf = (hostRuns: () => readonly HostRun[]): Reach => ({
   connections: () =>
-    all().every(({ api }) => api !== undefined) ? undefined : all().flatMap(({ connection }) => connection ?? []),
+    hostRuns().every(({ api }) => api !== undefined)
+      ? undefined
+      : hostRuns().flatMap(({ connection }) => connection ?? []),
   unreachable: async () => {
     const deadline = Date.now() + TIMEOUT_SECONDS * 1000
-    const asked = active(all()).filter(({ api }) => api === undefined)
+    const asked = active(hostRuns()).filter(({ api }) => api === undefined)
     const answers = asked.map(({ transport }) =>
       poll(deadline, () => transport.run(':', { fresh: true, timeout: TIMEOUT_SECONDS }).catch(() => undefined)),
     )
@@ -126,6 +128,9 @@ export const selectedPlays = ({ selected }: RunInput): readonly number[] => [...
 
 export const active = (hostRuns: readonly HostRun[]): readonly HostRun[] =>
   hostRuns.filter(({ failures }) => failures.length === 0)
+
+/** Whether this run or another one has changed the host since the plan. */
+export const isOutdated = ({ touched, stale }: HostRun): boolean => touched || stale
 
 /** Removes a failed host from the run. The other hosts continue. */
 export const leaveRun = (hostRun: HostRun, thrown: unknown, emit: Emit): void => {

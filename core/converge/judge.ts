@@ -1,5 +1,5 @@
 import { dirname } from 'node:path/posix'
-import { describe, pathIdentity } from '../declare/resource.ts'
+import { creates, describe, pathIdentity } from '../declare/resource.ts'
 import { ProbeError } from '../errors.ts'
 import { eachActive, type HostRun, leaveRun, type RunInput } from './host-run.ts'
 import type { HostPlan, Plan } from './plan.ts'
@@ -12,21 +12,23 @@ import { type Question, rehearsalsOf } from './rehearse.ts'
 export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<void> => {
   const questions = new Map<HostRun, readonly Question[]>()
   for (const hostRun of hostRuns) {
-    const own = plan.get(hostRun.host.name)
-    questions.set(hostRun, [...questionsAbout(own), ...(await rehearsalsOf(own?.planned ?? [], input.check))])
+    const hostPlan = plan.get(hostRun.host.name)
+    questions.set(hostRun, [...questionsAbout(hostPlan), ...(await rehearsalsOf(hostPlan?.planned ?? [], input.check))])
   }
   await eachActive(
     hostRuns.filter((hostRun) => questions.get(hostRun)?.length),
     input,
     async (hostRun) => {
-      const own = questions.get(hostRun) ?? []
-      const { stdout } = await hostRun.transport.run(judging(own), { timeout: 60 * own.length + 60 })
+      const asked = questions.get(hostRun) ?? []
+      const { stdout } = await hostRun.transport.run(judging(asked), { timeout: 60 * asked.length + 60 })
       for (const [, index, reason = ''] of stdout.toString().matchAll(/^refused (\d+) (\S+)$/gm)) {
-        const { role, resource } = own[Number(index)]?.planned ?? {}
+        const { role, resource } = asked[Number(index)]?.planned ?? {}
         if (role === undefined || resource === undefined) continue
         const lines = Buffer.from(reason, 'base64').toString().trim().split('\n')
         const error = new ProbeError(lines.at(-1) ?? '', {
-          ...{ role, resource: describe(resource), at: resource.at },
+          role,
+          resource: describe(resource),
+          at: resource.at,
           detail: lines.length > 1 ? lines.slice(-25).join('\n') : undefined,
           hint: 'nothing was changed on this host: correct the role, its vars, or the file',
         })
@@ -53,7 +55,7 @@ const questionsAbout = (plan: HostPlan | undefined): readonly Question[] => {
     const script =
       kind === 'firm' && !directories.has(directory) ? type.guards?.judge?.({ id, want, have, changes }) : undefined
     if (script !== undefined) questions.push({ planned, script })
-    if (type.order?.installs?.(changes) || changes.some(({ from }) => from === 'absent')) break
+    if (type.order?.installs?.(changes) || changes.some(creates)) break
     directories.add(directory)
   }
   return questions

@@ -1,4 +1,4 @@
-import { active, eachActive, type HostRun, type RunInput } from './host-run.ts'
+import { active, eachActive, type HostRun, isOutdated, type RunInput } from './host-run.ts'
 import { observeAgain } from './observe.ts'
 import { makePlan, type Plan } from './plan.ts'
 
@@ -12,7 +12,6 @@ export const lookAhead = async (
   plan: Plan,
   input: RunInput,
 ): Promise<ReadonlySet<number> | undefined> => {
-  const isOutdated = ({ touched, stale }: HostRun) => touched || stale
   // A failed host may have owned cluster resources.
   const isComplete = () => active(hostRuns).length === hostRuns.length
   if (!hostRuns.some(isOutdated) || !isComplete()) return undefined
@@ -26,8 +25,8 @@ export const lookAhead = async (
     )
     if (asked.length > 0) await observeAgain(hostRun, asked, input, end === -1 ? undefined : remaining[0])
     for (const [play, entries] of Map.groupBy(asked, (entry) => entry.play)) {
-      const [own] = makePlan([{ host: hostRun.host.name, entries, haves: hostRun.haves }], true).values()
-      if (own?.planned.length !== 0 || own.problems.length > 0) differing.add(play)
+      const [hostPlan] = makePlan([{ host: hostRun.host.name, entries, haves: hostRun.haves }], true).values()
+      if (hostPlan?.planned.length !== 0 || hostPlan.problems.length > 0) differing.add(play)
     }
   })
   return isComplete() ? new Set([...idle].filter((play) => !differing.has(play))) : undefined

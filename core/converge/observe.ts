@@ -55,7 +55,7 @@ export const observeAll = async (hostRuns: readonly HostRun[], given: RunInput):
     emit({ event: 'warning', message, hint: 'this run does not check it for conflicts with the selected roles' })
   // Check before planning: a plan with the wrong secrets would describe another cluster.
   const kept = hostRuns.map(({ host, haves }) => [host.name, keptSecrets(haves)] as const)
-  await input.secretsFile?.refuseStale(new Map(kept.filter((one): one is [string, string] => one[1] !== undefined)))
+  await input.secretsFile?.refuseStale(new Map(kept.filter((pair): pair is [string, string] => pair[1] !== undefined)))
 }
 
 /** Runs one phase of a host, reports its start and end, and records its duration. */
@@ -125,13 +125,13 @@ const observe = async (
   askers: Askers,
   input: Observing,
 ): Promise<void> => {
-  const own = () =>
+  const toProbe = () =>
     hostRun.compiled.filter(({ identity, resource }) => !resource.one || (askers.get(identity) ?? hostRun) === hostRun)
-  const seen = await timedProbe(hostRun, own(), cached === undefined ? 'facts' : 'probe', input)
+  const seen = await timedProbe(hostRun, toProbe(), cached === undefined ? 'facts' : 'probe', input)
   if (cached !== undefined && sameFacts(seen.observed.facts, cached)) return settle(hostRun, seen, input)
   input.others.report(hostRun.host, seen.observed.facts)
   if (!compileAs(hostRun, seen.observed.facts, input)) return settle(hostRun, seen, input)
-  settle(hostRun, await timedProbe(hostRun, own(), 'probe', input), input)
+  settle(hostRun, await timedProbe(hostRun, toProbe(), 'probe', input), input)
 }
 
 /** The other candidates probe a cluster resource only if its asker got no answer or left the run. */
@@ -214,10 +214,10 @@ const settle = (hostRun: HostRun, { observed, vitals, strain, haves }: Probe, in
   hostRun.applied = observed.applied
   hostRun.connection = observed.connection
   const host = { ...hostRun.host, facts: observed.facts }
-  const own = playsOfHost(input.plays, host, input.inventory)
+  const hostPlays = playsOfHost(input.plays, host, input.inventory)
   for (const index of input.selected) {
     const play = input.plays[index] as Play
-    if (!own.includes(play)) continue
+    if (!hostPlays.includes(play)) continue
     const { acceptWarnings: accepted = [] } = input.inventory.cluster
     for (const { level, message, hint, name } of play.role.preflight({
       ...inputFor(input.plays, play, host, input.inventory, true, input.providers ?? noProviders),

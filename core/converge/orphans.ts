@@ -47,7 +47,7 @@ export const orphansIn = (
   const lines = output.split('\n')
   if (lines.at(-2) !== END)
     throw new ProbeError('the host did not report what Caravan installed', { host: host.name, hint: 'ask again' })
-  const own = playsOfHost(plays, host, inventory)
+  const hostPlays = playsOfHost(plays, host, inventory)
   const pathsBy = (play: Play, used: boolean): readonly string[] => [
     ...(play.cluster === undefined ? [] : [markPath(play.cluster.name)]),
     ...play.role
@@ -58,11 +58,11 @@ export const orphansIn = (
         ),
       ),
   ]
-  const declared = new Set(own.flatMap((play) => pathsBy(play, true)))
+  const declared = new Set(hostPlays.flatMap((play) => pathsBy(play, true)))
   // An archive may be declared by its target directory.
   const left = lines.slice(0, -2).filter((path) => !declared.has(path) && !declared.has(dirname(path)))
   if (left.length === 0) return []
-  const others = plays.filter((play) => play.on !== CONTROLLER && !own.includes(play))
+  const others = plays.filter((play) => play.on !== CONTROLLER && !hostPlays.includes(play))
   const known = others.map((play) => ({ role: play.role.name, paths: ifAvailable(() => pathsBy(play, false)) ?? [] }))
   return left.map((path) => ({ host: host.name, path, role: known.find(({ paths }) => paths.includes(path))?.role }))
 }
@@ -75,8 +75,8 @@ export const reportedOrphans = async (
   inventory: Inventory,
   providers: Providers,
 ): Promise<readonly Orphan[]> => {
-  const all = compile(plays, new Set(plays.keys()), host, inventory, providers)
-  const entries = all.filter(({ resource }) => resource.type.warnings !== undefined)
+  const compiled = compile(plays, new Set(plays.keys()), host, inventory, providers)
+  const entries = compiled.filter(({ resource }) => resource.type.warnings !== undefined)
   if (entries.length === 0) return []
   const { haves } = await probeAgain(
     host,

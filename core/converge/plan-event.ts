@@ -16,7 +16,7 @@ export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInp
   const others = [...plan].flatMap(([host, { foreign }]): [string, ForeignEvent[]][] =>
     foreign.length === 0 ? [] : [[host, foreign.map((item) => foreignEvent(item, nameOf(item.play)))]],
   )
-  const unchanged = Object.fromEntries([...plan].map(([host, own]) => [host, own.unchanged]))
+  const unchanged = Object.fromEntries([...plan].map(([host, hostPlan]) => [host, hostPlan.unchanged]))
   const roles = Object.fromEntries(
     hostRuns.flatMap(({ host, compiled }) =>
       plan.has(host.name) ? [[host.name, [...new Set(compiled.flatMap(({ role, off }) => (off ? [] : role)))]]] : [],

@@ -1,5 +1,19 @@
+/**
+ * A plan is made from one observation, which its own earlier changes may outdate. It allows for that in five ways:
+ *
+ * | name          | the resource is    | an earlier change may            | the plan shows       |
+ * |---------------|--------------------|----------------------------------|----------------------|
+ * | `provisional` | unknown or differs | bring or replace its program     | a provisional change |
+ * | `mayAppear`   | absent             | bring it with a package          | a firm change        |
+ * | `ifInstalled` | known              | start or enable it by a package  | a provisional change |
+ * | `isRecheck`   | up to date         | make its guard fail              | "checked again"      |
+ * | `unconfirmed` | up to date         | replace the program that answers | nothing              |
+ *
+ * In each case a yes covers any change of that resource, except a loss that the plan did not list (approval.ts).
+ */
 import {
   type Change,
+  creates,
   describe,
   identityOf,
   pathIdentity,
@@ -66,19 +80,26 @@ type Progress = {
 export const makePlan = (states: readonly HostState[], earlier = false): Plan => {
   const plays = [...new Set(states.flatMap(({ entries }) => entries.map(({ play }) => play)))].sort((a, b) => a - b)
   const progress = new Map(states.map(({ host }) => [host, newProgress()]))
-  const all = [...progress.values()]
+  const hostPlans = [...progress.values()]
   const before = { changes: earlier, replaces: false }
   for (const play of plays) {
     for (const state of states) planPlay(state, play, { ...before }, progress.get(state.host) as Progress)
-    before.changes ||= all.some(({ changed }) => changed.size > 0)
-    before.replaces ||= all.some(({ replaces }) => replaces)
+    before.changes ||= hostPlans.some(({ changed }) => changed.size > 0)
+    before.replaces ||= hostPlans.some(({ replaces }) => replaces)
   }
   return progress
 }
 
 const newProgress = (): Progress => ({
-  ...{ planned: [], problems: [], unchanged: 0, foreign: [], unconfirmed: [] },
-  ...{ changed: new Map(), hiding: new Set(), replaces: false, installs: false },
+  planned: [],
+  problems: [],
+  unchanged: 0,
+  foreign: [],
+  unconfirmed: [],
+  changed: new Map(),
+  hiding: new Set(),
+  replaces: false,
+  installs: false,
 })
 
 type Before = Readonly<{ changes: boolean; replaces: boolean }>
@@ -170,7 +191,7 @@ const planEntry = (
       heldSecret,
     })
     if (changes.length === 0) return undefined
-    const mayAppear = installs && changes.some(({ property, from }) => property === 'state' && from === 'absent')
+    const mayAppear = installs && changes.some((change) => change.property === 'state' && creates(change))
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }
   } catch (error) {

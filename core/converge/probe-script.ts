@@ -9,8 +9,8 @@ import { inParts, probeDirectories } from './root-alone.ts'
 export type Batch = Readonly<{ type: ResourceType<unknown, unknown>; resources: readonly Resource[] }>
 
 export const batchesOf = (resources: readonly Resource[]): readonly Batch[] =>
-  [...Map.groupBy(resources, ({ type }) => type)].flatMap(([type, all]) =>
-    inParts(all).map((part) => ({ type: type as Batch['type'], resources: part })),
+  [...Map.groupBy(resources, ({ type }) => type)].flatMap(([type, ofType]) =>
+    inParts(ofType).map((part) => ({ type: type as Batch['type'], resources: part })),
   )
 
 /** Waits for an apply that outlived its controller, or the probe would be stale. `patience` is in seconds. */
@@ -42,9 +42,9 @@ const beside = (earlier: string, later: string): string =>
  * temporary file is needed.
  */
 export const probeScript = (nonce: string, facts: string, batches: readonly Batch[]): string => {
-  const all = batches.flatMap(({ resources }) => resources)
+  const probed = batches.flatMap(({ resources }) => resources)
   const observing = batches.map(({ type, resources }) => type.probe(resources))
-  const fragments = [facts, ...observing, probeDirectories(all), `${LIST_RECORDS}\n${probePlaces(all)}`]
+  const fragments = [facts, ...observing, probeDirectories(probed), `${LIST_RECORDS}\n${probePlaces(probed)}`]
   const timers = `
 caravan_began() { read -r caravan_from _ </proc/uptime; }
 caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} output; echo "$1 $caravan_from $caravan_to"; }`
@@ -53,7 +53,7 @@ caravan_took() { read -r caravan_to _ </proc/uptime; frame ${fragments.length} o
     timed(index, `frame ${index} begin\n(\n${fragment}\n) </dev/null\nframe ${index} end $?`),
   )
   const lane = (number: number) => framed.filter((_, index) => laneOf(batches[index - 1]?.type) === number).join('')
-  const fetching = fetchAll(all.flatMap(({ type, id, want }) => type.batches?.requests?.(id, want) ?? []))
+  const fetching = fetchAll(probed.flatMap(({ type, id, want }) => type.batches?.requests?.(id, want) ?? []))
   const asking = `${fetching && timed(fragments.length, fetching)}${beside(lane(1), lane(2))}`
   const load = `read -r caravan_load _ </proc/loadavg; frame ${fragments.length} output; echo "load $caravan_load"`
   return [prelude(nonce), waitForApply, waitForDeadMen, timers, beside(lane(0), asking), load].join('\n')

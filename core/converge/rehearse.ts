@@ -16,7 +16,7 @@ export const rehearsalsOf = async (plan: readonly Planned[], thorough: boolean):
     if (rehearse === undefined) continue
     const before = changes.slice(0, index)
     const input = { id: resource.id, want: resource.want, have, changes: planned.changes }
-    const earlier = { all: before.map((one) => one.resource), others: before.filter((one) => !isStaged(one)) }
+    const earlier = { all: before.map((work) => work.resource), others: before.filter((work) => !isStaged(work)) }
     // most need no rehearsal, and staging is slow
     if (rehearse(input, { ...earlier, staged: '' }, thorough) === undefined) continue
     const script = rehearse(input, { ...earlier, staged: await staging(before.filter(isStaged)) }, thorough)
@@ -35,9 +35,9 @@ const isStaged = ({ resource, kind }: Planned): boolean => {
 }
 
 /** Applies changes to an overlay of /etc. The script ends without a verdict if one fails, or a link leaves /etc. */
-const staging = async (all: readonly Planned[]): Promise<string> => {
+const staging = async (works: readonly Planned[]): Promise<string> => {
   const upload = async () => '/nonexistent'
-  const steps = all.map(async ({ resource, have, changes }) => {
+  const steps = works.map(async ({ resource, have, changes }) => {
     const { type, id, want } = resource
     const directories = writtenBy(resource).map(({ path }) => dirname(path))
     return `! realpath -m -- ${words(directories)} | grep -qvE '^/etc(/|$)' || exit 0

@@ -45,7 +45,9 @@ export const hintFor = (resource: Resource): string =>
 
 /** The check at the start of a fragment. A type that can write in a user's directory checks for itself. */
 export const onlyRoot = (resource: Resource): string => {
-  const directories = writtenBy(resource).flatMap((one) => (one.user === undefined ? [directoryOf(one)] : []))
+  const directories = writtenBy(resource).flatMap((written) =>
+    written.user === undefined ? [directoryOf(written)] : [],
+  )
   return directories.length === 0 ? '' : `only_root ${words(directories)}\n`
 }
 
@@ -60,21 +62,21 @@ const ask = (questions: readonly string[]): string => {
       ? `at_${index}=${quote(path)}; [ -L "$at_${index}" ] || at_${index}=${quote(parentOf(path) || '/')}\n`
       : []
   })
-  const all = questions.map((question, index) => (question.startsWith('@') ? `"$at_${index}"` : quote(question)))
-  return `${links.join('')}answers=$(others ${all.join(' ')})`
+  const paths = questions.map((question, index) => (question.startsWith('@') ? `"$at_${index}"` : quote(question)))
+  return `${links.join('')}answers=$(others ${paths.join(' ')})`
 }
 
-const allOf = (resources: readonly Resource[]): readonly string[] => [
+const questionsOf = (resources: readonly Resource[]): readonly string[] => [
   ...new Set(resources.flatMap(writtenBy).map(questionOf)),
 ]
 
 /** The most resources in one probe fragment. A shell's loops over its arguments take quadratic time. */
 const PART = 200
 
-export const inParts = <T>(all: readonly T[]): readonly (readonly T[])[] =>
-  Array.from({ length: Math.ceil(all.length / PART) }, (_, index) => all.slice(index * PART, (index + 1) * PART))
+export const inParts = <T>(items: readonly T[]): readonly (readonly T[])[] =>
+  Array.from({ length: Math.ceil(items.length / PART) }, (_, index) => items.slice(index * PART, (index + 1) * PART))
 
-type Group = Readonly<{ written: Written; all: readonly Resource[] }>
+type Group = Readonly<{ written: Written; resources: readonly Resource[] }>
 
 /** The resources that their directory's user would observe, by type and directory. */
 const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
@@ -84,7 +86,7 @@ const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
   })
   return [...Map.groupBy(able, ({ resource, written }) => `${resource.type.name} ${questionOf(written)}`).values()]
     .flatMap(inParts)
-    .map((group) => ({ written: group[0]?.written as Written, all: group.map(({ resource }) => resource) }))
+    .map((group) => ({ written: group[0]?.written as Written, resources: group.map(({ resource }) => resource) }))
 }
 
 // The user may change what its shell prints, so that output is limited and encoded.
@@ -105,18 +107,18 @@ const NOT_WRITABLE = 73
 
 /** A read-only fragment that finds who can change these resources' directories, and observes them as that user. */
 export const probeDirectories = (resources: readonly Resource[]): string => {
-  const all = allOf(resources)
-  if (all.length === 0) return ':'
-  const lines = new Map(all.map((question, index) => [question, index + 1]))
-  const again = groupsOf(resources).map(({ written, all: own }, index) => {
+  const questions = questionsOf(resources)
+  if (questions.length === 0) return ':'
+  const lines = new Map(questions.map((question, index) => [question, index + 1]))
+  const again = groupsOf(resources).map(({ written, resources: ofUser }, index) => {
     const directory = written.follows
       ? `$(realpath -m -- ${quote(written.path)}); d=\${d%/*}/`
       : quote(directoryOf(written))
     const isWritable = `d=${directory}; [ ! -e "$d" ] || { [ -w "$d" ] && [ -x "$d" ]; } || exit ${NOT_WRITABLE}`
-    return `as_them ${index} ${lines.get(questionOf(written))} 8${heredoc(`${isWritable}\n${own[0]?.type.probe(own)}`)}`
+    return `as_them ${index} ${lines.get(questionOf(written))} 8${heredoc(`${isWritable}\n${ofUser[0]?.type.probe(ofUser)}`)}`
   })
   return `${OTHERS}
-${ask(all)}
+${ask(questions)}
 printf '%s\\n' "$answers"
 case $answers in *user:*) ${AS_THEM}\n${again.join('')};; esac`
 }
@@ -126,12 +128,14 @@ case $answers in *user:*) ${AS_THEM}\n${again.join('')};; esac`
  * untrusted. Undefined: root's observation counts. @throws ProbeError
  */
 export const parseDirectories = (output: string, resources: readonly Resource[]) => {
-  const all = allOf(resources)
+  const questions = questionsOf(resources)
   const lines = output.split('\n').filter((line) => line !== '')
   const answers = lines.filter((line) => !line.startsWith('='))
-  if (answers.length !== all.length)
-    throw new ProbeError(`the probe of directories was not understood: ${answers.length} answers about ${all.length}`)
-  const found = new Map(all.map((question, index) => [question, answers[index] as string]))
+  if (answers.length !== questions.length)
+    throw new ProbeError(
+      `the probe of directories was not understood: ${answers.length} answers about ${questions.length}`,
+    )
+  const found = new Map(questions.map((question, index) => [question, answers[index] as string]))
   const groups = answers.length === lines.length ? [] : groupsOf(resources)
   const theirs = new Map(
     lines.flatMap((line) => {
@@ -142,21 +146,21 @@ export const parseDirectories = (output: string, resources: readonly Resource[])
   )
   return (resource: Resource): unknown => {
     const refusals = writtenBy(resource).map((written) => refusalOf(written, found.get(questionOf(written)) ?? ''))
-    return refusals.find((one) => one !== undefined) ?? theirs.get(resource)
+    return refusals.find((refusal) => refusal !== undefined) ?? theirs.get(resource)
   }
 }
 
-const havesOf = ({ written, all }: Group, answer: string, base64: string) => {
+const havesOf = ({ written, resources }: Group, answer: string, base64: string) => {
   const text = Buffer.from(base64, 'base64').toString()
   const user = answer.slice('user:'.length, answer.indexOf(' '))
-  const each = (haves: readonly unknown[]) => all.map((resource, index) => [resource, haves[index]] as const)
-  const unknown = (why: string) => each(all.map(() => new Unknown(why)))
+  const each = (haves: readonly unknown[]) => resources.map((resource, index) => [resource, haves[index]] as const)
+  const unknown = (why: string) => each(resources.map(() => new Unknown(why)))
   const status = Number(text.slice(-3))
   const directory = written.follows ? 'the directory of the file' : directoryOf(written)
   if (status === NOT_WRITABLE)
     return unknown(`${user} works in ${directory} in place of root, and needs to be its owner`)
   if (status !== 0) return unknown(`${user} reads it in place of root, and is not allowed to`)
-  return each(all[0]?.type.parse(text.slice(0, -3), all) ?? [])
+  return each(resources[0]?.type.parse(text.slice(0, -3), resources) ?? [])
 }
 
 const refusalOf = (written: Written, answer: string): Unknown | undefined => {

@@ -2,12 +2,13 @@
  * A run, phase by phase. Each phase works on every host (host-run.ts) and stores its result in the `HostRun`.
  *
  * 1. observe: observe.ts connects, compile.ts asks the roles for resources, probe.ts reads them in one round trip.
- * 2. plan:    plan.ts compares, judge.ts validates content, losses.ts and plan-event.ts report.
+ * 2. plan:    plan.ts compares, obstacles.ts and path-users.ts reject paths that cannot be written safely.
+ *             judge.ts and rehearse.ts validate content, losses.ts and plan-event.ts report.
  * 3. ask:     `approve` shows the plan to a person. `--check` ends here.
  * 4. lease:   leases.ts keeps other runs away.
- * 5. apply:   perform.ts runs play by play, cluster/rollout.ts picks the next hosts, apply.ts sends the script.
+ * 5. apply:   perform.ts runs play by play. cluster/quorum.ts and dead-man.ts keep clusters and connections alive.
  *             cluster/play-order.ts and early-packages.ts move work to where a first run has time for it.
- *             prefetch.ts downloads for later plays, look-ahead.ts finds the plays that still have nothing to do.
+ *             prefetch.ts downloads for later plays.
  * 6. verify:  everything that was touched is observed again, and must not differ.
  */
 import { ForeignError } from '../errors.ts'
@@ -132,17 +133,17 @@ const planForJudged = (hostRuns: readonly HostRun[], input: RunInput): Plan => {
 }
 
 const takePlan = (hostRun: HostRun, plan: Plan, { emit }: RunInput): void => {
-  const own = plan.get(hostRun.host.name)
-  hostRun.unchanged = own?.unchanged ?? 0
-  const changes = own?.planned.filter(({ kind }) => kind !== 'wait') ?? []
-  const unconfirmed = (own?.unconfirmed ?? []).map((entry) => ({
+  const hostPlan = plan.get(hostRun.host.name)
+  hostRun.unchanged = hostPlan?.unchanged ?? 0
+  const changes = hostPlan?.planned.filter(({ kind }) => kind !== 'wait') ?? []
+  const unconfirmed = (hostPlan?.unconfirmed ?? []).map((entry) => ({
     ...entry,
     kind: 'provisional' as const,
     changes: [],
     have: null,
   }))
   hostRun.approved = new Map([...changes, ...unconfirmed].map((planned) => [planned.identity, planned]))
-  for (const problem of own?.problems ?? []) leaveRun(hostRun, problem, emit)
+  for (const problem of hostPlan?.problems ?? []) leaveRun(hostRun, problem, emit)
 }
 
 /** Observes all selected resources on the changed hosts again. Nothing may differ. */
@@ -152,9 +153,9 @@ const verify = (hostRuns: readonly HostRun[], input: RunInput): Promise<void> =>
     input,
     async (hostRun) => {
       await observeAgain(hostRun, hostRun.entries, input)
-      const own = planFor([hostRun]).get(hostRun.host.name)
-      const remaining = (own?.planned ?? []).map(notConverged)
-      const [first, ...others] = [...(own?.problems ?? []), ...remaining]
+      const hostPlan = planFor([hostRun]).get(hostRun.host.name)
+      const remaining = (hostPlan?.planned ?? []).map(notConverged)
+      const [first, ...others] = [...(hostPlan?.problems ?? []), ...remaining]
       for (const error of others) leaveRun(hostRun, error, input.emit)
       if (first !== undefined) throw first
     },

@@ -4,7 +4,10 @@ import { callSiteLater } from '../text/call-site.ts'
 import { amended } from './amended.ts'
 import type { DeadMan } from './dead-man.ts'
 
-/** One property that differs. `from` and `to` are for display. `diff` holds the full texts for a unified diff. */
+/**
+ * One property that differs. An approval covers exactly these values of `from` and `to`, so equal states need equal
+ * texts. `diff` holds the full texts for a unified diff.
+ */
 export type Change = Readonly<{
   property: string
   from: string
@@ -13,6 +16,9 @@ export type Change = Readonly<{
   /** Every path whose undeclared content the change deletes or overwrites. `apply` destroys nothing else. */
   loses?: readonly string[]
 }>
+
+/** Every type reports a thing that does not exist as `absent`. Users' types and `--json` rely on that word. */
+export const creates = ({ from }: Pick<Change, 'from'>): boolean => from === 'absent'
 
 /** `name`: for `acceptWarnings`. `orphan`: a thing that nothing declares any more, and that `hint` removes. */
 export type Warning = Readonly<{ message: string; hint: string; name?: string; orphan?: string }>

@@ -21,10 +21,10 @@ export const takeAway = async (
   const ordered = names.flatMap((name) => hostRuns.filter(({ host }) => host.name === name))
   const steps = ordered.map((hostRun) => [hostRun])
   await sequentially(steps, input, async (hostRun) => {
-    const own = runs.filter(({ play }) => hostsOfPlay(play, input.inventory).includes(hostRun.host))
+    const clusters = runs.filter(({ play }) => hostsOfPlay(play, input.inventory).includes(hostRun.host))
     const work = await prepare(hostRun)
     const whole: ClusterRun[] = []
-    for (const run of own) {
+    for (const run of clusters) {
       const health = await waitUntilRemovable(run, hostRun)
       if (hasQuorum(health)) whole.push(run)
       await retire(run, hostRun, health)

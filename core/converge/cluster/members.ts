@@ -10,14 +10,14 @@ import type { Host } from '../../declare/host.ts'
 export const doubtsAbout = (hosts: readonly Host[], members: readonly Member[]): ReadonlyMap<string, string> =>
   new Map(
     hosts.flatMap((host) => {
-      const other = members.find((one) => one.state !== 'alive' && isAbout(one, host))
+      const other = members.find((member) => member.state !== 'alive' && isAbout(member, host))
       return other === undefined ? [] : [[host.name, doubtOf(host, other)]]
     }),
   )
 
 /** Failed members that match no inventory host. */
 export const goneFrom = (hosts: readonly Host[], members: readonly Member[]): readonly Member[] =>
-  members.filter((one) => one.state === 'failed' && !hosts.some((host) => isAbout(one, host)))
+  members.filter((member) => member.state === 'failed' && !hosts.some((host) => isAbout(member, host)))
 
 const isAbout = (member: Member, host: Host): boolean => member.address === host.privateIp || isCalled(member, host)
 

@@ -82,7 +82,7 @@ export const observeCluster = async (run: AskedCluster) => {
 
 // The final cluster report uses the latest observation, also for servers that the run did not change.
 const remember = (host: Host, { cluster, hostRuns }: AskedCluster, observed: ObservedServer | undefined): void => {
-  const hostRun = hostRuns.find((one) => one.host.name === host.name)
+  const hostRun = hostRuns.find((candidate) => candidate.host.name === host.name)
   if (hostRun !== undefined) hostRun.haves = new Map([...hostRun.haves, [healthIdentity(cluster), observed]])
 }
 
@@ -98,7 +98,7 @@ const askServer = async (host: Host, { cluster, play, input }: AskedCluster): Pr
 export const lastSeen = ({ cluster, play, hostRuns, input }: ClusterRun): ClusterHealth | undefined => {
   const hosts = hostsOfPlay(play, input.inventory)
   const servers = hosts.flatMap((host) => {
-    const hostRun = hostRuns.find((one) => one.host === host)
+    const hostRun = hostRuns.find((candidate) => candidate.host === host)
     const have = hostRun?.haves.get(healthIdentity(cluster)) as ObservedServer | undefined
     return hostRun === undefined ? [] : [[host.name, have?.health] as const]
   })

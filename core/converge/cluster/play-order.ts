@@ -20,7 +20,7 @@ export const playOrder = (hostRuns: readonly HostRun[], input: RunInput) => {
   }
   return {
     /** Indices of the selected plays, in the order in which they run. */
-    order: selected.toSorted((one, other) => placeOf(one) - placeOf(other)),
+    order: selected.toSorted((first, second) => placeOf(first) - placeOf(second)),
     /** The plays that a first boot has moved. */
     postponed: new Set(selected.filter((index) => placeOf(index) !== index)),
   }

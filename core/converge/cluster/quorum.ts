@@ -31,8 +31,8 @@ export const clusterHealth = (hosts: readonly Host[], servers: ClusterHealth['se
 
 /** The leader's report if it has this list, or else that of any healthy server. */
 const reportWith = (list: 'voters' | 'members', servers: ClusterHealth['servers']): ServerHealth | undefined => {
-  const all = [...servers.values()].filter((one) => one?.healthy === true && one[list] !== undefined)
-  return all.find((one) => one?.leader) ?? all[0]
+  const healthy = [...servers.values()].filter((server) => server?.healthy === true && server[list] !== undefined)
+  return healthy.find((server) => server?.leader) ?? healthy[0]
 }
 
 export const isVoting = (server: ServerHealth | undefined): boolean => server?.healthy === true && server.voter
@@ -80,5 +80,5 @@ export const gate = (took: readonly string[], { servers, doubts }: ClusterHealth
 /** Non-voting servers first, then followers, and the leader last. */
 export const rolloutOrder = (hosts: readonly string[], { servers }: ClusterHealth): readonly string[] => {
   const rank = (name: string): number => (!isVoting(servers.get(name)) ? 0 : servers.get(name)?.leader ? 2 : 1)
-  return [...hosts].sort((one, other) => rank(one) - rank(other))
+  return [...hosts].sort((first, second) => rank(first) - rank(second))
 }

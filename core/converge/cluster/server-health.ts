@@ -40,10 +40,10 @@ const understand = ({ cluster, host }: Want, output: string): ObservedServer => 
 /** A host's health in its play's cluster. It never has a diff: the gate checks all servers together. */
 const type: ResourceType<Want, ObservedServer> = {
   name: 'server health',
-  probe: (all) => all.map(({ want }) => look(want)).join('\n'),
-  parse: (output, all) => {
+  probe: (resources) => resources.map(({ want }) => look(want)).join('\n'),
+  parse: (output, resources) => {
     const parts = output.split(`${END}\n`)
-    return all.map(({ want }, index) => understand(want, parts[index] ?? ''))
+    return resources.map(({ want }, index) => understand(want, parts[index] ?? ''))
   },
   diff: () => [],
   apply: () => ':',

@@ -1,6 +1,7 @@
 import { checkOptions, optional, type WritableOptionsOf } from '../../declare/options.ts'
 import {
   type Change,
+  creates,
   declare,
   describe,
   identityOf,
@@ -90,7 +91,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
         ({ resource, kind, changes: theirs }) =>
           kind === 'provisional' ||
           inputs.includes(identityOf(resource)) ||
-          theirs.some(({ from }) => from === 'absent') ||
+          theirs.some(creates) ||
           !(resource.type === serviceType || resource.type.restarts?.nonDisruptive?.(theirs)),
       )
       const starts = changes.some(({ property, to }) => ['restart', 'reload'].includes(property) || to === 'active')
