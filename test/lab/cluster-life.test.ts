@@ -10,7 +10,7 @@ import { ensureMirror } from '../../lab/mirror/index.ts'
 import { askConsul, askNomad, bodyOf, eventually, patiently, secret } from './cluster.ts'
 import { authorityOf, letExpire } from './expiry.ts'
 import { FULL, saySkipped, slow } from './full.ts'
-import { changedNothing, invocationOf, NODES, on, type Ran, site } from './machines.ts'
+import { changedNothing, exitsWith, invocationOf, NODES, on, type Ran, site } from './machines.ts'
 import { type OwnInventory as Inventory, siteWith } from './own-inventory.ts'
 import { openPorts } from './ports.ts'
 
@@ -59,7 +59,7 @@ slow('kill -9 in the middle of a first boot: the next run completes it', async (
     t.is(killed.exit, null, `${unit}: it ended by itself`)
     good(t, await site(['--yes', '--lock-wait', '120']))
     for (const name of NODES) t.deepEqual(await votersOf(name), [3, 3], name)
-    t.is((await site(['--check'])).exit, 0)
+    exitsWith(t, 0, await site(['--check']))
   }
 })
 
@@ -73,7 +73,7 @@ slow('does not touch a running cluster without secrets.age or the right identity
       `${refused.stderr}${refused.errors.join('\n')}`,
       /secrets\.age is missing, but node-\d is a server of an established cluster/,
     )
-    t.is((await site(['--check', '--roles', 'docker'])).exit, 0)
+    exitsWith(t, 0, await site(['--check', '--roles', 'docker']))
   } finally {
     renameSync(away, file)
   }
@@ -87,7 +87,7 @@ slow('does not touch a running cluster without secrets.age or the right identity
     `${other.stderr}${other.errors.join('\n')}`,
     /secrets\.age cannot be opened: it is encrypted to other recipients/,
   )
-  t.is((await site(['--inventory', join(labDir(), 'own.yaml'), '--check', '--roles', 'docker'])).exit, 0)
+  exitsWith(t, 0, await site(['--inventory', join(labDir(), 'own.yaml'), '--check', '--roles', 'docker']))
 })
 
 slow('changes the live servers while one is dead, except for changes that would break the quorum', async (t) => {
@@ -141,7 +141,7 @@ slow('with all certificates expired a run fixes the cluster', async (t) => {
   await t.throwsAsync(votersOf('node-1'), undefined, 'it still works')
   good(t, await site(['--yes', '--lock-wait', '60']))
   for (const name of NODES) t.deepEqual(await votersOf(name), [3, 3], name)
-  t.is((await site(['--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--check']))
 })
 
 slow(

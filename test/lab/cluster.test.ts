@@ -8,7 +8,7 @@ import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { askConsul, askNomad, bodyOf, eventually, patiently, playbook, secret, secretLines } from './cluster.ts'
 import { saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
-import { converged, NODES, on, site } from './machines.ts'
+import { converged, exitsWith, NODES, on, site } from './machines.ts'
 import { askService, lookUpInside, namesJob, removeJob, runJob } from './names-job.ts'
 import { openPorts } from './ports.ts'
 
@@ -112,7 +112,7 @@ test('the other hosts still resolve names while node-1 is off', async (t) => {
   const { stdout } = await t.throwsAsync<Error & { stdout: string }>(playbook('status', '--roles', 'cni'))
   t.regex(stdout, /^✖ node-1 does not answer .*\n {2}npx caravan lab start node-1$/m)
   await labStart('node-1')
-  t.is((await site(['--yes', '--lock-wait', '60'])).exit, 0)
+  exitsWith(t, 0, await site(['--yes', '--lock-wait', '60']))
 })
 
 slow('all three hosts recover from a simultaneous reboot, and the next run changes nothing', async (t) => {

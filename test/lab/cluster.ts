@@ -86,3 +86,18 @@ export const bodyOf = (answer: string): unknown => {
   if (answer.slice(at + 1) !== '200') throw new Error(answer)
   return JSON.parse(answer.slice(0, at))
 }
+
+export type Raft = { Servers: { ID: string; Node: string; Leader: boolean; Voter: boolean }[] }
+export const RAFT = '/v1/operator/raft/configuration'
+
+/** The names of all who vote in Consul and in Nomad, by one server. */
+export const votersOf = async (name: string) => {
+  const consul = bodyOf(await askConsul(name, await secret('consul-management-token'), RAFT)) as Raft
+  const nomad = bodyOf(await askNomad(name, await secret('nomad-management-token'), RAFT)) as Raft
+  return [consul, nomad].map(({ Servers }) =>
+    Servers.filter(({ Voter }) => Voter)
+      .map(({ Node }) => Node.split('.')[0])
+      .sort()
+      .join(' '),
+  )
+}

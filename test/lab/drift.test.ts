@@ -1,5 +1,5 @@
 import test from 'ava'
-import { hostSite, hostsConverged, invocationOf, NODES, on, planOf, tornOn } from './machines.ts'
+import { exitsWith, hostSite, hostsConverged, invocationOf, NODES, on, planOf, tornOn } from './machines.ts'
 
 const NODE = 'node-1'
 const DAEMON = '/etc/docker/daemon.json'
@@ -249,5 +249,5 @@ for (const round of rounds) {
 }
 
 test('drift: finds nothing after everything is fixed', async (t) => {
-  t.is((await hostSite(['--check', '--limit', NODE, '--vars', 'docker.logMaxFiles=5'])).exit, 0)
+  exitsWith(t, 0, await hostSite(['--check', '--limit', NODE, '--vars', 'docker.logMaxFiles=5']))
 })

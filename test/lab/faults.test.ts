@@ -1,7 +1,7 @@
 import test from 'ava'
 import type { RunEvent } from '../../core/events/schema.ts'
 import { FULL } from './full.ts'
-import { hostSite, hostsConverged, NODES, on, tornOn, type Watch } from './machines.ts'
+import { exitsWith, hostSite, hostsConverged, NODES, on, tornOn, type Watch } from './machines.ts'
 
 const kills = FULL ? 30 : 3
 const seed = Number(process.env.CARAVAN_SEED ?? 1)
@@ -72,7 +72,7 @@ for (let index = 0; index < kills; index++) {
 
     const next = await hostSite(['--yes', '--lock-wait', '300', ...vars])
     t.is(next.exit, 0, [next.stderr, ...next.errors].join('\n'))
-    t.is((await hostSite(['--check', ...vars])).exit, 0)
+    exitsWith(t, 0, await hostSite(['--check', ...vars]))
     for (const name of NODES) {
       t.is(await tornOn(name), '', name)
       t.is(await on(name, filesOfDocker), String(files), `${name}: docker runs with older settings`)

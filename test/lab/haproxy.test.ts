@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { saySkipped, slow } from './full.ts'
-import { converged, foreignOf, invocationOf, NODES, on, site } from './machines.ts'
+import { converged, exitsWith, foreignOf, invocationOf, NODES, on, site } from './machines.ts'
 import { tallied, underTraffic } from './traffic.ts'
 
 saySkipped('reloads under traffic')
@@ -77,7 +77,7 @@ test.serial('merges a role change with foreign changes, and loads it without a r
     `640 root:haproxy\n# _version=${version + 1}`,
   )
   t.is(await invocationOf('node-1', 'haproxy'), before)
-  t.is((await site([...ROLE, '--check', '--vars', 'haproxy.slots=12'])).exit, 0)
+  exitsWith(t, 0, await site([...ROLE, '--check', '--vars', 'haproxy.slots=12']))
 })
 
 test.serial('rejects a conflicting change, shows both versions, and continues on the other hosts', async (t) => {
@@ -113,10 +113,10 @@ test.serial('the next run performs a reload that a killed run left pending', asy
     'node-1',
     `printf '%s\\n' "$(cut -d' ' -f1,2 /run/caravan/haproxy.service) $(echo old | sha256sum | cut -c1-64)" >/run/caravan/haproxy.service`,
   )
-  t.is((await site([...ROLE, '--check'])).exit, 2)
-  t.is((await site([...ROLE, '--yes'])).exit, 0)
+  exitsWith(t, 2, await site([...ROLE, '--check']))
+  exitsWith(t, 0, await site([...ROLE, '--yes']))
   t.is(await invocationOf('node-1', 'haproxy'), before)
-  t.is((await site([...ROLE, '--check'])).exit, 0)
+  exitsWith(t, 0, await site([...ROLE, '--check']))
 })
 
 slow('loses no request in 30 reloads, 15 of them while the local Consul is down', async (t) => {

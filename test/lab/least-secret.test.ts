@@ -3,7 +3,7 @@ import { labNodes } from '../../lab/config.ts'
 import { labReset, labUp } from '../../lab/index.ts'
 import { askConsul, askNomad, patiently, playbook, secret } from './cluster.ts'
 import { FULL, saySkipped, slow } from './full.ts'
-import { NODES, on, site } from './machines.ts'
+import { exitsWith, NODES, on, site } from './machines.ts'
 import { namesJob } from './names-job.ts'
 
 // Somebody took a worker as a whole. What can be done to the cluster by all that is found there?
@@ -114,7 +114,7 @@ slow('the secrets of a client cannot write ACLs, keys, jobs or other Consul node
   const first = await site(['--yes', '--lock-wait', '120'])
   t.is(first.exit, 0, [first.stderr, ...first.errors].join('\n'))
   await listen()
-  t.is((await site(['--yes'])).exit, 0)
+  exitsWith(t, 0, await site(['--yes']))
   await patiently(() => playbook('status'), 60)
   t.true(Number(await on(TAKEN, `grep -c . ${SENT}`)) > 100, 'nothing was heard')
 

@@ -60,9 +60,13 @@ export const plannedIn = ({ events }: Ran, ...kinds: readonly PlannedEvent['kind
     ),
   )
 
+/** Asserts a run's exit status, and prints its errors if that differs. */
+export const exitsWith = (t: ExecutionContext, status: number, ran: Ran): void =>
+  void t.is(ran.exit, status, [ran.stderr, ...ran.errors].join('\n'))
+
 /** That a run changed nothing and took one round trip per host; where it did not, what it did instead is told. */
 export const changedNothing = (t: ExecutionContext, ran: Ran): void => {
-  t.is(ran.exit, 0, [ran.stderr, ...ran.errors].join('\n'))
+  exitsWith(t, 0, ran)
   const hosts = Object.entries(ran.summary?.hosts ?? {})
   t.true(hosts.length > 0)
   const did = ran.events.filter(({ event }) => event !== 'start' && event !== 'phaseEnd')

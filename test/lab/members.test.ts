@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import test, { type ExecutionContext } from 'ava'
 import { labReset, labUp } from '../../lab/index.ts'
-import { askConsul, askNomad, bodyOf, patiently, playbook, secret } from './cluster.ts'
+import { askConsul, askNomad, bodyOf, patiently, playbook, RAFT, type Raft, secret, votersOf } from './cluster.ts'
 import { FULL, HOUR, saySkipped, slow } from './full.ts'
-import { appliedIn, converged, NODES, on, type Ran, site } from './machines.ts'
+import { appliedIn, converged, exitsWith, NODES, on, type Ran, site } from './machines.ts'
 import { type OwnInventory, ownInventory, siteWith } from './own-inventory.ts'
 import { tallied, underTraffic } from './traffic.ts'
 
@@ -52,21 +52,6 @@ test('rejects changed node names and a changed datacenter before any change', as
 
 const good = (t: ExecutionContext, ran: Ran) => t.is(ran.exit, 0, [ran.stderr, ...ran.errors].join('\n'))
 
-type Raft = { Servers: { ID: string; Node: string; Leader: boolean; Voter: boolean }[] }
-const RAFT = '/v1/operator/raft/configuration'
-
-/** The names of all who vote in Consul and in Nomad, by one server. */
-const votersOf = async (name: string) => {
-  const consul = bodyOf(await askConsul(name, await secret('consul-management-token'), RAFT)) as Raft
-  const nomad = bodyOf(await askNomad(name, await secret('nomad-management-token'), RAFT)) as Raft
-  return [consul, nomad].map(({ Servers }) =>
-    Servers.filter(({ Voter }) => Voter)
-      .map(({ Node }) => Node.split('.')[0])
-      .sort()
-      .join(' '),
-  )
-}
-
 slow('replaces a lost machine with no failed request, but not a machine that still votes', async (t) => {
   await converged(t)
   const refused = await site(['--yes', 'node-2'], undefined, [], 'replace')
@@ -81,7 +66,7 @@ slow('replaces a lost machine with no failed request, but not a machine that sti
   t.log(tallied(tallies))
   for (const [name, { failed }] of Object.entries(tallies)) t.deepEqual(failed, [], name)
   for (const name of NODES) t.deepEqual(await votersOf(name), ['node-1 node-2 node-3', 'node-1 node-2 node-3'], name)
-  t.is((await site(['--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--check']))
 })
 
 slow('a site run rejoins a machine that was rebuilt under its old name', async (t) => {
@@ -97,7 +82,7 @@ slow('a site run rejoins a machine that was rebuilt under its old name', async (
     NODES.map((name) => `${name} ready`),
   )
   await patiently(() => playbook('status'), 300)
-  t.is((await site(['--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--check']))
 })
 
 for (const group of ['clients', 'servers'])
@@ -127,7 +112,7 @@ for (const group of ['clients', 'servers'])
     t.deepEqual(nodes.map(({ Name }) => Name).sort(), [...NODES])
     t.is(await on('node-4', 'ls /etc/consul.d /etc/nomad.d 2>/dev/null | wc -l'), '0')
     t.is(await on('node-4', tried), 'closed')
-    t.is((await site(['--inventory', inventory, '--check'])).exit, 0)
+    exitsWith(t, 0, await site(['--inventory', inventory, '--check']))
   })
 
 slow('a site run rebuilds the cluster after a teardown, with its data unless that was purged', async (t) => {
@@ -191,7 +176,7 @@ slow('a server that becomes a client keeps no server-only secrets', async (t) =>
   const left =
     'ls -d /opt/consul/raft /opt/nomad/data/server /etc/caravan-backup /var/lib/caravan/established-* 2>/dev/null || :'
   t.is(await on('node-4', left), '')
-  t.is((await site(['--inventory', inventory, '--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--inventory', inventory, '--check']))
 })
 
 slow('renames servers one by one, and all still vote ten minutes later', async (t) => {
@@ -210,7 +195,7 @@ slow('renames servers one by one, and all still vote ten minutes later', async (
     t.deepEqual(await patiently(() => votersOf('node-1'), 20), ['alpha beta gamma', 'alpha beta gamma'])
     await sleep(10_000)
   }
-  t.is((await site(['--inventory', inventory, '--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--inventory', inventory, '--check']))
 })
 
 slow('the documented commands recover three renamed servers with only one voter left', async (t) => {
@@ -234,5 +219,5 @@ slow('the documented commands recover three renamed servers with only one voter 
   good(t, await site(restart, undefined, [], 'exec'))
   good(t, await site(['--inventory', inventory, '--yes']))
   t.deepEqual(await votersOf('node-1'), ['alpha beta gamma', 'alpha beta gamma'])
-  t.is((await site(['--inventory', inventory, '--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--inventory', inventory, '--check']))
 })

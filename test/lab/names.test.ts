@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert'
 import test from 'ava'
 import { labNodes, PUBLIC, PUBLIC_NAME } from '../../lab/config.ts'
 import { patiently } from './cluster.ts'
-import { changedNothing, converged, invocationOf, NODES, on, planOf, site } from './machines.ts'
+import { changedNothing, converged, exitsWith, invocationOf, NODES, on, planOf, site } from './machines.ts'
 
 const NODE = 'node-2'
 const SELECTED = ['--yes', '--roles', 'coredns,resolved', '--limit', NODE]
@@ -62,7 +62,7 @@ test('unresponsive upstreams fail the run with the reason, and the next run fixe
   t.is(ran.exit, 1)
   t.regex(ran.errors.join('\n'), new RegExp(`coredns › ready coredns answers ${PUBLIC_NAME}: not ready within 30 s: `))
   t.is((await answer(CLUSTER))[0], 'NOERROR')
-  t.is((await site(SELECTED)).exit, 0)
+  exitsWith(t, 0, await site(SELECTED))
   t.is((await answer(PUBLIC_NAME))[0], 'NOERROR')
 })
 
@@ -97,8 +97,8 @@ for (const [title, script, ...plan] of byHand) {
     const check = await site(['--check', ...SELECTED.slice(1)])
     t.is(check.exit, 2, check.errors.join('\n'))
     t.deepEqual(planOf(check, NODE), plan)
-    t.is((await site(SELECTED)).exit, 0)
-    t.is((await site(['--check', ...SELECTED.slice(1)])).exit, 0)
+    exitsWith(t, 0, await site(SELECTED))
+    exitsWith(t, 0, await site(['--check', ...SELECTED.slice(1)]))
   })
 }
 

@@ -14,7 +14,7 @@ import { clientsAreKnown, content, fill, holdTimers, PLACE, provideKey, startSto
 import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './cluster.ts'
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
-import { converged, inventoryText, invocationOf, labInventory, NODES, on, planOf, site } from './machines.ts'
+import { converged, exitsWith, inventoryText, invocationOf, labInventory, NODES, on, planOf, site } from './machines.ts'
 import { type Tallies, tallied, underTraffic } from './traffic.ts'
 
 saySkipped('releases and settings that change under traffic, and upgrades that are killed')
@@ -162,7 +162,7 @@ slow('upgrades Consul by one step without downtime', async (t) => {
   const { tallies } = await underTraffic('node-1', () => playbook('upgrade', 'consul', '1.15.4', '--yes'))
   unnoticed(t, tallies)
   for (const name of NODES) t.is(await versions(name), '1.15.4', name)
-  t.is((await site(['--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--check']))
 })
 
 for (const vars of ['docker.logMaxFiles=4', 'nomad.logLevel=WARN', 'consul.raftMultiplier=4', 'crate.heap=72m'])
@@ -212,5 +212,5 @@ slow('resumes a killed upgrade on the next run, and never loses the quorum', asy
   t.log(`seed ${seed}`)
   t.deepEqual([...tallies.consul.failed, ...tallies.nomad.failed], [], tallied(tallies))
   for (const name of NODES) t.is(await versions(name), '1.15.4', name)
-  t.is((await site(['--check'])).exit, 0)
+  exitsWith(t, 0, await site(['--check']))
 })
