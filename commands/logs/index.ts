@@ -87,10 +87,12 @@ const logReader = (name: string, { hosts, inventory, fleet, options }: Input) =>
     if (!failing.has(host)) printError(asCaravanError(error).with({ host: host.name }), options)
     failing.add(host)
   }
+  let isJob: boolean | undefined
   const read = async (most: number) => {
     // a server that is down would delay each reading
     const asked = inventory.hosts.filter((host) => !failing.has(host))
-    const allocations = await allocationsOf(name, asked, fleet)
+    const allocations = isJob === false ? [] : await allocationsOf(name, asked, fleet)
+    isJob ??= allocations.length > 0
     const answers = await openHosts(hosts, { ...fleet, forks: options.forks, failed }, async (host) => {
       const since = printedUntil.get(host) ?? options.since ?? 0
       const { code, stdout, stderr } = await fleet
