@@ -9,6 +9,7 @@ import { directoryWith, withVariables } from './files.ts'
 const projectOf = (t: ExecutionContext) =>
   directoryWith(t, {
     'ansible.cfg': '[defaults]\ninventory = production.ini\nremote_user = root',
+    'production.ini': 'prod-1',
     'staging/ansible.cfg': '[defaults]\ninventory = hosts\nprivate_key_file = key\nremote_user = ada',
     'staging/hosts': 'stage-1',
   })

@@ -53,6 +53,11 @@ test('returns plain text when it prints no secret', (t) => {
   t.is(rendered(t, source), 'ada')
 })
 
+test('renders Jinja when the path of a .j2 file starts in templates/', (t) => {
+  const path = join(directoryWith(t, { 'x.j2': '{{ name }}' }), 'x.j2')
+  t.is(template(relative('templates', path), { name: 'a' }), 'a')
+})
+
 test('renders a template that was ported to EJS under its old name', (t) => {
   const path = join(directoryWith(t, { 'x.j2': '<%= it.name %> {{ name }}' }), 'x.j2')
   t.is(template(relative('templates', path), { name: 'a' }), 'a {{ name }}')
