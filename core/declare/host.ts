@@ -88,6 +88,8 @@ export type SshSettings = Readonly<{
   sudoPasswordFile: string | undefined
   /** The sudo password of an Ansible inventory. A function, so that printing a host does not show it. */
   sudoPassword?: () => string
+  /** The program through which a login user becomes root. doas must not require a password. Default: sudo. */
+  becomeMethod?: 'sudo' | 'doas'
   /** The jump hosts, as for `ssh -J`. */
   jump?: string
   /** Further lines of ssh_config, as `Ciphers=aes256-ctr`. */

@@ -40,7 +40,7 @@ export const sshArguments = (
 
 /** Runs one command as root, without prompts. @throws ConnectError; UnfinishedError if it may have run */
 export const overSsh = async (route: Route, request: Request, options: RunOptions = {}): Promise<ScriptResult> => {
-  const talk = session(request)
+  const talk = session(request, route.host.ssh.becomeMethod)
   const complaints = withoutMarks(talk.clean, options.stream?.stderr)
   const ended = await runProcess(
     {

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import type { SshSettings } from '../declare/host.ts'
 import type { Line, Listener } from './process.ts'
 
 export type Request = Readonly<{
@@ -20,6 +21,9 @@ export type Outcome = Readonly<{
   banner: string
 }>
 
+// doas reads a password only from a terminal. Roles read the login user from SUDO_USER. Source: doas(1)
+const DOAS = 'doas -n -- env SUDO_USER="$(id -un)"'
+
 const READY_WITHIN = 30
 const BANNER_KEPT = 64 * 1024
 const BANNER_MOST = 1024 ** 2
@@ -30,7 +34,7 @@ export const whole = (script: string): Buffer =>
   Buffer.from(`{ :\n${script}\n\nexit\n}\n`)
 
 /** One SSH session. Lines with a nonce mark root access, input and exit status, so that other output is harmless. */
-export const session = (request: Request) => {
+export const session = (request: Request, method: SshSettings['becomeMethod'] = 'sudo') => {
   const nonce = randomBytes(9).toString('hex')
   const marks = { ready: `caravan-ready-${nonce}`, start: `caravan-start-${nonce}`, end: `caravan-end-${nonce}` }
   const prompt = `caravan-sudo-${nonce}:`
@@ -38,8 +42,9 @@ export const session = (request: Request) => {
   // sudo-rs puts the prompt into one of its own
   const prompted = new RegExp(`\\[sudo: ${prompt}\\] [^:\\n]*: ?\\n?|${prompt}`, 'g')
   const ended = new RegExp(`\\n?${marks.end} (\\d+)\\n`)
+  const sudo = request.password === undefined ? 'sudo -n --' : `sudo -S -p ${prompt} --`
   return {
-    commandLine: commandLine(marks, request.password === undefined ? '-n' : `-S -p ${prompt}`),
+    commandLine: commandLine(marks, method === 'doas' ? DOAS : sudo),
     converse: (line: Line): Listener => listen(line, request, { ...marks, prompt }, outcome),
     outcome: (): Outcome => ({ ...outcome }),
     /** The command's exit status. Undefined if its end mark did not arrive. */
@@ -55,8 +60,8 @@ export const session = (request: Request) => {
 type Marks = Readonly<{ ready: string; start: string; end: string }>
 
 // Works in any login shell: one line of single-quoted words with no quote, no backslash before a quote, and no `!`.
-const commandLine = (marks: Marks, sudo: string): string => {
-  const become = `export LC_ALL=C; case $(id -u) in 0) exec sh -c "$1";; *) exec sudo ${sudo} -- sh -c "$1" sh "$SSH_CONNECTION";; esac`
+const commandLine = (marks: Marks, elevate: string): string => {
+  const become = `export LC_ALL=C; case $(id -u) in 0) exec sh -c "$1";; *) exec ${elevate} sh -c "$1" sh "$SSH_CONNECTION";; esac`
   return `sh -c '${become}' caravan '${asRoot(marks)}'`
 }
 
@@ -64,7 +69,7 @@ const commandLine = (marks: Marks, sudo: string): string => {
 const asRoot = ({ ready, start, end }: Marks): string =>
   [
     'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH LC_ALL=C; umask 022; cd /',
-    // sudo drops this variable.
+    // sudo and doas drop this variable.
     '[ $# = 0 ] || { export SSH_CONNECTION="$1"; shift; }',
     `echo ${ready}`,
     `while :; do IFS= read -r l || exit 1; [ "$l" = ${start} ] && break; done`,

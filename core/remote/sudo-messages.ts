@@ -1,8 +1,25 @@
 import { safeLine } from '../text/safe.ts'
 import type { Rule } from './ssh-messages.ts'
 
-/** Errors on the host after a successful SSH login. Source: sudo 1.8 to 1.9, sudo-rs, login, pam. */
+const PERMIT = 'add "permit nopass USER as root" for the SSH user as the last line of /etc/doas.conf, or use root'
+
+/** Errors on the host after a successful SSH login. Source: sudo 1.8 to 1.9, sudo-rs, OpenDoas 6.8, login, pam. */
 export const becoming: readonly Rule[] = [
+  [
+    /doas: (?:Authentication|Authorization) required/,
+    () => ({ message: 'doas requires a password, and Caravan supports doas only without a password', hint: PERMIT }),
+  ],
+  [
+    /doas: (?:Operation not permitted|doas is not enabled)/,
+    () => ({ message: 'doas does not permit the user to run everything as root', hint: PERMIT }),
+  ],
+  [
+    /doas: (?:command )?not found/,
+    () => ({
+      message: 'the user is not root and doas is not installed',
+      hint: 'use root, or install doas on the host',
+    }),
+  ],
   [
     /sudo(?:-rs)?: (?:a password is required|interactive authentication is required|a terminal is required)/,
     () => ({

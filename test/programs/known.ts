@@ -34,6 +34,7 @@ const TABLE = {
   curl: { apt: ['curl'] },
   dig: { apt: ['bind9-dnsutils'] },
   dnsmasq: { apt: ['dnsmasq-base'] },
+  doas: { apt: ['opendoas'] },
   gawk: { apt: ['gawk'] },
   getfacl: { apt: ['acl'], also: ['setfacl'] },
   getfattr: { apt: ['attr'], also: ['setfattr'] },

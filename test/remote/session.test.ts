@@ -106,8 +106,12 @@ test('passes SSH_CONNECTION to the command although sudo drops it', async (t) =>
 })
 
 test('the command line works in any login shell', (t) => {
-  for (const password of [undefined, 'x']) {
-    const { commandLine } = session({ command: "it's\n!\\", input: BYTES, password })
+  for (const [password, method] of [
+    [undefined, 'sudo'],
+    ['x', 'sudo'],
+    [undefined, 'doas'],
+  ] as const) {
+    const { commandLine } = session({ command: "it's\n!\\", input: BYTES, password }, method)
     t.notRegex(commandLine, /[\n!]|\\['\\]/)
     t.regex(commandLine, /^sh -c '[^']+' caravan '[^']+'$/)
   }

@@ -12,7 +12,7 @@ import { type Setting, sshArgumentsOf } from './ssh-arguments.ts'
 import { type Vars, wrong } from './value.ts'
 import { scalarOf } from './yaml.ts'
 
-/** The names of each setting, after `ansible_`. A later one wins. Source: plugins/connection/ssh.py, become/sudo.py */
+/** The names of each setting, after `ansible_`. A later one wins. Source: plugins/connection/ssh.py, become/sudo.py and doas.py */
 const NAMES = {
   address: ['host', 'ssh_host'],
   user: ['user', 'ssh_user'],
@@ -27,6 +27,8 @@ const NAMES = {
   sudoPassword: ['become_password', 'become_pass', 'sudo_pass', 'sudo_password'],
   password: ['password', 'ssh_pass', 'ssh_password'],
   program: ['ssh_private_key', 'ssh_executable', 'become_exe', 'become_flags', 'sudo_exe', 'sudo_flags'],
+  doasUser: ['doas_user'],
+  doasProgram: ['doas_exe', 'doas_flags'],
   args: ['ssh_args'],
   commonArgs: ['ssh_common_args'],
   extraArgs: ['ssh_extra_args'],
@@ -53,6 +55,7 @@ export const connectionOf = (vars: Vars, scope: HostScope, hasSudoPassword: bool
   const parts = [
     problems[0] === undefined ? address : { unknownAddress: problems[0].message },
     tried(() => refuseOthers(get)),
+    tried(() => becomeMethodOf(get)),
     tried(() => fromArguments((['args', 'commonArgs', 'extraArgs'] as const).flatMap((key) => get(key) ?? []))),
     ...(['user', 'port', 'identityFile'] as const).map((key) => tried(() => checked(key, get(key)))),
     tried(() => (isNo(get('checksKeys')) ? { acceptsNewKey: true } : {})),
@@ -87,26 +90,45 @@ const settingOf = (vars: Vars, scope: HostScope, key: keyof typeof NAMES): Setti
 
 const isNo = (setting: Setting | undefined): boolean => !(scalarOf(setting?.text.toLowerCase() ?? 'yes') ?? true)
 
-const refuseOthers = (get: (key: keyof typeof NAMES) => Setting | undefined): Connection => {
-  const allow = (setting: Setting | undefined, allowed: RegExp, why: string, hint = LEAVE_OUT) => {
-    if (setting !== undefined && !allowed.test(setting.text.replace(/^ansible\.(builtin|legacy)\./, '')))
-      throw wrong(setting.at, `${setting.name}: ${setting.text} is not supported, because ${why}`, hint)
-  }
+type Get = (key: keyof typeof NAMES) => Setting | undefined
+
+const allow = (setting: Setting | undefined, allowed: RegExp, why: string, hint = LEAVE_OUT): void => {
+  if (setting !== undefined && !allowed.test(setting.text.replace(/^ansible\.(builtin|legacy)\./, '')))
+    throw wrong(setting.at, `${setting.name}: ${setting.text} is not supported, because ${why}`, hint)
+}
+
+const allowOnlyRoot = (user: Setting | undefined): void =>
+  allow(user, /^root$/, 'Caravan works as root', 'set it in the plays of Ansible instead')
+
+const refuseProgram = (program: Setting | undefined): void => {
+  if (program !== undefined)
+    throw wrong(program.at, `${program.name} is not supported`, `run without it: -e ${program.name}=`)
+}
+
+const becomeMethodOf = (get: Get): Connection => {
+  if (get('user')?.text === 'root') return {}
+  const method = get('method')
+  allow(method, /^(sudo|(community\.general\.)?doas)$/, 'Caravan becomes root only with sudo or doas')
+  if (!method?.text.endsWith('doas')) return {}
+  allowOnlyRoot(get('doasUser'))
+  refuseProgram(get('doasProgram'))
+  return { becomeMethod: 'doas' }
+}
+
+const refuseOthers = (get: Get): Connection => {
   allow(get('connection'), /^(ssh|smart|paramiko(_ssh)?)$/, 'Caravan connects only with SSH')
   allow(get('shell'), /^(sh|csh|fish)$/, 'Caravan requires a host with sh')
-  allow(get('method'), /^sudo$/, 'Caravan becomes root only with sudo')
-  allow(get('becomeUser'), /^root$/, 'Caravan works as root', 'set it in the plays of Ansible instead')
+  allowOnlyRoot(get('becomeUser'))
   if (isNo(get('become')) && get('user')?.text !== 'root')
     allow(get('become'), /^$/, 'Caravan works as root', 'allow it for this run: -e ansible_become=true')
-  const [password, program] = [get('password'), get('program')]
+  const password = get('password')
   if (password !== undefined)
     throw wrong(
       password.at,
       `${password.name} is not supported, because Caravan stores no SSH password`,
       `log in with a key, or type the password at the prompt of ssh: -e ${password.name}=`,
     )
-  if (program !== undefined)
-    throw wrong(program.at, `${program.name} is not supported`, `run without it: -e ${program.name}=`)
+  refuseProgram(get('program'))
   return {}
 }
 

@@ -89,10 +89,22 @@ b ansible_ssh_common_args='-o StrictHostKeyChecking=no -o ProxyCommand="ssh -W %
   t.regex(warnings.join(), /^ansible_user wins over --user/)
 })
 
+for (const [settings, becomeMethod] of [
+  ['ansible_become_method=doas', 'doas'],
+  ['ansible_become_method=community.general.doas', 'doas'],
+  ['ansible_become_method=su ansible_user=root', undefined],
+  ['ansible_become_method=sudo ansible_doas_flags=-s', undefined],
+] as const)
+  test(`accepts a host with ${settings}`, (t) => {
+    t.like(read(t, { hosts: `[web]\na ${settings}` }).inventory.hosts, [{ ssh: { becomeMethod, refused: undefined } }])
+  })
+
 for (const [setting, message] of [
   ['ansible_connection=winrm', 'ansible_connection: winrm is not supported'],
   ['ansible_connection=local', 'ansible_connection: local is not supported'],
   ['ansible_become_method=su', 'ansible_become_method: su is not supported'],
+  ['ansible_become_method=doas ansible_doas_user=www', 'ansible_doas_user: www is not supported'],
+  ['ansible_become_method=doas ansible_doas_flags=-s', 'ansible_doas_flags is not supported'],
   ['ansible_become_user=postgres', 'ansible_become_user: postgres is not supported'],
   ['ansible_become=false', 'ansible_become: false is not supported'],
   ['ansible_password=hunter2', 'ansible_password is not supported'],
