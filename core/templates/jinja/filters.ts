@@ -4,6 +4,7 @@ import { TEXT_FILTERS } from './filters-text.ts'
 import { fromJson, toJson } from './json.ts'
 import { isDefined, orDefault } from './methods.ts'
 import { asInteger, asText, isTrue, itemsOf, plain, typeOf } from './python.ts'
+import { random } from './random.ts'
 import { computing, entryOf, passing, type Table } from './signature.ts'
 import { shortName } from './tests.ts'
 import { type Callable, fail, type Value } from './values.ts'
@@ -51,6 +52,7 @@ const FILTERS: Table = {
     if (value === null && ifNone !== null) return ifNone
     return isTrue(value) ? ifTrue : ifFalse
   }),
+  random,
   type_debug: passing('value', typeOf),
   to_json: json(null, false),
   to_nice_json: json(4n, true),

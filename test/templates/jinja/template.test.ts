@@ -21,6 +21,8 @@ for (const [source, message, at] of [
   ['{{ name | indent(wdith=2) }}', 'indent: the argument wdith is not supported', 'x.j2:1'],
   ['{{ lookup("pipe", "id") }}', 'the lookup pipe is not supported', 'x.j2:1'],
   ['{{ name.constructor.constructor("return 1")() }}', 'this str has no item constructor', 'x.j2:1'],
+  ['{{ 60 | random }}', 'random requires a text as seed', 'x.j2:1'],
+  ['{{ [] | random(seed=name) }}', 'random requires from 1', 'x.j2:1'],
   ['{{ 3 > 2 > 1 }}', 'a comparison of a comparison is not supported', 'x.j2:1'],
   ['{{ name * 10 ** 9 }}', 'more than 4000000', 'x.j2:1'],
   ['{% for a in range(2000) %}{% for b in range(2000) %}{% endfor %}{% endfor %}', 'more than 1000000 steps', 'x.j2:1'],
@@ -41,6 +43,7 @@ for (const [source, text] of [
   ['{{ users | to_json }}', '[{"name": "ada", "password": "hunter2"}]'],
   ['{{ users | map(attribute="password") | join }}', 'hunter2'],
   ['{% for letter in password %}{{ letter }}{% endfor %}', 'hunter2'],
+  ['{{ 1 | random(seed=password) }}', '0'],
   ['{{ password[-1] | int + 1 }}', '3'],
 ] as const)
   test(`returns a secret for ${source}`, (t) => {
