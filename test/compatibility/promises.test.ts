@@ -1,14 +1,18 @@
-// What was written for commits ea59b4b and c2a8b1b9, and what they stored, works with each later version. The JSON files and
-// the projects were made with those commits: where one of these tests fails, fix the product and not the file.
+// Projects and stored files of the commits ea59b4b, c2a8b1b9 and f60273a6 work with each later version. The JSON files and
+// the projects were made with those commits. If one of these tests fails, fix the product and not the file.
 import { spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
-import { defineRole, z } from '../../core/index.ts'
+import { defineRole, quote, z } from '../../core/index.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { runHere } from '../commands/in-process.ts'
 import { needs } from '../programs/needs.ts'
+import { closeMasters } from '../remote/masters.ts'
+import { startSshd } from '../remote/sshd.ts'
+import { privateHost } from '../resources/private-host.ts'
+import { sh } from '../resources/sh.ts'
 
 type Promises = Readonly<{
   /** Import → names. */
@@ -18,7 +22,7 @@ type Promises = Readonly<{
   /** Keys of the inventory; `*` stands for any name. */
   inventory: readonly string[]
 }>
-const ALL: readonly Promises[] = ['promises.json', 'promises-c2a8b1b9.json'].map((name) =>
+const ALL: readonly Promises[] = ['promises.json', 'promises-c2a8b1b9.json', 'promises-f60273a6.json'].map((name) =>
   JSON.parse(readFileSync(join(import.meta.dirname, name), 'utf8')),
 )
 
@@ -79,7 +83,7 @@ test('the inventory still takes every key', (t) => {
 /** The projects as teams had them, with this version of Caravan. */
 const room = mkdtempSync(join(tmpdir(), 'caravan-project-'))
 test.after.always('nothing is left', () => rmSync(room, { recursive: true }))
-const PROJECTS = ['project', 'project-c2a8b1b9']
+const PROJECTS = ['project', 'project-c2a8b1b9', 'project-f60273a6']
 test.before('projects that were begun with those versions', () => {
   mkdirSync(join(room, 'node_modules'))
   for (const [name, path] of Object.entries({ caravan: projectRoot, zx: join(projectRoot, 'node_modules/zx') }))
@@ -137,4 +141,48 @@ console.log(textOf(of('coredns'), '/etc/coredns/Corefile'))`,
   const { stdout, stderr } = runIn('project-c2a8b1b9')('declared')
   t.regex(stdout, /^1 false nomadJob hello\n.*\n# ours\n/s, stderr)
   t.is(runIn('project-c2a8b1b9')('secrets', 'show', 'hello-key').stdout, 'of-the-team\n')
+})
+
+const runInShop = runIn('project-f60273a6')
+
+test('declares the own type, the tree and the jobs of a project of f60273a6', (t) => {
+  writeFileSync(
+    join(room, 'project-f60273a6/playbooks/declared.mjs'),
+    `import { readFileSync } from 'node:fs'
+import jobs from 'caravan/roles/jobs'
+import { hosts, names, resourcesOf } from 'caravan/testing'
+import shop from '../roles/shop/index.ts'
+const { vars } = YAML.parse(readFileSync('inventory.yaml', 'utf8'))
+const host = { ...hosts[0], vars: { crate: vars.crate } }
+console.log(names([...resourcesOf(shop), ...resourcesOf(jobs, { host, vars: vars.jobs })]).join(', '))`,
+  )
+  const { stdout, stderr } = runInShop('declared')
+  t.regex(stdout, /tree \/var\/shop\/site, setting \/var\/shop\/workers, .*job migrate, .*job shop, /i, stderr)
+})
+
+test('opens the secrets of f60273a6, which record an admin who left', (t) => {
+  t.regex(runInShop('secrets', 'show').stdout, /^job-shop-session-key +since 2026-12-29.*known to ben/m)
+})
+
+test('selects hosts in the Ansible inventory of a project of f60273a6', (t) => {
+  const { stdout, stderr } = runInShop('shop', '-i', 'inventories/staging', '-l', 'staging:!retired', '--list-hosts')
+  t.deepEqual(stdout.match(/web\d/g), ['web1'], stderr)
+})
+
+const onPrivateHost = needs('private-host', 'sshd', 'systemctl')
+
+// web1.tar.gz has /var/shop and /var/lib/caravan as that commit's run of shop.mjs left them, with exact times.
+onPrivateHost('plans no change for a host that f60273a6 converged', async (t) => {
+  const project = join(room, 'project-f60273a6')
+  const { options } = await privateHost(t)
+  t.like(await sh(`tar -xzf ${quote(join(project, 'web1.tar.gz'))} -C /`, options), { code: 0 })
+  const sshd = await startSshd({
+    config: [`ForceCommand exec nsenter -t ${options.inside} --mount --net sh -c "$SSH_ORIGINAL_COMMAND"`],
+  })
+  t.teardown(sshd.stop)
+  t.teardown(() => closeMasters(join(project, '.caravan')))
+  const login = ['-e', `ansible_port=${sshd.port}`, '--private-key', sshd.key, '--accept-new-host-keys']
+  const { status, stdout, stderr } = runInShop('shop', '-i', 'inventories/staging', '--check', ...login)
+  t.is(status, 0, stdout + stderr)
+  t.regex(stdout + stderr, /\b8 resources/)
 })
