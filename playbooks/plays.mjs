@@ -15,6 +15,6 @@ export const plays = [
   [crate.database, backup, monitoring],
   // once everything listens
   [formerServers, base.publicPorts],
-  // last, so that a failed application keeps nothing from the hosts
+  // last, so that a failed application does not block changes to hosts
   [jobs],
 ].flat(2)

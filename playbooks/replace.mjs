@@ -3,7 +3,7 @@
 import 'caravan/start'
 
 const { replace } = await import('caravan/commands/replace')
-const { replaced, whole } = await import('caravan/departure')
+const { awaitReplicas, replaced } = await import('caravan/departure')
 const { plays } = await import('./plays.mjs')
 
-await replace({ plays, forget: replaced, whole, lab: () => import('caravan/lab') })
+await replace({ plays, forget: replaced, whole: awaitReplicas, lab: () => import('caravan/lab') })

@@ -25,7 +25,10 @@ export const replaced = (host: Host): readonly Play[] => {
 }
 
 /** Runs after the new machine has joined. */
-export const whole = [play(crate.allCopies, { on: 'servers', needs: ['nomad'] })]
+export const awaitReplicas = [play(crate.allCopies, { on: 'servers', needs: ['nomad'] })]
+
+/** The name under which existing projects import `awaitReplicas`. */
+export { awaitReplicas as whole }
 
 /** Runs before a whole cluster is removed from its hosts. */
 export const tasksEnded = [play(nomad.withoutTasks)]
@@ -34,7 +37,7 @@ export const tasksEnded = [play(nomad.withoutTasks)]
 export const removed = (host: Host, { isReachable = false } = {}): readonly Play[] => {
   if (!isReachable) refuseUnseenVolumes(host)
   return [
-    play(crate.sparedByCrate(host)),
+    play(crate.crateCanLose(host)),
     play(crate.shardsElsewhere(host), others(host)),
     emptyVolumes(host),
     play(nomad.drainedNode(host), others(host)),

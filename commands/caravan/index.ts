@@ -81,7 +81,7 @@ const helpText = (): string => {
     `playbooks of ${projectRoot}:`,
     ...lines(playbooks()),
     '',
-    'and without one:',
+    'built-in commands:',
     ...lines(Object.entries(OWN).map(([name, { summary }]) => ({ name, summary }))),
     '',
     'npx caravan COMMAND --help describes a command.',

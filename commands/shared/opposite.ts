@@ -16,7 +16,10 @@ import { type ServiceOptions, service } from '../../core/resources/systemd/servi
 /** Undoes a role's resources, except packages, accounts, mounts and API resources. */
 export const oppositesOf = (resources: readonly Resource[], purge: boolean): readonly Resource[] => {
   const gone = new Map(resources.toReversed().map((one) => [one, oppositeOf(one, resources, purge)]))
-  return [...[...gone.values()].flat(), ...resources.flatMap((one) => goingOn(one, resources, gone))]
+  return [
+    ...[...gone.values()].flat(),
+    ...resources.flatMap((resource) => restartsAfterRemoval(resource, resources, gone)),
+  ]
 }
 
 /** Stops the same services as `oppositesOf`. Runs before their data and ownership files are deleted. */
@@ -100,7 +103,7 @@ const forgotten = (id: string): Resource =>
     after: [],
   })
 
-const goingOn = (
+const restartsAfterRemoval = (
   resource: Resource,
   all: readonly Resource[],
   gone: ReadonlyMap<Resource, readonly Resource[]>,

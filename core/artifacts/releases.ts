@@ -120,7 +120,7 @@ const add = (now: Lock, offer: Offer, verified: Lock): Lock => {
   const [own, other] = [lockedIn(verified, offer), lockedIn(now, offer)]
   if (own === undefined || isDeepStrictEqual(own, other)) return now
   if (other === undefined) return withLocked(now, product, version, own)
-  throw new CaravanError(`${product} ${version}: another run was given other sums a moment ago`, {
+  throw new CaravanError(`${product} ${version}: another run got different checksums a moment ago`, {
     hint: 'compare them with the publisher: somebody may have replaced the files',
   })
 }

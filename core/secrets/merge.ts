@@ -43,7 +43,7 @@ const orNothing = <Value>(all: Readonly<Record<string, Value>>) => (Object.keys(
 /** Hosts followed one of the two rotations, and the files do not record which. @throws CaravanError */
 const refuseTwoRotations = (names: readonly string[]): void => {
   if (names.length === 0) return
-  throw new CaravanError(`two sides have rotated ${names.join(', ')} since they parted`, {
+  throw new CaravanError(`both branches rotated ${names.join(', ')}`, {
     hint: 'keep the whole file from the branch that ran last; a run with the other file is rejected and names that run',
   })
 }
@@ -52,7 +52,7 @@ const refuseTwoRotations = (names: readonly string[]): void => {
 export const undecidedError = (file: string, { undecided = {} }: Store): CaravanError | undefined => {
   const names = Object.keys(undecided)
   if (names.length === 0) return undefined
-  return new CaravanError(`${file}: two sides changed ${names.join(', ')}, and both values are in it`, {
+  return new CaravanError(`${file}: both branches changed ${names.join(', ')}, and both values are in it`, {
     hint: 'npx zx playbooks/secrets.mjs edit: leave the right one under secrets, and delete it under undecided',
   })
 }

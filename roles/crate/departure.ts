@@ -14,7 +14,7 @@ export const allCopies: Role = defineRole(
 )
 
 /** Rejects the removal of a host that holds a CrateDB node's data. @throws CaravanError */
-export const sparedByCrate = ({ name, slot }: Host): Role =>
+export const crateCanLose = ({ name, slot }: Host): Role =>
   defineRole('crate', CrateVars, ({ vars: { nodes } }) => {
     if (slot === undefined || slot >= nodes) return []
     const fewer = slot === nodes - 1 ? `; or, with fewer nodes: crate.nodes: ${slot} and a run of the site first` : ''

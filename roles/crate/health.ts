@@ -63,7 +63,7 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   {
     name: 'health of tables',
     ...sql(task, 'yellow'),
-    expect: 'none that is YELLOW',
+    expect: 'no table that is YELLOW',
     problem: (answer) =>
       /^\d+$/.test(answer)
         ? `replicas are missing, but no rows: ${answer} tables or partitions are YELLOW`
@@ -73,7 +73,7 @@ const saysOfItself = (task: string, nodes: number): readonly HealthCheck[] => [
   {
     name: 'checks of nodes',
     ...sql(task, 'failedChecks'),
-    expect: 'none that failed',
+    expect: 'no failed check',
     problem: 'checks of CrateDB itself fail: SELECT * FROM sys.node_checks',
     judge: (answer) => answer === '0',
   },

@@ -81,8 +81,8 @@ export const findings = (input: RoleInput<HaproxyVars>): readonly Finding[] => [
 // Source: HAProxy configuration manual, bind
 const notByIpv6: Finding = {
   level: 'warning',
-  message: 'its web UIs and PostgreSQL are not on its public address: that is one of IPv6, and * is all of IPv4',
-  hint: "npx zx playbooks/tunnel.mjs opens the pages; haproxy.pgBind: ['[::]:5432'] has PostgreSQL on all addresses",
+  message: 'the web UIs and PostgreSQL do not listen on the public IPv6 address, because * binds only IPv4',
+  hint: "npx zx playbooks/tunnel.mjs opens the web UIs. haproxy.pgBind: ['[::]:5432'] binds PostgreSQL to all addresses",
 }
 
 const pagesForNobody = ({ cluster, vars }: Input): readonly Finding[] =>
@@ -94,8 +94,8 @@ const pagesForNobody = ({ cluster, vars }: Input): readonly Finding[] =>
           : [
               {
                 level: 'error',
-                message: `haproxy.publish has a page of the cluster at ${key}, and nobody may open it`,
-                hint: 'cluster.management: [203.0.113.4], with the addresses from which you and your colleagues come',
+                message: `haproxy.publish has a web UI of the cluster at ${key}, but cluster.management allows no address`,
+                hint: 'cluster.management: [203.0.113.4], with the public addresses of your team',
               },
             ],
       )

@@ -120,7 +120,7 @@ test('two concurrent runs keep what both verified, and reject conflicting sums',
   await late.save()
   writeFileSync(lock, readFileSync(lock, 'utf8').replace(/[0-9a-f]{64}$/m, 'f'.repeat(64)))
   const text = readFileSync(lock, 'utf8')
-  await t.throwsAsync(one.save(), { message: /cni-plugins 1\.9\.1: another run was given other sums/ })
+  await t.throwsAsync(one.save(), { message: /cni-plugins 1\.9\.1: another run got different checksums/ })
   t.is(readFileSync(lock, 'utf8'), text)
 })
 

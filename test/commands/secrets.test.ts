@@ -83,7 +83,7 @@ test('keeps secrets that a run adds while the editor is open', async (t) => {
 test('reports a conflicting change and keeps both values until the next edit', async (t) => {
   const { code, said, store, dir } = await editDuring(t, 'sed -i "s/: old/: mine/" "$0"', { a: 'theirs', b: 'old' })
   t.is(code, 1)
-  t.regex(said, /two sides changed a, and both values are in it/)
+  t.regex(said, /both branches changed a, and both values are in it/)
   t.deepEqual([store.secrets, store.undecided], [{ a: 'mine', b: 'mine' }, { a: 'theirs' }])
   const settled = await secrets(dir, ['edit'], 'sed -i "/a: theirs/d" "$0"').ended
   t.is(settled.code, 0, settled.said)
@@ -134,7 +134,7 @@ needs('git')('git merges secrets that two branches added', async (t) => {
 
 needs('git')('reports a git conflict and keeps both values when two branches change a secret', async (t) => {
   const { said, store, status } = await mergeByGit({ a: 'ours' }, { a: 'theirs', b: 'x' })
-  t.regex(said, /two sides changed a, and both values are in it/)
+  t.regex(said, /both branches changed a, and both values are in it/)
   t.regex(said, /CONFLICT/)
   t.deepEqual([store.secrets, store.undecided], [{ a: 'ours', b: 'x' }, { a: 'theirs' }])
   t.regex(status, /^(UU|AA) secrets\.age/m)

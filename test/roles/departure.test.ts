@@ -6,7 +6,7 @@ import { httpType } from '../../core/resources/http/http.ts'
 import { plays } from '../../playbooks/plays.mjs'
 import consulAcl from '../../roles/consul/acl.ts'
 import { failedInConsul, removedFromConsul } from '../../roles/consul/departure.ts'
-import { sparedByCrate } from '../../roles/crate/departure.ts'
+import { crateCanLose } from '../../roles/crate/departure.ts'
 import {
   drainedNode,
   failedInNomad,
@@ -103,10 +103,10 @@ test('drains jobs from a host before it is removed', (t) => {
 })
 
 test('refuses to remove a host that holds CrateDB data', (t) => {
-  t.throws(() => on(sparedByCrate(gone)), {
+  t.throws(() => on(crateCanLose(gone)), {
     message: "node-3 has slot 2, and with it the data of one of CrateDB's 3 nodes",
   })
-  t.deepEqual(on(sparedByCrate({ ...gone, slot: 3 })), [])
+  t.deepEqual(on(crateCanLose({ ...gone, slot: 3 })), [])
 })
 
 for (const [role, path, status, keys] of [

@@ -144,7 +144,10 @@ test('publish refuses a cluster web UI when there are no management addresses', 
   const vitals = { skew: 0, timeSynchronised: true }
   t.deepEqual(found(haproxy, facts.debian12, vitals, vars, more), [])
   const [finding] = found(haproxy, facts.debian12, vitals, vars, { ...more, cluster: { ...cluster, management: [] } })
-  t.is(finding?.message, 'haproxy.publish has a page of the cluster at nomad.example.com, and nobody may open it')
+  t.is(
+    finding?.message,
+    'haproxy.publish has a web UI of the cluster at nomad.example.com, but cluster.management allows no address',
+  )
 })
 
 test('a server that publishes nothing still lets publishing hosts share certificates', (t) => {

@@ -66,5 +66,5 @@ test("keeps one side's rotation with its dates, and rejects rotations on both si
   })
   t.is(mergeStores(used, used, store(used.secrets, { since: used.since })).rotating, undefined)
   const other = store(base.secrets, { rotating: { a: { stage: 'add', other: 'newer' } } })
-  t.throws(() => mergeStores(base, begun, other), { message: 'two sides have rotated a since they parted' })
+  t.throws(() => mergeStores(base, begun, other), { message: 'both branches rotated a' })
 })
