@@ -1,6 +1,6 @@
-// What your site is made of: Caravan's roles, then yours. Each play is a role on a set of hosts; the order counts.
+// The plays of your site run in this order: Caravan's, then yours. A play is a role on a set of hosts.
 import { play } from 'caravan'
-import { plays as caravan } from 'caravan/plays'
+import { plays as clusterPlays } from 'caravan/plays'
 import motd from '../roles/motd/index.ts'
 
-export const plays = [...caravan, play(motd)]
+export const plays = [...clusterPlays, play(motd)]

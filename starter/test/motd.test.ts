@@ -2,8 +2,12 @@ import test from 'ava'
 import { machines, problemsOf, resourcesOf, textOf } from 'caravan/testing'
 import motd from '../roles/motd/index.ts'
 
-for (const [name, machine] of Object.entries(machines))
-  test(`motd on ${name}`, (t) => {
-    t.deepEqual(problemsOf(motd), [])
-    t.regex(textOf(resourcesOf(motd, { machine, vars: { contact: 'Ada' } }), '/etc/motd'), /^Questions: Ada$/m)
+test('has none of the common mistakes of a role', (t) => {
+  t.deepEqual(problemsOf(motd), [])
+})
+
+for (const [system, machine] of Object.entries(machines))
+  test(`writes the contact into /etc/motd on ${system}`, (t) => {
+    const resources = resourcesOf(motd, { machine, vars: { contact: 'Ada' } })
+    t.regex(textOf(resources, '/etc/motd'), /^Questions: Ada$/m)
   })
