@@ -76,3 +76,8 @@ test('GitLab: exit 2 raises an alarm only in the nightly run', (t) => {
   t.is(gitlab.drift.allow_failure, undefined)
   t.deepEqual(gitlab.drift.script, gitlab.plan.script)
 })
+
+test('no recipe asks npx for caravan, which is another project on npm', (t) => {
+  for (const name of ['github', 'gitlab'])
+    t.notRegex(JSON.stringify(recipe(name)), /(npx|npm \w+) (-\S+ )*caravan/, name)
+})

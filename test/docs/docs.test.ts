@@ -91,3 +91,15 @@ test('each link in the docs points to an existing file and heading', (t) => {
   )
   t.deepEqual(wrong, [])
 })
+
+// `caravan` on npm is another project, and npx downloads it where ours is not installed.
+test('no page installs Caravan by its name, or runs init after a failed install', (t) => {
+  const byName = found(
+    /npm (?:i|install|add|create|init) (?:-\S+ )*caravan\b|npx (?:-y |--yes )caravan|\bcaravan@(?:latest|\d)/g,
+  )
+  const unchained = found(/^npm install .*\nnpx caravan init/gm)
+  t.deepEqual(
+    [...byName, ...unchained].map(({ page, match }) => `${page}: ${match[0]}`),
+    [],
+  )
+})
