@@ -43,6 +43,8 @@ export default defineConfig({
   title: 'Caravan',
   description:
     'Configures Debian servers over SSH from TypeScript, in place of Ansible. It includes a Nomad and Consul cluster',
+  // Long commands wrap, because the column would cut off their comments.
+  head: [['style', {}, '.vp-doc .language-sh pre code { white-space: pre-wrap }']],
   srcDir: '..',
   srcExclude: ['**/node_modules/**', 'test/**', 'lab/**', 'roles/**'],
   rewrites: { 'README.md': 'index.md' },

@@ -7,29 +7,30 @@ const root = join(import.meta.dirname, '../..')
 /** Pages in the order in which they are read. A page of docs/ that is missing here stands under "More". */
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   Begin: ['README', 'docs/first-hour', 'docs/concepts', 'docs/setup', 'docs/adopt', 'docs/coming-from', 'docs/lab'],
-  'Every day': [
-    'inventory',
-    'ansible',
-    'jinja',
-    'facts',
-    'hetzner',
-    'status',
-    'secrets',
-    'versions',
-    'security',
-    'ci',
-    'troubleshooting',
-    'faults',
-  ].map((page) => `docs/${page}`),
-  'Your own': [
+  'Your servers': [
     'docs/project',
+    'docs/inventory',
     'docs/web-and-database',
     'docs/write-a-role',
     'docs/playbooks',
-    'docs/nomad-job',
-    'docs/publish',
-    'docs/certificates',
+    'docs/facts',
+    'docs/ansible',
+    'docs/jinja',
   ],
+  'Deploy applications': ['docs/nomad-job', 'docs/publish', 'docs/certificates'],
+  Operate: [
+    'docs/status',
+    'docs/day-2/backups',
+    'docs/day-2/upgrades',
+    'docs/versions',
+    'docs/hetzner',
+    'docs/day-2/members',
+    'docs/day-2/orphans',
+    'docs/ci',
+    'docs/troubleshooting',
+    'docs/faults',
+  ],
+  Secure: ['docs/security', 'docs/secrets', 'docs/day-2/rotation', 'docs/day-2/leaving'],
   Reference: [
     'docs/commands',
     'docs/resources',
@@ -55,12 +56,13 @@ const link = (page: string): DefaultTheme.SidebarItem => ({
 /** `day-2` → `Day 2` */
 const titleOf = (folder: string): string => folder.charAt(0).toUpperCase() + folder.slice(1).replaceAll('-', ' ')
 
-/** Sections of pages; then each folder of docs/ as it is, without a word here. */
+/** The sections, then the remaining pages of docs/ by folder. */
 export const sidebar = (): DefaultTheme.SidebarItem[] => {
   const placed = new Set(Object.values(SECTIONS).flat())
   const sections = Object.entries(SECTIONS).map(([text, all]) => ({ text, items: all.map(link) }))
-  const more = pages('docs/*.md').filter((page) => !placed.has(page))
-  const folders = Map.groupBy(pages('docs/*/**/*.md'), (page) => page.split('/')[1] ?? '')
+  const unplaced = (pattern: string) => pages(pattern).filter((page) => !placed.has(page))
+  const more = unplaced('docs/*.md')
+  const folders = Map.groupBy(unplaced('docs/*/**/*.md'), (page) => page.split('/')[1] ?? '')
   return [
     ...sections,
     ...(more.length === 0 ? [] : [{ text: 'More', items: more.map(link) }]),
