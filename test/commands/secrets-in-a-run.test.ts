@@ -56,6 +56,7 @@ const add = async (path: string, name: string) => {
   )
 }
 
+// Protection: stale-store
 test('an older file stops a run before it plans anything, also under --check, and says who has the newer one', async (t) => {
   const { toy, dirs, token } = clones(t, 2)
   const [dir = '', behind = ''] = dirs
@@ -101,6 +102,7 @@ test('reports a server that belongs to another cluster, regardless of the files'
   }
 })
 
+// Protection: forged-store
 test('rejects a file forged by somebody without access to the real one', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
@@ -116,6 +118,7 @@ test('rejects a file forged by somebody without access to the real one', async (
   await t.throwsAsync(secretSite(toy, { dir }).run(), { message: /is not what the cluster was given/ })
 })
 
+// Protection: only-digest-kept
 test('a server that was established before anything was kept is given it by the next run that changes something', async (t) => {
   const { toy, dirs } = clones(t)
   const [dir = ''] = dirs
@@ -137,7 +140,8 @@ const unclear: readonly [title: string, answer: Partial<ScriptResult> & { direct
   ['it says something else', { code: 0, stdout: Buffer.from('This account is currently not available.\n') }],
   ['its directory cannot be listed', { directory: 'a file' }],
 ]
-for (const [title, { directory, ...answer }] of unclear)
+for (const [title, { directory, ...answer }] of unclear) {
+  // Protection: unclear-is-not-new
   test(`no secrets are made where it is not known whether there is a cluster: ${title}`, async (t) => {
     const { toy, dirs } = clones(t)
     const [dir = ''] = dirs
@@ -152,6 +156,7 @@ for (const [title, { directory, ...answer }] of unclear)
     t.regex((error as CaravanError).details.detail ?? '', /new secrets are made only when no server has a cluster yet/)
     t.is(toy.scripts.length, 1)
   })
+}
 
 test('keeps a separate file for each of two clusters in one directory', async (t) => {
   const [one, other] = [clones(t), clones(t)]

@@ -29,7 +29,8 @@ for (const [signal, toAll] of [
   ['SIGHUP', true],
   ['SIGINT', true],
   ['SIGQUIT', true],
-] as const)
+] as const) {
+  // Protection: edit-leaves-nothing
   test(`no plain text is left by ${signal}${toAll ? ', which the editor gets too' : ''}`, async (t) => {
     const { dir, file } = await place()
     const before = readFileSync(file)
@@ -42,6 +43,7 @@ for (const [signal, toAll] of [
     t.false(existsSync(join(plain, '..')))
     t.deepEqual(readFileSync(file), before)
   })
+}
 
 /** For an editor: to go on only when the file `go` is there. */
 const untilGo = (dir: string): string => `while [ ! -e ${quote(join(dir, 'go'))} ]; do sleep 0.1; done`

@@ -72,6 +72,7 @@ test('limits the total size of the answers from a host', async (t) => {
   )
 })
 
+// Protection: check-not-in-argv
 test('keeps a secret check out of arguments, and reports only its name', async (t) => {
   const ask = Secret.of('a question', "tr '\\0' ' ' </proc/$$/cmdline; cat")
   const [found] = await examine('node-1', localTransport(), questions(check('args', '', 'sh -s', { ask, within: 60 })))

@@ -120,6 +120,7 @@ for (const by of ['host', 'controller'] as const)
     },
   )
 
+// Protection: signed-checksums
 test.serial('sums that cannot be trusted end the run before any host is asked anything', async (t) => {
   const { toy, files, nomad, lock, run } = await place(t, 'host', await makeKey())
   await publishSigned(files, key, 'nomad', '1.6.1')

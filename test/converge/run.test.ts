@@ -336,6 +336,7 @@ test('discards the probe when the cached facts have changed', async (t) => {
   t.is(result.exit, 0)
 })
 
+// Protection: garbage-rejected
 test('rejects unexpected output, but accepts a banner before the answer', async (t) => {
   const garbage = await toyRun([toyHost(t, 'node-1', { garbage: 'hello\n\u001b[31mworld' })], { first: () => [] })
   t.is(garbage.exit, 1)

@@ -80,6 +80,7 @@ both('a command that does not read its input is not a failure', async (t, local)
   t.is(code, 5)
 })
 
+// Protection: output-cap
 both('aborts with an error when the output exceeds the cap', async (t, local) => {
   const heard: Buffer[] = []
   const run = local.run('yes', { maxOutput: 100_000, onOutput: (piece) => heard.push(piece) })
@@ -111,6 +112,7 @@ both('only the last 64 KiB of stderr are kept', async (t, local) => {
   t.true(stderr.endsWith('aend\n'))
 })
 
+// Protection: silence-timeout
 both('kills a run and its children when it times out', async (t, local) => {
   // the launcher's own start must not count against the timeout
   await local.run(':')

@@ -134,6 +134,7 @@ test('accepts and records a new host key on request', async (t) => {
   t.is(await reach({ dir, ssh: { user: sshd.user } }).print('echo'), '\n')
 })
 
+// Protection: changed-host-key
 test('a changed host key is refused, whatever is requested', async (t) => {
   const dir = mkdtempSync(join(room, 'd'))
   const [type, key] = newKey(join(room, 'changed')).split(' ')
@@ -146,6 +147,7 @@ test('a changed host key is refused, whatever is requested', async (t) => {
   t.false((error as ConnectError).askable)
 })
 
+// Protection: other-host-key-type
 test('a host that shows another type of key than the known one is not new', async (t) => {
   const port = await freePort()
   const old = await start({ port })

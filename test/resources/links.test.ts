@@ -67,7 +67,8 @@ const leaked = (path: string): boolean => {
   }
 }
 
-for (const [name, make] of Object.entries(CHOSEN))
+for (const [name, make] of Object.entries(CHOSEN)) {
+  // Protection: no-user-links
   needs('root').serial(`law: root follows no link of a user: ${name}`, async (t) => {
     const path = place(t)
     const { url } = await serve(t, new Map([['/x', DOWNLOAD]]))
@@ -96,6 +97,7 @@ for (const [name, make] of Object.entries(CHOSEN))
       if (ran !== undefined && isRoots) t.regex(ran.stderr, /: root writes only where nobody else can put a link\n$/)
     }
   })
+}
 
 needs('root').serial("removes a user's files, but not the targets of their links", async (t) => {
   for (let tries = 0; tries < 5; tries++) {

@@ -64,6 +64,7 @@ const start = (t: ExecutionContext): Promise<RealConsul> => {
   return realConsul(t, of('consul-management-token'))
 }
 
+// Protection: agent-token-scope
 test('limits each agent to its own node, and migrates a cluster with a shared token', async (t) => {
   const consul = await start(t)
   const urls = { 'http://127.0.0.1:8500': consul.url }
@@ -107,6 +108,7 @@ test('limits each agent to its own node, and migrates a cluster with a shared to
   t.is((await consul.ask(of('consul-dns-token'), '/v1/agent/members')).status, 200)
 })
 
+// Protection: client-token-scope
 test("Nomad's clients can register services, but not as nomad or consul, and cannot create tokens", async (t) => {
   const consul = await start(t)
   const urls = { 'http://127.0.0.1:8500': consul.url }

@@ -52,11 +52,13 @@ test('keeps the edition when secrets are merged or edited', (t) => {
   t.is(mergeStores({ recipients: [], secrets: {} }, store, store).edition, 2)
 })
 
+// Protection: crate-node-tls
 test('requires a certificate from nodes, and names only files in the job', (t) => {
   t.regex(job(NEW), /0_nodes\.protocol=transport",\s+\S+0_nodes\.ssl=on",\s+\S+0_nodes\.method=cert"/)
   t.notRegex(job(NEW), /BEGIN|MII/)
 })
 
+// Protection: crate-client-certificate
 test('gives a client certificate only to a host with a node', async (t) => {
   const worker = { ...NEW, host: host('node-4', '10.33.0.5', 3, []) }
   t.true(names(resourcesOf(crateKeys, NEW)).includes('certificate /etc/crate-tls/node.pem'))
@@ -91,6 +93,7 @@ needs('openssl')('puts both CAs of a rotation into the trust store', async (t) =
   t.is(listed.match(/BEGIN CERTIFICATE/g)?.length, 2)
 })
 
+// Protection: crate-key-owner
 needs('root', 'openssl')('writes the stores as the owner of the volume, and repairs them', async (t) => {
   const room = mkdtempSync(join(tmpdir(), 'caravan-stores-'))
   t.teardown(() => rmSync(room, { recursive: true }))

@@ -146,6 +146,7 @@ const takes = (port, until) => new Promise((done) => {
 })
 Promise.all(ports.map((port) => takes(port, Date.now() + 60000))).then((all) => console.log(ports.filter((_, at) => all[at]).join()))`
 
+// Protection: private-ports
 needs('private-host', 'nft')('for real: who reaches what, containers too', async (t) => {
   const world = await privateHost(t)
   const run = async (script: string, options: ShOptions = world.options) => {

@@ -103,6 +103,7 @@ test('haproxy is held, and reloads without a restart when package or configurati
   t.is(byId(on({ version: '2.6.12-1' }), 'haproxy').want.version, '2.6.12-1')
 })
 
+// Protection: hashes-unreadable
 test('haproxy: nobody else reads hashes, whatever mode others write the file with', (t) => {
   t.like(byId(on(), '/etc/haproxy').want, { group: 'haproxy', mode: '0750' })
   t.like(byId(on(), '/etc/haproxy/haproxy.cfg').want, { owner: 'root', group: 'haproxy', mode: '0640' })

@@ -203,6 +203,7 @@ test('configures a client-only host and a server-only host', (t) => {
   t.regex(textOf(on(client), UNIT), /^After=network-online.target consul.service docker.service$/m)
 })
 
+// Protection: no-gossip-key
 test('a server expects all servers and looks for the others; a client looks for all, and knows no gossip key', (t) => {
   t.is(
     textOf(on(server), JOIN),

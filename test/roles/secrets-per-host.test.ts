@@ -70,7 +70,8 @@ const sentTo = async (own: Host) => {
 
 const SHARED = ['consul-dns-token', 'consul-gossip-key', 'dataplaneapi-password', 'dataplaneapi-salt']
 
-for (const own of hosts.filter((one) => !isServer(one)))
+for (const own of hosts.filter((one) => !isServer(one))) {
+  // Protection: own-secrets-only
   test(`${own.name}, not a server, gets only its own token and secrets shared by all hosts or clients`, async (t) => {
     const { probes, changes, asked } = await sentTo(own)
     t.deepEqual(
@@ -79,6 +80,7 @@ for (const own of hosts.filter((one) => !isServer(one)))
     )
     t.deepEqual(secretsIn([...probes, ...asked]), ['consul-dns-token', 'dataplaneapi-password'])
   })
+}
 
 for (const own of hosts.filter(isServer))
   test(`${own.name}, a server, creates the other hosts' tokens but gets no key to derive more`, async (t) => {

@@ -17,6 +17,7 @@ needs('openssl')('produces the same hash as openssl for the same salt, every tim
   }
 })
 
+// Protection: random-salt
 test('the salt is random and says nothing of the password; the hash is a secret', async (t) => {
   const password = Secret.of('p', 'abcdefghijkl')
   const [one, other] = [await salt(), await salt()]

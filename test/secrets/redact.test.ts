@@ -84,6 +84,7 @@ test('redacts any secret from any text', (t) => {
   t.pass()
 })
 
+// Protection: redacted-records
 test('redacts the known secrets in events, and keeps their identifying names', (t) => {
   const seen: RunEvent[] = []
   const held: unknown[] = []

@@ -35,6 +35,7 @@ const changesIn = (events: readonly RunEvent[]): readonly ChangeEvent[] =>
     event.event === 'plan' ? (event.hosts['node-1'] ?? []).flatMap(({ changes }) => changes) : [],
   )
 
+// Protection: secret-file-mode
 test('writes a secret file unchanged for its owner alone, and never prints it', async (t) => {
   const host = toyHost(t)
   const path = join(host.dir, 'join.hcl')

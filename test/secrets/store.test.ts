@@ -41,6 +41,7 @@ test('reads back any values that it wrote', async (t) => {
   await fc.assert(property, { numRuns: 30 })
 })
 
+// Protection: encrypted-store
 test('the file is for its owner, armored, and leaves nothing beside it', async (t) => {
   const path = fresh('secrets.age')
   await writeStore(path, { recipients, secrets: { a: 'hidden-value' } }, mine)
@@ -101,6 +102,7 @@ test('detects a file that is not an age file', async (t) => {
   t.is(keyKindOf(Buffer.from(armor.encode(await encrypted('x')))), 'identities')
 })
 
+// Protection: identity-mode
 test('an identity is made once, for its owner alone, where the environment says', async (t) => {
   const path = fresh('deep/age-identity.txt')
   t.is(await readIdentities(path), undefined)
@@ -114,6 +116,7 @@ test('an identity is made once, for its owner alone, where the environment says'
   t.is(identityPath('/lab', { CARAVAN_AGE_IDENTITY: '/a/b' }), '/lab/age-identity.txt')
 })
 
+// Protection: readable-identity
 test('rejects an identity that is invalid or readable by other users', async (t) => {
   const path = fresh('id')
   await makeIdentity(path)

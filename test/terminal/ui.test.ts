@@ -59,6 +59,7 @@ const hostileRun = (): readonly RunEvent[] =>
     ]
   })
 
+// Protection: escaped-output
 test('escapes control characters in host output', async (t) => {
   const screen = await rendered(hostileRun(), { diff: true, verbose: true })
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what must not be there

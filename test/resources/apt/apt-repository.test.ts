@@ -230,6 +230,7 @@ needs(
   await lawOfUnknown(t, world, resource)
 })
 
+// Protection: repository-key
 needs(
   'private-host',
   'apt',

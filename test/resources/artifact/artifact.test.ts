@@ -511,6 +511,7 @@ test.serial('by the controller: rejects an upload that was changed in transit', 
   }
 })
 
+// Protection: archive-checksum
 needs('curl', 'unzip')('fails, names the URL and what came, and leaves what is there', async (t) => {
   const link = tar(t, (directory) => symlinkSync('/etc/passwd', join(directory, 'nomad')))
   const outside = makeZip([{ name: '../../outside', content: 'x' }])

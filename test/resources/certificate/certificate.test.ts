@@ -263,6 +263,7 @@ for (const [title, days] of [
     t.deepEqual(snapshot(directory, { times: true }), before)
   })
 
+// Protection: ca-key-stays
 test('never sends the key of a CA to a host', async (t) => {
   const stored = await makeAuthority('CA')
   const path = join(sandbox(t), 'x')

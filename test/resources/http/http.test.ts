@@ -219,6 +219,7 @@ needs('curl')('sends a large body in full', async (t) => {
   t.true(one.requests.at(-1)?.body === `${JSON.stringify(body)}\n`)
 })
 
+// Protection: token-not-in-argv
 needs('curl')('sends the token, and keeps it out of arguments and the environment', async (t) => {
   const token = Secret.of('token', `a"b\\c'd$(id)`)
   const one = await api(t, token.reveal())
