@@ -8,7 +8,7 @@ import { caravanRoot } from '../../core/local/project.ts'
 import { quote } from '../../core/local/quote.ts'
 import { writeWholeSync } from '../../core/local/write-whole.ts'
 import { createUi } from '../../core/terminal/ui.ts'
-import { runCommand, version } from '../shared/runner.ts'
+import { runCommand } from '../shared/runner.ts'
 import { KIND_NOTE, KIND_QUESTION, KINDS, type Kind, kindOf, starterFiles } from '../shared/starter.ts'
 
 const usage = {
@@ -45,7 +45,7 @@ export const init = {
       const recipe = recipeFor(ci)
       const kind = await chooseKind(project, options.for)
       const written = [
-        ...writePackage(project, caravan ?? ownSource(project), node),
+        ...writePackage(project, caravan, node),
         ...copyMissing(project, new Map([...starterFiles(kind), ...recipe])),
       ]
       process.stdout.write(written.map((path) => `wrote ${path}\n`).join('') || 'nothing is missing\n')
@@ -101,17 +101,18 @@ const copyMissing = (project: string, files: ReadonlyMap<string, string>): reado
 type Package = Record<string, unknown> &
   Readonly<{
     dependencies?: Record<string, string>
-    devDependencies?: object
+    devDependencies?: Record<string, string>
     optionalDependencies?: object
     scripts?: object
   }>
 
 /** Adds missing entries to package.json. Versions are exact, so that colleagues and CI run the same code. */
-const writePackage = (project: string, caravan: string, node: boolean): readonly string[] => {
+const writePackage = (project: string, source: string | undefined, node: boolean): readonly string[] => {
   const path = join(project, 'package.json')
   const before = existsSync(path) ? readFileSync(path, 'utf8') : '{}'
   const own = parsePackage(path, before)
   const { dependencies, devDependencies } = ownPackage()
+  const caravan = own.dependencies?.caravan ?? source ?? ownSource(project)
   const hasNode = own.devDependencies !== undefined && 'node' in own.devDependencies
   const after: Package = {
     name: basename(project).toLowerCase(),
@@ -147,10 +148,13 @@ const ownSource = (project: string): string => {
   const [user = '', inside] = caravanRoot.split(`${sep}node_modules${sep}`)
   if (inside === undefined) return `file:${relative(project, caravanRoot)}`
   const manifest = join(user, 'package.json')
-  const source = existsSync(manifest)
-    ? parsePackage(manifest, readFileSync(manifest, 'utf8')).dependencies?.caravan
-    : ''
-  return source?.startsWith('file:') ? `file:${relative(project, resolve(user, source.slice(5)))}` : source || version()
+  const installer = existsSync(manifest) ? parsePackage(manifest, readFileSync(manifest, 'utf8')) : {}
+  const source = installer.dependencies?.caravan ?? installer.devDependencies?.caravan
+  if (!source)
+    throw new UsageError('the source of this Caravan is unknown, and caravan on npm is another project', {
+      hint: 'add --caravan git+file:///path/to/caravan',
+    })
+  return source.startsWith('file:') ? `file:${relative(project, resolve(user, source.slice(5)))}` : source
 }
 
 /** One Node package per platform, verified by the lock file. The package `node` would bypass the lock file. */

@@ -52,7 +52,7 @@ export const starterFiles = (kind: Kind): ReadonlyMap<string, string> => {
     ),
     ...own.map((path) => [path.replace('.servers.', '.'), join(starter, path)] as const),
     // npm does not pack these files under their real names
-    ...['gitignore', 'gitattributes'].map((name) => [`.${name}`, join(starter, name)] as const),
+    ...['gitignore', 'gitattributes', 'npmrc'].map((name) => [`.${name}`, join(starter, name)] as const),
   ])
 }
 

@@ -123,6 +123,10 @@ test('a project with --node gets packages that its lock file can check', async (
   t.is(read(own, 'package.json').optionalDependencies, undefined, 'who installs Caravan gets no Node with it')
 })
 
+test('a new project stops npx from downloading another caravan', (t) => {
+  t.regex(readFileSync(join(project, '.npmrc'), 'utf8'), /^yes=false$/m)
+})
+
 test('a new project has an inventory, playbooks and a role that passes its tests', async (t) => {
   const again = await caravan('init', '--no-install')
   t.regex(again.stdout, /^nothing is missing\n/)
