@@ -19,10 +19,6 @@ const TAGGED_TEST = /^ *\/\/ Protection: (\S+)\n *(?:test|both|asRoot|needs\([^(
 const tagsInCi = (file: string, source: string): readonly string[] =>
   isInCi(file) ? [...source.matchAll(TAGGED_TEST)].map(([, tag = '']) => tag) : []
 
-/** The test of the host key in lab/hetzner.test.ts has no comment, so its title selects it. */
-const withLabTag = (source: string): string =>
-  source.replace(/^\S+\(\s*'machines\.mjs makes a machine appear/m, '// Protection: host-key-replaced\n$&')
-
 const read = (path: string): string => readFileSync(join(projectRoot, path), 'utf8')
 
 test('does not count a test that is missing, skipped, slow, or in a suite that CI does not run', (t) => {
@@ -40,7 +36,7 @@ test('every protection that docs/security.md lists has a test that CI runs', (t)
     (protection) => /<!-- tests: (.+) -->/.exec(protection)?.[1]?.split(' ') ?? [`no tag: ${protection}`],
   )
   const tested = globSync('**/*.test.ts', { cwd: join(projectRoot, 'test') }).flatMap((file) =>
-    tagsInCi(file, withLabTag(read(`test/${file}`))),
+    tagsInCi(file, read(`test/${file}`)),
   )
   t.true(protections.length > 0)
   t.deepEqual(tested.sort(), [...new Set(documented)].sort())

@@ -16,6 +16,7 @@ const execute = promisify(execFile)
 // one that the lab's other tests do not have
 const NAME = 'node-4'
 
+// Protection: host-key-replaced
 test('machines.mjs makes a machine appear, whose first SSH has a known key, and which has another one then', async (t) => {
   await labUp({ log: t.log })
   // the token gives access to machines of this computer
