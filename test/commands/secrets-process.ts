@@ -27,8 +27,8 @@ const appears = async (path: string): Promise<string> => {
 }
 
 /** Begins to edit, and waits until the editor is open. Gives the path of the plain text. */
-export const beginEdit = async (dir: string, then: string) => {
-  const started = secrets(dir, ['edit'], `echo "$0" >${quote(join(dir, 'open'))}; ${then}`)
+export const beginEdit = async (dir: string, then: string, before = ':') => {
+  const started = secrets(dir, ['edit'], `${before}; echo "$0" >${quote(join(dir, 'open'))}; ${then}`)
   return { ...started, plain: await appears(join(dir, 'open')) }
 }
 

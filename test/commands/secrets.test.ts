@@ -50,7 +50,7 @@ const untilGo = (dir: string): string => `while [ ! -e ${quote(join(dir, 'go'))}
 
 test('saves the edit when the editor handles Ctrl-C itself', async (t) => {
   const { dir } = await place()
-  const { child, ended, plain } = await beginEdit(dir, `trap '' INT; ${untilGo(dir)}; sed -i s/old/new/ "$0"`)
+  const { child, ended, plain } = await beginEdit(dir, `${untilGo(dir)}; sed -i s/old/new/ "$0"`, "trap '' INT")
   process.kill(-(child.pid ?? 0), 'SIGINT')
   writeFileSync(join(dir, 'go'), '')
   const { code, said } = await ended
