@@ -2,10 +2,13 @@ import { readFileSync } from 'node:fs'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { DeclarationError, ForeignError } from '../../errors.ts'
+import { sourcePath } from '../../local/project.ts'
+import { withoutCredentials } from '../common/credentials.ts'
 import { declarationError } from '../common/declared.ts'
-import { lookAt, type PathState, parseLook, sha256Of, stillIs } from '../common/observe.ts'
+import { lookAt, type PathState, type Present, parseLook, sha256Of, stillIs } from '../common/observe.ts'
 import { type Ownership, ownershipChanges } from '../common/ownership.ts'
 import { replaceFile } from '../common/replace.ts'
+import { isPublic, masked } from '../files/old-content.ts'
 import { aptUpdate } from './apt-update.ts'
 import { listedTwice } from './listed-twice.ts'
 import { fingerprintsOf, keyringOf } from './openpgp.ts'
@@ -13,7 +16,7 @@ import { fingerprintsOf, keyringOf } from './openpgp.ts'
 const REPOSITORY_KEY = {
   /** An OpenPGP keyring, as armored text or bytes. Set either this or `source`. */
   content: optional<string | Uint8Array>('any'),
-  /** A keyring file on the controller, relative to the working directory. */
+  /** A keyring file in the project. */
   source: optional('text'),
   /**
    * The published fingerprint, 40 or 64 hex digits. With a list, such as an old key and its successor, the keyring must
@@ -116,7 +119,7 @@ const keyOf = (resource: string, { content, source, fingerprint }: RepositoryKey
   if ((content === undefined) === (source === undefined))
     throw declarationError(resource, 'exactly one of content and source of the key must be given')
   try {
-    const key = keyringOf(Buffer.from(content ?? readFileSync(source ?? '')))
+    const key = keyringOf(Buffer.from(content ?? readFileSync(sourcePath(source ?? ''))))
     const expected = [fingerprint].flat().map((one) => one.replaceAll(/\s/g, '').toUpperCase())
     if (expected.length === 0 || expected.some((one) => !/^([0-9A-F]{40}|[0-9A-F]{64})$/.test(one)))
       throw declarationError(resource, 'a fingerprint is 40 hexadecimal digits', 'a short key id can be forged')
@@ -170,14 +173,19 @@ const partChanges = (property: string, want: Content, have: PathState): readonly
         property,
         from: `sha256 ${have.sha256?.slice(0, 12)}`,
         to,
-        ...diffOf(property, want, have.content?.toString()),
+        ...diffOf(property, want, oldText(want, have)),
       },
     ]
   const others = ownershipChanges(OWNERSHIP, have)
   return others.map((change) => ({ property, from: `${change.property} ${change.from}`, to: change.to }))
 }
 
+const oldText = (want: Content, { content, mode }: Present): string | undefined =>
+  content && (isPublic(mode, undefined) ? content.toString() : masked(content.toString(), textOf(want)))
+
 const diffOf = (property: string, want: Content, from: string | undefined): Pick<Change, 'diff'> =>
-  property === 'source' && from !== undefined ? { diff: { from, to: textOf(want) } } : {}
+  property === 'source' && from !== undefined
+    ? { diff: { from: withoutCredentials(from), to: withoutCredentials(textOf(want)) } }
+    : {}
 
 const textOf = ({ content }: Content): string => Buffer.from(content).toString()

@@ -1,8 +1,10 @@
 /** Source: debconf-set-selections(1), debconf-devel(7) */
+
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, Secret } from '../../secrets/secret.ts'
+import { withoutCredentials } from '../common/credentials.ts'
 import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 
@@ -36,7 +38,10 @@ echo; perl -e ${quote(PRINT_ANSWER)} -- ${quote(question)}`,
   parse: (output) => ({ isInstalled: output.startsWith('installed\n'), value: /\n=(.*)/s.exec(output)?.[1] }),
   diff: ({ type, value }, have) => {
     if (have.value === revealed(value)) return []
-    if (type !== 'password') return [{ property: 'answer', from: have.value ?? 'absent', to: String(value) }]
+    if (type !== 'password')
+      return [
+        { property: 'answer', from: withoutCredentials(have.value ?? 'absent'), to: withoutCredentials(String(value)) },
+      ]
     // a package erases a password that it has used
     if (have.isInstalled && have.value === '') return []
     return [

@@ -10,6 +10,7 @@ import {
 } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { escapeField, quote, words } from '../../remote/shell.ts'
+import { withoutCredentials } from '../common/credentials.ts'
 import { checkPath, checkText, declarationError } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { unexpectedOutput } from '../common/observe.ts'
@@ -89,13 +90,20 @@ ${all.map(lookAtMount).join('\n')}`,
     if (have.lines.length > 1) throw new ProbeError('/etc/fstab has two lines for it', { hint: 'remove one by hand' })
     const { mounted } = have
     if (mounted !== undefined && !isSource(want, have, mounted))
-      throw new ProbeError(`something else is mounted there: ${mounted.source} (${mounted.fsType})`, {
-        hint: 'unmount it by hand, or mount this elsewhere',
-      })
+      throw new ProbeError(
+        `something else is mounted there: ${withoutCredentials(mounted.source)} (${mounted.fsType})`,
+        {
+          hint: 'unmount it by hand, or mount this elsewhere',
+        },
+      )
     const changes = [...lineChange(want, have), ...mountedChange(want, have)]
     if (changes.length > 0 && have.hindrance !== undefined) throw new ProbeError(have.hindrance)
     if (changes.some(({ property }) => property === 'mounted')) refuseMissing(want, have, plan)
-    return changes
+    return changes.map(({ property, from, to }) => ({
+      property,
+      from: withoutCredentials(from),
+      to: withoutCredentials(to),
+    }))
   },
   apply: ({ want, have, changes }) => {
     const has = (property: string) => Unknown.is(have) || changes.some((change) => change.property === property)

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
+import { caravanRoot } from '../../../core/local/project.ts'
 import {
   aptRepository,
   aptRepositoryType,
@@ -70,6 +71,27 @@ diffTable(aptRepositoryType, [
     [`source: symlink → ${short(want.sources.content)}`],
   ],
 ])
+
+test('hides the login of a URI, and the old lines of a private file', (t) => {
+  const planOf = (sources: PathState, wanted = want) =>
+    JSON.stringify(aptRepositoryType.diff(wanted, { ...have, sources }, { triggersRestart: () => false }))
+  const withToken = aptRepository('example', { ...options, uris: ['https://sesame@apt.example.com'] }).want
+  t.notRegex(planOf(state(Buffer.from(TEXT.replace('//', '//ada:sesame@'))), withToken), /sesame/)
+  t.notRegex(
+    planOf({ ...state(Buffer.from(TEXT.replace('.com', '.com/sesame'))), mode: '0600' } as PathState),
+    /sesame/,
+  )
+})
+
+test('finds the key in the project when the working directory is elsewhere', (t) => {
+  const project = sandbox(t)
+  const declared = JSON.stringify({ ...options, key: { source: 'key.gpg', fingerprint: FINGERPRINT } })
+  const script = `import { aptRepository } from '${caravanRoot}core/resources/apt/apt-repository.ts'
+process.stdout.write(aptRepository('x', ${declared}).want.keyring.content)`
+  for (const [name, content] of Object.entries({ 'inventory.yaml': '', 'key.gpg': KEY, 'site.mjs': script }))
+    writeFileSync(join(project, name), content)
+  t.deepEqual(execFileSync(process.execPath, [join(project, 'site.mjs')], { cwd: '/', stdio: 'pipe' }), KEY)
+})
 
 test('writes all fields of the source', (t) => {
   const full = aptRepository('x', {
