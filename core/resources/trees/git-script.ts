@@ -1,6 +1,8 @@
 /** The scripts of `git`. They run in bash as the owner, and their lists have names that end with a NUL byte. */
+
 import { asUser, STRICT } from '../../remote/as-user.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
+import { localFileFunctions } from './git-local-files.ts'
 import { decodeNames, printNames } from './names.ts'
 import { EXCEPT, noOtherAt, type Owned, REFUSE_UNLISTED, WRITABLE } from './staging.ts'
 
@@ -47,25 +49,6 @@ const withLogin = ({ login }: GitWant): string => {
   return `git -c ${quote(`credential.${login.origin}.helper=${helper}`)} "$@" 7${heredoc(lines)}`
 }
 
-/** Prints the first part of each name that is not a directory, or the whole name. */
-const BLOCKING = `for name do
-  part= rest=$name/
-  while [ -n "$rest" ]; do
-    part=\${part:+$part/}\${rest%%/*} rest=\${rest#*/}
-    [ -d "$part" ] && [ ! -L "$part" ] || break
-  done
-  if [ -e "$part" ] || [ -L "$part" ]; then printf '%s\\0' "$part"; fi
-done`
-
-const CHANGED = 'git status --porcelain -z -uno --no-renames --ignore-submodules=all | cut -zc 4-'
-
-// A submodule has no index between its clone and its checkout.
-const HAS_INDEX = '[ -e "$(git rev-parse --git-path index)" ]'
-
-const CHANGED_IN_SUBMODULE = `${HAS_INDEX} || exit 0
-${CHANGED} | xargs -0r sh -c 'for name do printf "%s/%s\\0" "$0" "$name"; done' "$displaypath"
-[ -n "$begun" ] || [ "$(git rev-parse HEAD)" = "$sha1" ] || printf '%s\\0' "$displaypath"`
-
 const functions = (want: GitWant): string => `
 command -v git >/dev/null || { echo 'git is not installed' >&2; exit 127; }
 export GIT_TERMINAL_PROMPT=0 GIT_OPTIONAL_LOCKS=0 GIT_SSH_COMMAND=${quote(want.ssh)}
@@ -94,15 +77,7 @@ local_commit() {
   containing=$(git for-each-ref --count 1 --contains HEAD refs/remotes refs/tags refs/caravan)
   [ -n "$containing" ] || git log -1 --format=%h
 }
-# the files that a checkout of $1 would destroy; untracked ones are known only once that commit was fetched
-local_files() {
-  [ -z "$head" ] || ${CHANGED}
-  [ ! -e .gitmodules ] || begun=$(commit_of ${BEGUN}) git submodule -q foreach --recursive ${quote(CHANGED_IN_SUBMODULE)}
-  fetched=$(commit_of "$1")
-  [ -n "$fetched" ] || return 0
-  git diff-tree -r -z --name-only --no-renames --ignore-submodules=all --diff-filter=A "\${head:-$(git hash-object -t tree /dev/null)}" "$1" |
-    xargs -0r sh -c ${quote(BLOCKING)} sh | xargs -0r git --literal-pathspecs ls-files -oz --
-}`
+${localFileFunctions(BEGUN)}`
 
 const NOT_EMPTY = `[ -z "$(ls -A)" ] || { echo 'the directory has files, and is not a checkout' >&2; exit 1; }`
 
@@ -159,6 +134,16 @@ export const parseGit = (output: string): GitHave => {
   }
 }
 
+// A submodule's new commit shows which of its untracked files are in the way.
+const FETCH_SUBMODULES = `fetch_submodule() {
+  is_cloned "$2" || return 0
+  enter "$2"
+  git cat-file -e "$1^{commit}" 2>/dev/null || remote fetch -q
+  git cat-file -e "$1^{commit}" 2>/dev/null || remote fetch -q origin "$1"
+  each_submodule "$1" fetch_submodule
+}
+each_submodule "$target" fetch_submodule`
+
 /** Only the local changes that the plan listed are discarded. `have` is undefined if the plan could not look. */
 export const checkout = (want: GitWant, have: GitHave | undefined): string => {
   const listed = want.force ? have : undefined
@@ -180,11 +165,12 @@ commit=$(local_commit)
   die "the plan could not list the local commit $commit, so it was not discarded"
 remote fetch -q --force --tags origin
 git cat-file -e "$target^{commit}" 2>/dev/null || remote fetch -q origin "$target"
+${FETCH_SUBMODULES}
 local_files "$target" | except <(listed) | refuse_unlisted overwritten
 git update-ref ${BEGUN} "$target"
 [ ! -e .gitmodules ] || git submodule -q foreach --recursive 'git reset -q --hard'
 git checkout -q --detach --force "$target" --
-[ ! -e .gitmodules ] || remote submodule -q update --init --recursive
+[ ! -e .gitmodules ] || remote submodule -q update --force --init --recursive
 git update-ref ${OURS} "$target"
 git update-ref -d ${BEGUN}`
 }

@@ -107,6 +107,37 @@ test('finishes the submodules of a checkout whose fetch failed', async (t) => {
   t.is(await errors(app({ repo, ref: 'v1' })), 'local changes would be lost: one/version')
 })
 
+test('overwrites an untracked or ignored file of a submodule only after a plan has listed it', async (t) => {
+  const { at, shell, errors, run, app } = await place(t)
+  const repo = `http://${await serveRepositories(t, at)}/repo/.git`
+  await shell(WITH_SUBMODULES)
+  t.is(await errors(app({ repo })), '')
+  // one gets new files, two becomes a plain directory, and three is new
+  await shell(`cd one; echo sample | tee .env notes; ${commit('samples')}; git update-server-info
+cd ../repo; git -C one pull -q; git rm -q two; mkdir two; echo sample | tee two/.env two/version
+git -c protocol.file.allow=always submodule -q add "$PWD/../two/.git" three
+git config -f .gitmodules submodule.three.url ../../two/.git; ${commit('four')}; git update-server-info
+cd ../srv/app; git config fetch.recurseSubmodules no
+echo .env >one/.gitignore; echo mine | tee one/.env one/notes one/unrelated two/.env three`)
+  const names = ['one/.env', 'one/notes', 'three', 'two/.env']
+  t.regex(await errors(app({ repo, force: true })), /the plan could not list one\/\.env/)
+  t.is(await errors(app({ repo })), `local changes would be lost: ${names.join(' ')}`)
+  t.is(await shell(`cd srv/app; cat version ${names.join(' ')} | uniq`), 'three\nmine')
+  const forced = await run([app({ repo, force: true })])
+  t.deepEqual([forced.errors, lossesIn(forced)], [[], names.map((name) => `${at}/srv/app/${name}`)])
+  t.is(await shell('cd srv/app/one; cat .env notes unrelated'), 'sample\nsample\nmine')
+})
+
+test('lists the untracked files of a submodule that becomes a file', async (t) => {
+  const { at, shell, errors, app } = await place(t)
+  const repo = `http://${await serveRepositories(t, at)}/repo/.git`
+  await shell(WITH_SUBMODULES)
+  t.is(await errors(app({ repo })), '')
+  await shell(`cd repo; git rm -q one; touch one; ${commit('four')}; git update-server-info
+cd ../srv/app; git fetch -q; touch one/notes`)
+  t.is(await errors(app({ repo })), 'local changes would be lost: one/notes')
+})
+
 test('keeps a token in the URL out of arguments, errors and files', async (t) => {
   const { at, shell, converge, run, app } = await place(t)
   const server = await serveRepositories(t, at, 'sesame/1:')
