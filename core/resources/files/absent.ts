@@ -108,7 +108,7 @@ ${KEPT}
 ${keep(id, want)}${want.unlessFull ? `\n[ "$kept" != '${FULL}' ] || exit 0` : ''}
 [ -z "$kept" ] || { printf '%s\\n' "$kept" >&2; exit 1; }
 if [ -L "$path" ] || [ ! -d "$path" ]; then rm -f -- "$path"
-else ${want.recursive ? 'rm -rf --one-file-system' : 'rmdir'} -- "$path"
+else ${want.recursive ? 'rm -rf --one-file-system' : 'rmdir'} -- "$path" || [ ! -e "$path" ]
 fi`
 
 // Sets `kept`. A bind mount has its source's device number, so --one-file-system alone would empty it.

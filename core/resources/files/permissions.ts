@@ -9,6 +9,7 @@ import { MOUNTS_BELOW } from '../common/mounts.ts'
 import { need } from '../common/need.ts'
 import { type PathState, parseStat } from '../common/observe.ts'
 import { type Ownership, ownershipChanges } from '../common/ownership.ts'
+import { IGNORING_VANISHED, STILL_EXISTS } from '../common/vanished.ts'
 import { isSystemPath } from './absent.ts'
 
 const PERMISSIONS_OPTIONS = {
@@ -35,8 +36,8 @@ const strangers = ({ owner, group }: Want): string =>
   [owner && `! -user ${quote(owner)}`, group && `! -group ${quote(group)}`].filter(Boolean).join(' -o ')
 
 /** A find for all below the working directory, except mounts. */
-const findBelow = (actions: string): string => `${MOUNTS_BELOW}
-find . -mindepth 1 \\( "$@" \\) -prune -o ${actions}`
+const findBelow = (actions: string): string => `${MOUNTS_BELOW}${IGNORING_VANISHED}
+ignoring_vanished find . -mindepth 1 \\( "$@" \\) -prune -o ${STILL_EXISTS} ${actions}`
 
 // -execdir and chown -h follow no link, also none that appears meanwhile. Source: find(1), Security considerations
 const giveBelow = (path: string, ownership: string): string => `

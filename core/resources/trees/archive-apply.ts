@@ -1,7 +1,9 @@
 /** The apply of `archive`: unpack into the stage, compare with the directory, and only then move into place. */
+
 import { createReadStream } from 'node:fs'
 import { type ApplyInput, Unknown } from '../../declare/resource.ts'
 import { quote, words } from '../../remote/shell.ts'
+import { IGNORING_VANISHED } from '../common/vanished.ts'
 import { type ArchiveHave, type ArchiveWant, headerOf, MARKS, recordFunctions, recordPaths } from './archive-records.ts'
 import { printNames } from './names.ts'
 import { send } from './source.ts'
@@ -69,8 +71,9 @@ const keepOnlyMissing = (want: ArchiveWant): string =>
 
 // A file that an earlier change of this run created, such as a package's index.html, is no loss. The fourth line of
 // the lease has the start of the run. A file system without birth times reports 0. Source: stat(1)
-const FROM_BEFORE_THE_RUN = `read -r start
-xargs -0r stat --printf '%W %n\\0' -- | while IFS= read -rd '' line; do
+const FROM_BEFORE_THE_RUN = `${IGNORING_VANISHED}
+read -r start
+ignoring_vanished xargs -0r stat --printf '%W %n\\0' -- | while IFS= read -rd '' line; do
   [ "\${line%% *}" -gt "$start" ] || printf '%s\\0' "\${line#* }"
 done`
 
@@ -125,7 +128,8 @@ export const applyArchive = async (input: ApplyInput<ArchiveWant, ArchiveHave>):
   const { path, owner } = want
   const isRepair = !Unknown.is(have) && have.unpacked === headerOf(want)
   const withRecords = (script: string) => strictly(`${recordFunctions(id, want)}\n${script}`)
-  const regroup = `xargs -0r chown -h --from=${quote(owner)} -- ":$(stat -c %g ${STAGE})" <"$work/to-regroup"`
+  const regroup = `${IGNORING_VANISHED}
+ignoring_vanished xargs -0r chown -h --from=${quote(owner)} -- ":$(stat -c %g ${STAGE})" <"$work/to-regroup"`
   return `
 ${recordPaths(id, want)}
 export work=$record.work

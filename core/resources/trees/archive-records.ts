@@ -4,9 +4,11 @@
  * An archive's record has a header, a line with its sum and its directory's key, and the names of its files. Older
  * records lack the key. A directory's marks have a line `MARK  NAME` for each path that an archive wrote there.
  */
+
 import { basename } from 'node:path/posix'
 import { stampOf } from '../../declare/resource.ts'
 import { quote, words } from '../../remote/shell.ts'
+import { IGNORING_VANISHED } from '../common/vanished.ts'
 import { decodeNames } from './names.ts'
 import { EXCEPT, inside, noOtherAt, type Owned, strictly, WRITABLE } from './staging.ts'
 
@@ -50,12 +52,13 @@ const MISSING = `xargs -0r sh -c 'for name do ${EXISTS} || printf "%s\\0" "$name
 const MARK_LINKS = `for name do sum=$(readlink -- "$name" | sha256sum); printf "link:%s  %s\\0" "\${sum%% *}" "$name"; done`
 
 /** Prints the marks of the names on stdin that exist: the sum of a file or of a link's target, or a directory's group. */
-export const MARKS = `${EXISTING} | xargs -0r sh -ec ${quote(`
-find "$@" -maxdepth 0 -type d -printf 'directory:%G  %p\\0' -o -type f -readable -exec sha256sum -z -- {} + -o ! -type l -printf 'other  %p\\0'
-find "$@" -maxdepth 0 -type l -exec sh -ec ${quote(MARK_LINKS)} sh {} +`)} sh`
+export const MARKS = `${EXISTING} | xargs -0r sh -ec ${quote(`${IGNORING_VANISHED}
+ignoring_vanished find "$@" -maxdepth 0 -type d -printf 'directory:%G  %p\\0' -o -type f -readable -exec sha256sum -z -- {} + -o ! -type l -printf 'other  %p\\0'
+ignoring_vanished find "$@" -maxdepth 0 -type l -exec sh -ec ${quote(MARK_LINKS)} sh {} +`)} sh`
 
 /** The first line of stdin has the tests of find. */
-const PICK = `read -r tests; ${EXISTING} | xargs -0r sh -c "find \\"\\$@\\" -maxdepth 0 $tests -print0" sh`
+const PICK = `${IGNORING_VANISHED}
+read -r tests; ${EXISTING} | ignoring_vanished xargs -0r sh -c "find \\"\\$@\\" -maxdepth 0 $tests -print0" sh`
 
 /** A pattern of `case` that matches these names and all below them. */
 const anyName = (names: readonly string[]): string =>

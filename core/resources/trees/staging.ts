@@ -130,7 +130,7 @@ export const DELETE = `xargs -0r sh -ec 'top=$PWD
 for name do
   parent=$top/\${name#./} parent=\${parent%/*} name=./\${name##*/}
   cd -P -- "$parent" 2>/dev/null && [ "$PWD" = "$parent" ] || continue
-  if [ -d "$name" ] && [ ! -L "$name" ]; then rmdir --ignore-fail-on-non-empty -- "$name"; else rm -f -- "$name"; fi
+  if [ -d "$name" ] && [ ! -L "$name" ]; then rmdir --ignore-fail-on-non-empty -- "$name" || [ ! -e "$name" ]; else rm -f -- "$name"; fi
 done' sh`
 
 /** A test of find that matches exactly these paths. */

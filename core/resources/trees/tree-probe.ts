@@ -1,6 +1,7 @@
 import { dirname } from 'node:path/posix'
 import { quote } from '../../remote/shell.ts'
 import { MOUNTS_BELOW } from '../common/mounts.ts'
+import { IGNORING_VANISHED, STILL_EXISTS } from '../common/vanished.ts'
 import { decodeNames, printNames } from './names.ts'
 import type { Entries } from './source.ts'
 import { anyPath, inside, noOtherAt, type Owned, STAGE } from './staging.ts'
@@ -41,8 +42,12 @@ export type TreeHave = Readonly<{
 }>
 
 /** A find that skips what `exclusive` never deletes. Its actions for a mount point and for other paths follow. */
-export const findUnspared = (want: TreeWant, onMount: string, onPath: string): string => `${MOUNTS_BELOW}
-find . -mindepth 1 \\( ${anyPath([STAGE, './lost+found', ...want.declaredByOthers])} \\) -prune -o \\( "$@" \\) -prune ${onMount} -o ${onPath}`
+export const findUnspared = (
+  want: TreeWant,
+  onMount: string,
+  onPath: string,
+): string => `${MOUNTS_BELOW}${IGNORING_VANISHED}
+ignoring_vanished find . -mindepth 1 \\( ${anyPath([STAGE, './lost+found', ...want.declaredByOthers])} \\) -prune -o \\( "$@" \\) -prune ${onMount} -o ${STILL_EXISTS} ${onPath}`
 
 const listAll = (want: TreeWant): string =>
   `${findUnspared(want, `-printf 'm%p\\0'`, `-printf '-%p\\0'`)} | base64 -w 0`
