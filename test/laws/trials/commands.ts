@@ -15,9 +15,14 @@ import { NEIGHBOURS, type Subject } from '../subject.ts'
 
 const built = (version: string) => {
   const source = file('/srv/app/source', { content: `${version}\n` })
+  const report = file('/srv/app/report.pdf', { content: 'report\n' })
   return [
     source,
+    report,
     command('build', { run: 'cp source built.new\nmv built.new built\necho done', cwd: '/srv/app', on: [source] }),
+    command('index', { run: 'cp source index', cwd: '/srv/app', on: [source], alreadyDone: true }),
+    // its input never changes, so a run of it breaks the frame
+    command('import', { run: 'echo row >>/srv/nas/rows', on: [report], alreadyDone: true }),
   ]
 }
 
@@ -44,7 +49,7 @@ export const COMMANDS: Readonly<Record<string, Subject>> = {
       foreign: NEIGHBOURS,
       declarations: { first: built('one'), second: built('two') },
       edits: { edited: 'echo mine >/srv/app/source' },
-      implied: /^\/srv\/app\/built: /,
+      implied: /^\/srv\/app\/(built|index): /,
     }),
   },
   defineResource: {

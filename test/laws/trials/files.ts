@@ -29,18 +29,30 @@ const SHARED_EDITS = {
   'another mode': `chmod 660 ${BOTH.join(' ')}`,
 }
 
+const KEPT = '/srv/app/kept.conf'
+const kept = (content: string | Secret) => file(KEPT, { content, keepPermissions: true })
+
+const OF_ANSIBLE = '/srv/app/ansible.conf'
+const marker = '# {mark} ANSIBLE MANAGED BLOCK'
+
 const haproxy = (port: number): string => `global\n  maxconn 100\n\nfrontend web\n  bind :${port}\n`
 
 export const FILES: Readonly<Record<string, Subject>> = {
   file: {
     exports: ['file'],
     trial: () => ({
-      foreign: SHARED,
+      foreign: `${SHARED}\ncp -p ${THEIRS} ${KEPT}`,
       declarations: {
-        plain: BOTH.map((path) => file(path, { content: 'one\n' })),
-        owned: BOTH.map((path) => file(path, { content: 'two\n', owner: 'alice', group: 'web', mode: '0640' })),
-        secret: [file(CONFIG, { content: Secret.of('password', 'three\n'), validate: 'test -s "$1"' })],
-        large: [file(CONFIG, { content: Buffer.alloc(1100 * 1024, 'x') })],
+        plain: [...BOTH.map((path) => file(path, { content: 'one\n' })), kept('one\n')],
+        owned: [
+          ...BOTH.map((path) => file(path, { content: 'two\n', owner: 'alice', group: 'web', mode: '0640' })),
+          kept('two\n'),
+        ],
+        secret: [
+          file(CONFIG, { content: Secret.of('password', 'three\n'), validate: 'test -s "$1"' }),
+          kept(Secret.of('password', 'three\n')),
+        ],
+        large: [file(CONFIG, { content: Buffer.alloc(1100 * 1024, 'x') }), kept('four\n')],
       },
       edits: {
         edited: `echo edited >>${CONFIG}; chmod 600 ${THEIRS}`,
@@ -115,14 +127,26 @@ export const FILES: Readonly<Record<string, Subject>> = {
   block: {
     exports: ['block'],
     trial: () => ({
-      foreign: SHARED,
-      shared: BOTH,
+      foreign: `${SHARED}
+printf '%s\\n' first '# BEGIN ANSIBLE MANAGED BLOCK' limit=0 '# END ANSIBLE MANAGED BLOCK' last >${OF_ANSIBLE}`,
+      shared: [...BOTH, OF_ANSIBLE],
       declarations: {
-        short: BOTH.map((path) => block(path, { name: 'ours', content: 'limit=1\n' })),
-        long: BOTH.map((path) => block(path, { name: 'ours', content: 'limit=2\nsize=3\n', after: /^port/ })),
-        absent: BOTH.map((path) => block(path, { name: 'ours', absent: true })),
+        short: [
+          ...BOTH.map((path) => block(path, { name: 'ours', content: 'limit=1\n' })),
+          block(OF_ANSIBLE, { marker, content: 'limit=1\n' }),
+        ],
+        long: [
+          ...BOTH.map((path) => block(path, { name: 'ours', content: 'limit=2\nsize=3\n', after: /^port/ })),
+          block(OF_ANSIBLE, { marker, content: 'limit=2\n' }),
+        ],
+        absent: [
+          ...BOTH.map((path) => block(path, { name: 'ours', absent: true })),
+          block(OF_ANSIBLE, { marker, absent: true }),
+        ],
       },
       edits: SHARED_EDITS,
+      // an absent block stands for its markers too
+      implied: /^line "# (BEGIN|END) ANSIBLE MANAGED BLOCK" .*: exists$/,
       leftovers: /: ending$/,
     }),
   },
