@@ -5,7 +5,9 @@ import { Unknown } from '../../../core/declare/resource.ts'
 import { quote } from '../../../core/remote/shell.ts'
 import { file } from '../../../core/resources/files/file.ts'
 import { command, commandType } from '../../../core/resources/run/command.ts'
+import { needs } from '../../programs/needs.ts'
 import { applyOnce, differences, HOSTILE, law, lawOfUnknown, me, observe, sandbox } from '../law.ts'
+import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
 import { diffTable, garbageTable, wrongTable } from '../tables.ts'
 import { changesIn, wholeRuns } from '../whole-run.ts'
@@ -132,3 +134,11 @@ for (const [run, isRefused] of [
     if (isRefused) t.throws(plan(false), { message: /cannot reboot its host/ })
     else t.is(plan(false)().length, 1)
   })
+
+needs('private-host')("gives a user's command the proxy of /etc/environment, and the user's own systemd", async (t) => {
+  const { options } = await privateHost(t)
+  await fragment(`echo 'https_proxy="http://proxy:3128"' >/etc/environment; mkdir -p /run/user/1`, options)
+  const run = 'echo "$https_proxy $XDG_RUNTIME_DIR"'
+  const { stdout } = await applyOnce(command('x', { run, unless: 'test -e /x', user: 'daemon' }), options)
+  t.is(stdout, 'http://proxy:3128 /run/user/1\n')
+})

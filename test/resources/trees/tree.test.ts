@@ -1,4 +1,5 @@
 import test from 'ava'
+import { Unknown } from '../../../core/declare/resource.ts'
 import { command, directory, file, tree } from '../../../core/index.ts'
 import { caravanRoot } from '../../../core/local/project.ts'
 import { quote } from '../../../core/remote/shell.ts'
@@ -88,6 +89,19 @@ test('copies a tree that is too large for a script', async (t) => {
   await shell('mkdir source; head -c 1200000 /dev/urandom >source/a')
   await converge(tree(`${at}/site`, { source: `${at}/source`, owner }))
   t.is(await shell('cmp source/a site/a && echo equal'), 'equal')
+})
+
+test('uploads a large tree in small pieces, and never as one buffer', async (t) => {
+  const { at, shell } = wholeRuns(t)
+  await shell('mkdir source; head -c 1200000 /dev/urandom >source/a')
+  const { type, id, want } = tree(`${at}/site`, { source: `${at}/source`, owner })
+  const sizes: number[] = []
+  const uploadStream = async (content: AsyncIterable<Uint8Array>) => {
+    for await (const { length } of content) sizes.push(length)
+    return '/upload'
+  }
+  await type.apply({ id, want, have: new Unknown('not asked'), changes: [], upload: () => t.fail(), uploadStream })
+  t.true(sizes.length > 1 && Math.max(...sizes) < 600_000, sizes.join())
 })
 
 const FILES = 'find . -mindepth 1 | sort | paste -sd " "'
