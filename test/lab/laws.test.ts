@@ -14,7 +14,9 @@ for (const [name, subject] of Object.entries(IN_LAB)) {
       lawsHold(t, subject, { machine: labMachine, sequences: 1, transitions: 0 }))
   slow(`the three laws hold for ${name}`, (t) => {
     t.timeout(HOUR)
-    return lawsHold(t, subject, { machine: labMachine, sequences: 6, transitions: 1 })
+    // after each failure of netplan, the next run waits a minute for the dead-man switch
+    const effort = name === 'netplan' ? { sequences: 2, failures: 6 } : { sequences: 6 }
+    return lawsHold(t, subject, { machine: labMachine, transitions: 1, ...effort })
   })
 }
 

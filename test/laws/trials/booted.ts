@@ -63,7 +63,8 @@ export const IN_LAB: Readonly<Record<string, Subject>> = {
       },
       // a job that starts at once needs a moment
       list: 'sleep 0.5; [ ! -f /srv/app/ran ] || printf "job tidy-job\\tran\\n"',
-      implied: /^(unit tidy\.service|\/etc\/systemd\/system\/timers\.target\.wants(\/\w+\.timer)?): exists/,
+      // the plan names a timer for its two units
+      implied: /^(unit tidy\.(service|timer)|\/etc\/systemd\/system\/timers\.target\.wants(\/\w+\.timer)?): exists/,
       leftovers: /\b(tidy|shop)\.(timer|service|sh): exists/,
       volatile: ON_DEMAND,
     }),
