@@ -1,5 +1,4 @@
 /** Source: debconf-set-selections(1), debconf-devel(7) */
-
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { heredoc, quote } from '../../remote/shell.ts'

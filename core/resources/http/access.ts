@@ -27,7 +27,7 @@ export const HTTP_ACCESS = {
   tokenFile: optional('text'),
   /** The header that carries the token, such as `X-Nomad-Token`. Default: a bearer token in `Authorization`. */
   tokenHeader: optional('text'),
-  /** The user for HTTP basic authentication. The token is then the password. */
+  /** The user for HTTP basic authentication. `token` is then the password. It does not apply to `tokenFile`. */
   user: optional('text'),
   /** A file on the host with the CA that signed the API's certificate. Default: the CAs that the host trusts. */
   ca: optional('text'),

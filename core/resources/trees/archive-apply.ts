@@ -1,5 +1,4 @@
 /** The apply of `archive`: unpack into the stage, compare with the directory, and only then move into place. */
-
 import { createReadStream } from 'node:fs'
 import { type ApplyInput, Unknown } from '../../declare/resource.ts'
 import { quote, words } from '../../remote/shell.ts'

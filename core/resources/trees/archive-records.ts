@@ -4,7 +4,6 @@
  * An archive's record has a header, a line with its sum and its directory's key, and the names of its files. Older
  * records lack the key. A directory's marks have a line `MARK  NAME` for each path that an archive wrote there.
  */
-
 import { basename } from 'node:path/posix'
 import { stampOf } from '../../declare/resource.ts'
 import { quote, words } from '../../remote/shell.ts'

@@ -1,5 +1,4 @@
 /** The scripts of `git`. They run in bash as the owner, and their lists have names that end with a NUL byte. */
-
 import { asUser, STRICT } from '../../remote/as-user.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
 import { localFileFunctions } from './git-local-files.ts'

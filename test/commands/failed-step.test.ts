@@ -1,9 +1,9 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import test from 'ava'
-import { caravanRoot, projectRoot } from '../../../core/local/project.ts'
-import { runHere } from '../../commands/in-process.ts'
-import { sandbox } from '../law.ts'
+import { caravanRoot, projectRoot } from '../../core/local/project.ts'
+import { sandbox } from '../resources/law.ts'
+import { runHere } from './in-process.ts'
 
 // `onHosts` and `site` start as `runCommand` does.
 test('skips the later steps of a playbook and exits 1 when a step fails', async (t) => {
