@@ -59,7 +59,7 @@ const FOREIGN = 'ffffffff-0000-0000-0000-000000000000'
 const crate = async (t: ExecutionContext, { runs = true } = {}) => {
   const state = { user: '', password: '', privileges: 0 }
   // questions that find CrateDB without a master
-  const electing = { for: 0, listsUsers: true }
+  const electing = { for: 0, listsUsers: true, unansweredWrites: 0 }
   const answer = (stmt: string, args: readonly string[], basic: string | undefined): readonly [number, unknown] => {
     if (electing.for > 0) return [503, { error: `MasterNotDiscoveredException, ${electing.for--} times` }]
     if (basic !== undefined && basic !== `${state.user}:${state.password}`)
@@ -82,6 +82,7 @@ const crate = async (t: ExecutionContext, { runs = true } = {}) => {
     request.on('end', () => {
       if (request.url === '/v1/job/crate/allocations') return response.end(JSON.stringify([{ ID: ALLOCATION }]))
       const { stmt, args } = JSON.parse(Buffer.concat(pieces).toString())
+      if (!stmt.startsWith('SELECT') && electing.unansweredWrites-- > 0) return response.destroy()
       const said = request.headers.authorization?.replace('Basic ', '')
       const [status, body] = answer(stmt, args, said === undefined ? undefined : Buffer.from(said, 'base64').toString())
       return response.writeHead(status).end(JSON.stringify(body))
@@ -134,6 +135,13 @@ needs('curl')('waits for CrateDB to elect a master, then creates the user', asyn
   electing.for = 4
   const { env } = world.options
   t.is((await applyOnce(own, { env: { ...env, CARAVAN_PAUSE: '0' } })).code, 0)
+  t.deepEqual(state, { user: 'admin', password: 'Right1', privileges: 4 })
+})
+
+needs('curl')('repeats a change that CrateDB does not answer, although it answers reads', async (t) => {
+  const { url, state, electing, world } = await crate(t)
+  electing.unansweredWrites = 2
+  t.is((await applyOnce(declaredAt(url), { env: { ...world.options.env, CARAVAN_PAUSE: '0' } })).code, 0)
   t.deepEqual(state, { user: 'admin', password: 'Right1', privileges: 4 })
 })
 

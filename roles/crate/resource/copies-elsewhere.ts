@@ -3,7 +3,7 @@ import { ForeignError } from '../../../core/errors.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
 import { type Answer, ASK, answersIn } from '../../../core/resources/http/client.ts'
 import { askSize, nodeNames, sizeIn } from './job-size.ts'
-import { enter, type Place, sql, valueIn } from './local-node.ts'
+import { enter, type Place, repeatedWhile, sql, valueIn } from './local-node.ts'
 import { ROLE } from './statements.ts'
 
 /** `slot`: that of the host whose disk goes. `nodes`: how many the inventory has. `accept`: the flag that skips this. */
@@ -40,7 +40,7 @@ export const copiesElsewhere = (host: string, want: ElsewhereWant): Resource<Els
 
 const look = (want: ElsewhereWant): string => {
   const others = nodeNames(0, want.nodes).filter((_, slot) => slot !== want.slot)
-  return `${askSize(want)}report\n${enter(want)}${sql(ROLE.listUncovered, others.join())}report\n`
+  return `${askSize(want)}report\n${enter(want)}${repeatedWhile('500', sql(ROLE.listUncovered, others.join()))}report\n`
 }
 
 const haveOf = ({ accept }: ElsewhereWant, [job, shards]: readonly [Answer, Answer]): ElsewhereHave | Unknown => {

@@ -7,7 +7,7 @@ import { type Answer, ASK, accessOf, answersIn, requestsTo } from '../../../core
 import { hidden, type Secret } from '../../../core/secrets/secret.ts'
 import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from '../../../hashicorp/nomad/nomad.ts'
 import { type Grant, grantChanges, grantStatements, grantsIn, quoted } from './grants.ts'
-import { CRATE, enter, type Place, sql } from './local-node.ts'
+import { CRATE, enter, type Place, repeatedWhile, sql } from './local-node.ts'
 import { ROLE, statement } from './statements.ts'
 
 const CRATE_USER_OPTIONS = {
@@ -116,6 +116,9 @@ const countIn = ({ text }: Answer): number => {
   return typeof count === 'number' ? count : unexpectedOutput('crateUser', text)
 }
 
+/** A node without a master reads its users, but lets a change of them wait. */
+const write: typeof sql = (...request) => repeatedWhile('000 | 503', sql(...request))
+
 // CARAVAN_PAUSE is for tests that cannot wait.
 // Source: https://cratedb.com/docs/crate/reference/en/latest/admin/user-management.html and …/privileges.html
 const change = (id: string, want: CrateUserWant, grants: readonly Grant[]): string => {
@@ -134,11 +137,11 @@ while :; do
 done
 must
 case $answer in
-*'"rows":[[0]]'*) ${sql(statement('createUser', { user }), want.password.reveal())};;
+*'"rows":[[0]]'*) ${write(statement('createUser', { user }), want.password.reveal())};;
 *) code=409 ;;
 esac
 # CrateDB also answers 409 to a statement that it has repeated itself
-if [ $code = 409 ]; then ${sql(statement('setPassword', { user }), want.password.reveal())}fi
+if [ $code = 409 ]; then ${write(statement('setPassword', { user }), want.password.reveal())}fi
 must
-${granting.map((one) => `${sql(one)}must`).join('\n')}`
+${granting.map((grant) => `${write(grant)}must`).join('\n')}`
 }

@@ -3,7 +3,7 @@ import { ForeignError } from '../../../core/errors.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
 import { type Answer, ASK, answersIn } from '../../../core/resources/http/client.ts'
 import { askSize, type JobSize, nodeNames, sizeIn, sizeRequests } from './job-size.ts'
-import { enter, type Place, sql, valueIn } from './local-node.ts'
+import { enter, type Place, repeatedWhile, sql, valueIn } from './local-node.ts'
 import { LIFT, MARK, READ } from './shard-moves.ts'
 import { ROLE } from './statements.ts'
 
@@ -51,7 +51,7 @@ if [ "$count" -gt ${want.nodes} ]; then
   case $code:$answer in 200:*'"Stable":true'*) answer= ;; 200:*) answer=never ;; esac
   report
   ${enter(want)}${sql(ROLE.listNodes)}report
-  ${sql(ROLE.listUncovered, nodeNames(0, MOST).join())}report
+  ${repeatedWhile('500', sql(ROLE.listUncovered, nodeNames(0, MOST).join()))}report
   ${sql(ROLE.excluded)}report
 else
   answer=

@@ -23,6 +23,16 @@ ${accessOf(CRATE)}`
 export const sql = (stmt: string, ...args: readonly string[]): string =>
   `ask /_sql POST ${quote(JSON.stringify({ stmt, args }))}\n`
 
+/**
+ * Repeats a statement up to 30 times while its status matches this pattern of `case`. CrateDB needs some seconds to
+ * elect a master, or to notice that a node is gone. CARAVAN_PAUSE is for tests that cannot wait.
+ */
+export const repeatedWhile = (statuses: string, statement: string): string => `for _ in $(seq 30); do
+  down=
+  ${statement}  case $code in ${statuses}) sleep "\${CARAVAN_PAUSE:-2}" ;; *) break ;; esac
+done
+`
+
 /** The only value of a response, as text. NULL is empty. */
 export const valueIn = ({ status, text }: Answer): string | Unknown => {
   if (status === 200) return String(JSON.parse(text).rows[0][0] ?? '')
