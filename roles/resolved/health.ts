@@ -1,8 +1,11 @@
 import type { HealthCheck, HealthInput } from '../../core/index.ts'
 
-/** Without is-active, D-Bus would start a stopped systemd-resolved. Source: resolvectl(1). */
+/**
+ * Without is-active, D-Bus would start a stopped systemd-resolved. It asks for one family at a time, because an empty
+ * IPv6 answer beside a cached failure for IPv4 would hide another server's address at random. Source: resolvectl(1).
+ */
 export const resolves = (name: string): string =>
-  `systemctl -q is-active systemd-resolved.service && resolvectl query --legend=no ${name}`
+  `systemctl -q is-active systemd-resolved.service && { resolvectl query -4 --legend=no ${name} || resolvectl query -6 --legend=no ${name} 2>/dev/null; }`
 
 const NOT_INSTALLED = 'systemd-resolved is not installed'
 

@@ -55,10 +55,9 @@ test('resolved waits for both kinds of names, and its query starts nothing', (t)
     .filter(({ type }) => type.name === 'ready')
     .map(({ want }) => want.check)
   const running = 'systemctl -q is-active systemd-resolved.service'
-  t.deepEqual(checks, [
-    `${running} && resolvectl query --legend=no consul.service.consul`,
-    `${running} && resolvectl query --legend=no www.example.com`,
-  ])
+  const asks = (name: string) =>
+    `${running} && { resolvectl query -4 --legend=no ${name} || resolvectl query -6 --legend=no ${name} 2>/dev/null; }`
+  t.deepEqual(checks, [asks('consul.service.consul'), asks('www.example.com')])
 })
 
 test('resolved warns when it manages nothing, until that is confirmed', (t) => {
