@@ -6,7 +6,7 @@ fail() {
 }
 
 # Only one process on this host may change something. A step of an interrupted restore may still be running.
-alone() {
+take_lock() {
   exec 9>/run/caravan-backup.lock
   flock -w 300 9 || fail 'another backup or restore is running on this host'
 }

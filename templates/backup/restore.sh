@@ -12,7 +12,7 @@ read_restoring() {
 # its cleanup runs even if a step fails. Prints the rows of the last step.
 run_batch() {
   cat >"$work/batch"
-  alone
+  take_lock
   tables=$(json '.snapshot // ""' "$work/batch")
   json '.steps[] | request(.statement)' "$work/batch" >"$work/steps"
   json '.cleanup[]? | request(.statement)' "$work/batch" >"$work/cleanup"

@@ -57,7 +57,7 @@ case $verb in
   run | drill)
     must consul /v1/status/leader
     [ "$(field .)" = "$address:8300" ] || exit 0
-    alone
+    take_lock
     [ "$verb" = run ] || drilling=yes
     take
     require_whole
@@ -66,7 +66,7 @@ case $verb in
     drilling=
     ;;
   now)
-    alone
+    take_lock
     take "${2:-}"
     require_whole
     ;;
@@ -125,7 +125,7 @@ case $verb in
     [ "${2:-}" != tables ] || prove_tables "${3:-}"
     ;;
   catalog)
-    alone
+    take_lock
     catalog
     ;;
   contents)
@@ -151,7 +151,7 @@ case $verb in
   # prints the unit that must restart on each host; after Consul's, call it again
   restore)
     unpack
-    alone
+    take_lock
     prove >/dev/null
     ! has_part consul || restore_consul
     ! has_part nomad || restore_nomad
@@ -163,7 +163,7 @@ case $verb in
   await-crate) await_crate ;;
   # accepts the cluster as it is now for further backups
   accept)
-    alone
+    take_lock
     list
     ! has restoring || drop "$cluster-restoring"
     ! has crate || has_crate || drop "$cluster-crate"
