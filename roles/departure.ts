@@ -17,7 +17,7 @@ const forgotten = (host: Host, { keepsNode = false, comesBack = false } = {}): r
 
 /** A new machine replaces one that is gone. @throws CaravanError if volumes are lost with it. */
 export const replaced = (host: Host): readonly Play[] => {
-  refuseUnseenVolumes(host, { keepsDevices: true })
+  refuseUnseenVolumes(host, { isReplaced: true })
   return [
     play(crate.shardsElsewhere(host, { keepsDevices: true }), others(host)),
     ...forgotten(host, { comesBack: true }),

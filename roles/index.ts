@@ -27,7 +27,7 @@ const after = (awaited: Play | undefined, plays: readonly Play[]): readonly Play
 
 export const consul = consulPlays.cluster
 export const nomad = { servers: nomadPlays.servers, nodes: nomadPlays.nodes }
-export const backup = backupPlays.servers
+export const backup = [...backupPlays.volumes, ...backupPlays.servers]
 
 export const docker = after(consul[0], dockerPlays)
 export const cni = after(consul[0], cniPlays)

@@ -36,13 +36,13 @@ export const emptyVolumes = (host: Host): Play => {
 }
 
 /**
- * For a machine that is gone, whose volumes cannot be read. `keepsDevices`: a new machine gets its devices.
+ * For a machine that is gone, whose volumes cannot be read. `isReplaced`: a new machine gets its devices and backups.
  * @throws CaravanError if it had a volume.
  */
-export const refuseUnseenVolumes = (host: Host, { keepsDevices = false } = {}): void => {
+export const refuseUnseenVolumes = (host: Host, { isReplaced = false } = {}): void => {
   const { volumes, abandon } = storageOf(host)
   const stored = Object.entries(host.slot === undefined ? {} : volumes)
-    .filter(([, { device }]) => !keepsDevices || device === undefined)
+    .filter(([, { device, backup }]) => !isReplaced || (device === undefined && !backup))
     .map(([name]) => name)
   const names = [...stored, ...hostVolumesOf(host).map(withoutSlot)].filter((name) => !skippedOn(host).includes(name))
   if (names.length === 0) return

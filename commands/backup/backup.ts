@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { promisify } from 'node:util'
-import { CaravanError } from '../../core/errors.ts'
+import { CaravanError, UsageError } from '../../core/errors.ts'
 import type { Options } from '../../core/terminal/cli.ts'
 import { unknownCommand } from '../../core/terminal/unknown-command.ts'
 import { aligned, count, duration } from '../../core/text/layout.ts'
@@ -10,14 +10,16 @@ import { safeLine } from '../../core/text/safe.ts'
 import { secretsPlace } from '../shared/opening-secrets.ts'
 import { lockFile } from '../shared/releases.ts'
 import { type BootLab, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
+import { savedVolumes, unsavedVolumes, type Volume, volumesNamed } from '../shared/volumes/program.ts'
 import { backupsAt, fetchArchive } from './archive.ts'
 import type { Table } from './catalog.ts'
 import { catalogOf } from './database.ts'
-import { common, findKeeper, type Keeper, partialIn, UnsupportedVerb } from './program.ts'
+import { common, findKeeper, type Keeper, partialIn, UnsupportedVerb, volumeFlag } from './program.ts'
+import { listVolume, saveVolume, verifyVolume } from './volumes.ts'
 
 const usage = {
   playbook: 'backup',
-  summary: 'Takes a backup of the cluster, lists them, or proves that one can be restored.',
+  summary: 'Takes a backup of the cluster and its volumes, lists them, or proves that one can be restored.',
   positionals: 'now | list | tables [NAME] | verify [NAME]',
   examples: [
     'now      takes a backup in addition to the scheduled ones',
@@ -28,8 +30,9 @@ const usage = {
   flags: {
     accept: {
       type: 'boolean',
-      summary: 'with now: back up the cluster even if it is new or a restore has not ended',
+      summary: 'with now: back up the cluster, or the --volume, even if it is new or a restore has not ended',
     },
+    volume: volumeFlag,
   },
 } as const
 
@@ -41,9 +44,39 @@ export const backup = (lab: BootLab): Promise<void> =>
     const work = { now, list, tables, verify }[command ?? '']
     if (work === undefined || more.length > 0 || (name !== undefined && command !== 'tables' && command !== 'verify'))
       throw unknownCommand(input.options.positionals, ['now', 'list', 'tables', 'verify'], usage.positionals)
-    await work(input, await findKeeper(input), name)
+    const { volume: named, accept } = input.options
+    const onlyVolumes = named.length > 0
+    if (onlyVolumes && command === 'tables') throw new UsageError('a volume has no tables: leave out --volume')
+    const volumes = onlyVolumes ? volumesNamed(named, input) : savedVolumes(input)
+    const newName = nameForNow(input)
+    const onVolume = {
+      now: (volume: Volume) => saveVolume(volume, newName, accept && onlyVolumes),
+      list: listVolume,
+      verify: (volume: Volume) => verifyVolume(volume, name, onlyVolumes || name === undefined),
+    }[command ?? '']
+    // a failed part must not keep the others from their backup
+    const errors: unknown[] = []
+    const record = (error: unknown) => errors.push(...(error instanceof AggregateError ? error.errors : [error]))
+    if (!onlyVolumes)
+      await findKeeper(input)
+        .then((keeper) => work(input, keeper, name))
+        .catch(record)
+    if (onVolume !== undefined) {
+      for (const volume of volumes) await onVolume(volume).then((lines) => input.ui.print(...lines), record)
+      if (!onlyVolumes) warnOfUnsaved(input)
+    }
+    if (errors.length > 0) throw errors.length === 1 ? errors[0] : new AggregateError(errors)
     return 0
   })
+
+/** Such as `prod-20261217-061700`. All volumes get one name, so that one restore can name their backups. */
+const nameForNow = ({ inventory }: Input): string =>
+  `${inventory.cluster.name}-${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`
+
+const warnOfUnsaved = ({ hosts, ui }: Input): void => {
+  for (const name of unsavedVolumes(hosts))
+    ui.emit({ event: 'warning', message: `not saved: the volume ${name}`, hint: 'docs/day-2/volumes.md' })
+}
 
 const now = async (input: Input, keeper: Keeper): Promise<void> => {
   const { ui, options } = input

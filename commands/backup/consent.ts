@@ -20,7 +20,7 @@ export const consent = async (
 }
 
 /** @throws UsageError unless the user typed the cluster name. */
-const agree = async (losses: readonly string[], { options, ui, inventory }: Input): Promise<true> => {
+export const agree = async (losses: readonly string[], { options, ui, inventory }: Input): Promise<true> => {
   const { name } = inventory.cluster
   const what = `the cluster ${name} has data that would be replaced: ${losses.map((one) => one.split(': ')[0]).join(', ')}`
   const typed =

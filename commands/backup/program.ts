@@ -8,6 +8,14 @@ import type { PlaybookInput } from '../shared/runner.ts'
 
 export const common = ['inventory', 'limit', 'lab', 'acceptNewHostKeys'] as const
 
+export const volumeFlag = {
+  type: 'string',
+  value: 'NAMES',
+  repeatable: true,
+  list: true,
+  summary: 'only these volumes, such as uploads or uploads[0]',
+} as const
+
 export type Input = PlaybookInput<Pick<CommonOptions, (typeof common)[number]>>
 
 /** A server that has the program of the role `backup`. That program accesses the backup location and the products. */

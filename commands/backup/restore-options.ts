@@ -1,22 +1,26 @@
 import type { Options } from '../../core/terminal/cli.ts'
 import type { PlaybookInput } from '../shared/runner.ts'
-import { common } from './program.ts'
+import { common, volumeFlag } from './program.ts'
 
 export const usage = {
   playbook: 'restore',
-  summary: 'Puts a backup into a cluster: keys of Consul, jobs of Nomad, tables of CrateDB, and all tokens.',
+  summary: 'Puts a backup into a cluster: keys of Consul, jobs of Nomad, tables of CrateDB and all tokens, or volumes.',
   positionals: '[NAME]',
   examples: [
     '                               the newest one, into a cluster that `site` has just made',
     'prod-20261217-061700           another one; `backup.mjs list` names them',
     'prod-20261217-061700 --tables  only the CrateDB database of that backup',
     '--table shop.orders            one table of the newest backup',
+    '--volume postgres,uploads      these volumes, while their jobs are stopped',
+    '--volume uploads --path a.png  one file or directory, beside the original',
   ],
   common,
   flags: {
     tables: { type: 'boolean', summary: 'only CrateDB: its tables, views, functions and users' },
     table: { type: 'string', value: 'SCHEMA.TABLE', summary: 'only this table, with its privileges' },
     as: { type: 'string', value: 'SCHEMA.TABLE', summary: 'with --table: restore it under this name' },
+    volume: volumeFlag,
+    path: { type: 'string', value: 'PATH', summary: 'with --volume: only this path, beside the original' },
     over: {
       type: 'string',
       value: 'CLUSTER',

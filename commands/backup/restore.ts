@@ -4,12 +4,15 @@ import { commandOf } from '../../core/terminal/cli.ts'
 import { count, duration } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import { type BootLab, runPlaybook } from '../shared/runner.ts'
+import { savedVolumes } from '../shared/volumes/program.ts'
+import { pendingRestores, restoreCommand } from '../shared/volumes/restore.ts'
 import { type Archive, fetchArchive } from './archive.ts'
 import { consent, keepPresent } from './consent.ts'
 import { restoreOneTable } from './one-table.ts'
 import { findKeeper, type Keeper, restartAll } from './program.ts'
 import { finishing, newestWhole, refuseNarrower, refuseOther, refusePartial } from './refusals.ts'
 import { type Input, usage } from './restore-options.ts'
+import { restoreNamedVolumes } from './restore-volumes.ts'
 import { readMark, type Unfinished, writeMark } from './unfinished.ts'
 import { type DatabaseRestore, planDatabase } from './whole-database.ts'
 
@@ -17,14 +20,26 @@ export type { Input }
 
 export const restore = (lab: BootLab): Promise<void> =>
   runPlaybook({ ...usage, lab }, [], async (input) => {
-    const { positionals, table, tables, as } = input.options
+    const { positionals, table, tables, as, volume, path } = input.options
     const [wanted, ...more] = positionals
     if (more.length > 0) throw new UsageError('one backup can be restored at a time')
     if (table !== undefined && tables) throw new UsageError('--table and --tables exclude each other')
     if (table === undefined && as !== undefined) throw new UsageError('--as requires --table')
-    await putBack(input, await findKeeper(input), wanted)
+    if (volume.length === 0 && path !== undefined) throw new UsageError('--path requires --volume')
+    const isForCrate = table !== undefined || tables
+    if (volume.length > 0 && isForCrate) throw new UsageError('--volume excludes --table and --tables')
+    if (volume.length > 0) await restoreNamedVolumes(input, wanted)
+    else await putBack(input, await findKeeper(input), wanted)
+    if (volume.length === 0 && !isForCrate) await pointToVolumes(input)
     return 0
   })
+
+/** A dump is loaded with its job's image, so volumes follow the cluster. */
+const pointToVolumes = async (input: Input): Promise<void> => {
+  const pending = await pendingRestores(input)
+  if (pending.length > 0) input.ui.print(`the volumes still lack their data: ${restoreCommand(pending, input)}`)
+  else if (savedVolumes(input).length > 0) input.ui.print('the volumes stay as they are. --volume restores them')
+}
 
 /** Restores the named backup, else an interrupted one, else the newest. @throws CaravanError */
 export const putBack = async (input: Input, keeper: Keeper, wanted?: string): Promise<void> => {

@@ -8,6 +8,7 @@ import { clustersNow, hostNamed, rolesOf } from '../shared/members.ts'
 import { type BootLab, runPlaybook } from '../shared/runner.ts'
 import { runSite } from '../site/index.ts'
 import { leavingFlags } from './leaving.ts'
+import { announceRestore, offerRestore } from './volumes-back.ts'
 
 const usage = {
   playbook: 'replace',
@@ -45,6 +46,7 @@ export const replace = ({ plays, forget, whole, lab }: Replacing): Promise<void>
     await input.fleet.connect(host)
     const all = { ...input, options: { ...input.options, limit: [], roles: [] } }
     const only = forget(host)
+    announceRestore(host, input)
     // a separate run, because the next run recreates what this one removes
     const forgotten = await runSite(
       { playbook: usage.playbook, plays: [...plays, ...only], only },
@@ -52,5 +54,6 @@ export const replace = ({ plays, forget, whole, lab }: Replacing): Promise<void>
     )
     if (forgotten === 1) return 1
     const exit = await runSite({ playbook: usage.playbook, plays: [...plays, ...whole] }, all)
+    if (exit === 0 && !input.options.check) await offerRestore(host, input)
     return exit === 0 ? forgotten : exit
   })

@@ -17,6 +17,8 @@ export type Secrets = Readonly<{
    * Empty with a passphrase.
    */
   recipients: readonly string[]
+  /** @internal The age identities that `secrets.age` keeps for earlier backups, the oldest first. */
+  identities?: readonly Secret[]
   /** The edition of the defaults with which the cluster began. Undefined: 1, or the secrets were not opened. */
   edition?: number | undefined
 }>
@@ -63,6 +65,7 @@ export const handles =
         return typeof other === 'string' ? { secret: Secret.of(name, other), ended: stage === 'end' } : undefined
       },
       recipients: store?.recipients ?? [],
+      identities: (used ? (store?.identities ?? []) : []).map((identity) => Secret.of('an earlier identity', identity)),
       edition: store?.edition,
     } satisfies Secrets
   }

@@ -20,7 +20,8 @@ import { access, OWN } from './access.ts'
 import { withoutBackups } from './departure.ts'
 import { backupHealth } from './health.ts'
 import { program, repositoryOf } from './program.ts'
-import { BackupVars, place } from './vars.ts'
+import { BackupVars, hoursOf, place } from './vars.ts'
+import { volumeBackups } from './volumes/index.ts'
 
 const DIRECTORY = '/usr/local/lib/caravan'
 const PROGRAM = `${DIRECTORY}/backup`
@@ -50,6 +51,7 @@ export default backup
 
 export const plays = {
   servers: [play(backup, { on: 'servers', needs: ['consul', 'nomad'] })],
+  volumes: [play(volumeBackups)],
   formerServers: [play(withoutBackups, { except: 'servers' })],
 }
 
@@ -102,12 +104,6 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
   ]
 }
 
-/** The backup hours in systemd's format: `00,06,12,18`. */
-const hoursOf = (every: BackupVars['every']): string => {
-  const step = Number.parseInt(every, 10)
-  return Array.from({ length: 24 / step }, (_, index) => String(index * step).padStart(2, '0')).join(',')
-}
-
 // Source: systemd.time(7), "Calendar Events"
 const DAYS: Readonly<Record<BackupVars['drill'], string>> = {
   daily: '*-*-*',
@@ -130,3 +126,5 @@ export { OWN } from './access.ts'
 export { DRILL_HOURS } from './health.ts'
 /** @internal */
 export { BackupVars, place } from './vars.ts'
+/** @internal */
+export { VOLUME_PROGRAM } from './volumes/index.ts'

@@ -61,3 +61,9 @@ export const partsOf = (url: string) => {
   const [bucket = '', ...folders] = pathname.slice(1).split('/')
   return { protocol: protocol.slice(0, -1), host, bucket, folder: folders.map((one) => `${one}/`).join('') }
 }
+
+/** The backup hours in systemd's format: `00,06,12,18`. */
+export const hoursOf = (every: BackupVars['every']): string => {
+  const step = Number.parseInt(every, 10)
+  return Array.from({ length: 24 / step }, (_, index) => String(index * step).padStart(2, '0')).join(',')
+}

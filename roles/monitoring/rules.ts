@@ -3,6 +3,7 @@ import { BackupVars, DRILL_HOURS, place } from '../backup/index.ts'
 import { CLEAN_UP } from '../base/index.ts'
 import { CrateVars } from '../crate/index.ts'
 import { SERVED } from '../haproxy/index.ts'
+import { savedVolumesOf } from '../storage/index.ts'
 import { sitesWithService } from './sites.ts'
 import { isMonitored, type MonitoringVars } from './vars.ts'
 
@@ -25,7 +26,7 @@ export const rulesOf = (input: Input) => {
     ...(serversOf(hosts).length === 0 ? [] : ['consul', 'nomad']).map((program) => always('caravan_raft', { program })),
     ...sitesWithService(hosts).map((site) => always('caravan_site', site)),
   ]
-  const alerts = [...ofCluster(input), ...OF_HOSTS, ...OF_SITES, ...ofBackups(input)].map(
+  const alerts = [...ofCluster(input), ...OF_HOSTS, ...OF_SITES, ...ofBackups(input), ...ofVolumes(input)].map(
     ({ alert, expr, summary, fix, critical }) => ({
       ...{ alert, expr, for: input.vars.alertAfter },
       labels: { severity: critical ? 'critical' : 'warning' },
@@ -147,5 +148,19 @@ const ofBackups = ({ host, hosts }: Input): readonly Alert[] => {
     ...(vars.drill === 'off'
       ? []
       : [{ alert: 'BackupNotVerified', ...older('verified', DRILL_HOURS[vars.drill]), fix: 'backup verify' }]),
+  ]
+}
+
+const ofVolumes = ({ hosts }: Input): readonly Alert[] => {
+  const saving = hosts.filter((host) => savedVolumesOf(host).length > 0)
+  if (saving.length === 0) return []
+  const hours = 2 * Math.max(...saving.map((host) => Number.parseInt(varsOf(host, BackupVars).every, 10)))
+  return [
+    {
+      alert: 'VolumeBackupTooOld',
+      expr: `abs(caravan_volume_backup_age_seconds) > ${hours} * 3600`,
+      summary: `the volume {{ $labels.volume }} on ${HOST} has no readable backup of the last ${hours} hours`,
+      fix: 'backup now',
+    },
   ]
 }

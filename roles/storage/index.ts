@@ -23,6 +23,8 @@ const VOLUMES = '/var/lib/nomad-volumes'
 /** @internal */
 export const STORAGE_FILE = '/etc/nomad.d/storage.hcl'
 
+const dumped = z.strictObject({ dump: z.string().min(1), load: z.string().min(1), task: z.string().min(1).optional() })
+
 const volume = z.strictObject({
   device: z
     .string()
@@ -39,6 +41,7 @@ const volume = z.strictObject({
     .string()
     .regex(/^0[0-7]{3}$/, 'must be octal text such as "0750"')
     .default('0750'),
+  backup: z.union([z.boolean(), dumped], 'must be true, or { dump: COMMAND, load: COMMAND } for a database').optional(),
 })
 
 export const StorageVars = z
@@ -48,7 +51,7 @@ export const StorageVars = z
       .prefault({ 'crate-data': {} })
       .meta({
         description:
-          'Volumes by name, each of `device` (below /dev/disk/by-id/; default: a directory of the root disk), `fsType` (ext4), `path` (/var/lib/nomad-volumes/NAME), `owner` and `group` (1000), `mode` (0750)',
+          'Volumes by name, each of `device` (below /dev/disk/by-id/; default: a directory of the root disk), `fsType` (ext4), `path` (/var/lib/nomad-volumes/NAME), `owner` and `group` (1000), `mode` (0750), `backup` (true, or `{ dump, load, task }` for a database)',
       }),
     abandon: z
       .array(z.string().regex(/^[\w-]+$/, 'must be the name of a volume without its slot, such as uploads'))
@@ -99,6 +102,18 @@ export const volumesKeepData = (host: Host, file: string, offered: readonly Offe
   const vars = varsOf(host, StorageVars)
   return keepsData(file, [...offered, ...offeredBy(host, vars)], vars.abandon)
 }
+
+/** @internal `path` is the directory of its data. */
+export type SavedVolume = Readonly<
+  Pick<Volume, 'name' | 'owner' | 'group' | 'mode'> & { path: string } & Partial<z.infer<typeof dumped>>
+>
+
+/** @internal The volumes of a host that have `backup`. */
+export const savedVolumesOf = (host: Host): readonly SavedVolume[] =>
+  (host.slot === undefined ? [] : volumesOf(varsOf(host, StorageVars))).flatMap((volume) => {
+    const { name, owner, group, mode, backup } = volume
+    return backup ? [{ name, owner, group, mode, path: dataOf(volume), ...(backup !== true && backup) }] : []
+  })
 
 const offeredBy = ({ slot }: Host, vars: z.infer<typeof StorageVars>): readonly Offered[] =>
   slot === undefined ? [] : volumesOf(vars).map((volume) => ({ name: `${volume.name}[${slot}]`, path: dataOf(volume) }))

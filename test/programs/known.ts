@@ -56,6 +56,7 @@ const TABLE = {
   'prometheus-alertmanager': { apt: ['prometheus-alertmanager'] },
   promtool: { apt: ['prometheus'], fetch: true },
   python3: { apt: ['python3'] },
+  restic: { apt: ['restic'], fetch: true },
   script: { apt: ['bsdutils'] },
   shellcheck: { apt: ['shellcheck'], fetch: true },
   skopeo: { apt: ['skopeo'] },

@@ -17,12 +17,13 @@ const inventory = parseInventory(
     vars: {
       crate: { nodes: 1 },
       monitoring: { enabled: true },
+      storage: { volumes: { 'crate-data': {}, uploads: { backup: true } } },
       backup: { s3: { url: 'https://example.com/backups', accessKey: 'a' } },
     },
     groups: { servers: ['a'] },
     hosts: {
       a: { address: 'a', privateIp: '10.33.0.2', slot: 0 },
-      b: { address: 'b', privateIp: '10.33.0.3', vars: { haproxy: { publish } } },
+      b: { address: 'b', privateIp: '10.33.0.3', slot: 1, vars: { haproxy: { publish } } },
     },
   }),
   'i.yaml',
@@ -82,6 +83,7 @@ const CASES: readonly (readonly [Readonly<Record<string, number | null>>, readon
   [{ 'caravan_domain_has_certificate{domain="x"}': 0 }, ['CertificateMissing']],
   [{ 'caravan_certificate_expiry_timestamp_seconds{path="/x"}': 86_400 }, ['CertificateExpires']],
   [{ [TAKEN]: 1e6 }, ['BackupTooOld']],
+  [{ caravan_volume_backup_age_seconds: 13 * 3600 }, ['VolumeBackupTooOld']],
 ]
 
 // Source: Prometheus' documentation, "Unit testing for rules"

@@ -76,6 +76,12 @@ test('remove and replace name the volumes of a machine that is gone, unless they
   t.notThrows(() => [removed(leaving()), replaced(leaving())])
 })
 
+test('replace accepts a volume that has a backup, and remove does not', (t) => {
+  const gone = leaving({ storage: { volumes: { uploads: { backup: true } } } })
+  t.notThrows(() => replaced(gone))
+  t.throws(() => removed(gone), { message: /only copy of the data in the volumes uploads$/ })
+})
+
 test('rename rejects data in a volume that another host offers too', async (t) => {
   const { obstacles } = offering(t, 'nomad.hcl', ['pg'])
   const own = leaving({ nomad: { hostVolumes: { pg: { path: '/srv/pg' } } } })

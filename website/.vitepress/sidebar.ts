@@ -17,10 +17,11 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'docs/ansible',
     'docs/jinja',
   ],
-  'Deploy applications': ['docs/nomad-job', 'docs/publish', 'docs/certificates'],
+  'Deploy applications': ['docs/nomad-job', 'docs/postgres-and-uploads', 'docs/publish', 'docs/certificates'],
   Operate: [
     'docs/status',
     'docs/day-2/backups',
+    'docs/day-2/volumes',
     'docs/day-2/upgrades',
     'docs/versions',
     'docs/hetzner',

@@ -14,14 +14,14 @@ const OPTIONS = {
 }
 
 /** A real Nomad with the namespace `staging`. It is server and client on loopback, and runs tasks without isolation. */
-export const realNomad = async () => {
+export const realNomad = async (client: object = {}) => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-nomad-'))
   const ports = { http: await freePort(), rpc: await freePort(), serf: await freePort() }
   const settings = {
     ports,
     disable_update_check: true,
     consul: { auto_advertise: false, server_auto_join: false, client_auto_join: false },
-    client: { cpu_total_compute: 4000, options: OPTIONS },
+    client: { cpu_total_compute: 4000, options: OPTIONS, ...client },
   }
   writeFileSync(join(directory, 'a.json'), JSON.stringify(settings))
   // it ends with this process, also where that is killed, and -dev ends its tasks with it. Source: setpriv(1)

@@ -1,0 +1,61 @@
+/** `restore --volume` */
+import { normalize } from 'node:path/posix'
+import { CaravanError, UsageError } from '../../core/errors.ts'
+import { commandOf } from '../../core/terminal/cli.ts'
+import { safeLine } from '../../core/text/safe.ts'
+import { stateOf, volumesNamed } from '../shared/volumes/program.ts'
+import { type Restore, restoreVolumes } from '../shared/volumes/restore.ts'
+import { agree } from './consent.ts'
+import type { Input } from './restore-options.ts'
+
+type Found = Restore & Readonly<{ hasFiles: boolean }>
+
+/** @throws CaravanError */
+export const restoreNamedVolumes = async (input: Input, wanted: string | undefined): Promise<void> => {
+  const { options, ui } = input
+  const path = options.path === undefined ? undefined : inVolume(options.path)
+  const found = new Map<string, Found>()
+  for (const name of options.volume) {
+    const restore = await findBackup(name, wanted, input)
+    found.set(restore.id, restore)
+  }
+  const restores = [...found.values()]
+  if (path !== undefined) {
+    for (const { call, backup, host } of restores)
+      ui.print(`${safeLine(await call('path', [backup.name, path]))} is restored on ${host.name}`)
+    return
+  }
+  for (const { id, host, backup } of restores) ui.print(`${id} on ${host.name} goes back to ${backup.name}`)
+  const replaced = restores.filter(({ hasFiles }) => hasFiles).map(({ id }) => `the volume ${id}`)
+  if (replaced.length > 0) await agree(replaced, input)
+  await restoreVolumes(restores, input)
+}
+
+const inVolume = (given: string): string => {
+  const path = normalize(given).replace(/\/$/, '')
+  if (/^(\.\.?(\/|$)|\/|$)|\n/.test(path))
+    throw new UsageError(`--path ${safeLine(given)} is not a path inside the volume`, {
+      hint: "write it from the volume's top, such as avatars/anna.png",
+    })
+  return path
+}
+
+/** Every slot offers the volume, and usually only one has ever had data. */
+const findBackup = async (name: string, wanted: string | undefined, input: Input): Promise<Found> => {
+  const found: Found[] = []
+  for (const volume of volumesNamed([name], input)) {
+    const { backups, hasFiles } = await stateOf(volume)
+    const backup = backups.findLast((backup) => backup.name === (wanted ?? backup.name))
+    if (backup !== undefined) found.push({ ...volume, backup, hasFiles })
+  }
+  const [only, ...others] = found
+  if (only === undefined)
+    throw new CaravanError(`the volume ${name} has no backup ${safeLine(wanted ?? 'yet')}`, {
+      hint: `${commandOf('backup', input.options)} list`,
+    })
+  if (others.length > 0)
+    throw new UsageError(`several hosts have backups of ${name}`, {
+      hint: `name one or more of them: --volume '${found.map(({ id }) => id).join(',')}'`,
+    })
+  return only
+}

@@ -1,0 +1,107 @@
+/** The inventory's volumes, and the program of the role `backup` that saves them on their hosts. */
+import { z } from 'zod'
+import type { Host } from '../../../core/declare/host.ts'
+import { asCaravanError, CaravanError, UsageError } from '../../../core/errors.ts'
+import { openHosts } from '../../../core/remote/open-hosts.ts'
+import { words } from '../../../core/remote/shell.ts'
+import { didYouMean } from '../../../core/text/nearest.ts'
+import { parseJson } from '../../../core/text/read.ts'
+import { safeLine } from '../../../core/text/safe.ts'
+import type { PlaybookInput } from '../runner.ts'
+
+const PROGRAM = '/usr/local/lib/caravan/volumes'
+const TIMEOUT_SECONDS = 24 * 3600
+
+type Input = Pick<PlaybookInput<unknown>, 'hosts' | 'fleet'>
+
+export type Volume = Readonly<{
+  host: Host
+  name: string
+  /** Its name in Nomad, such as `uploads[0]`. */
+  id: string
+  /** Runs a subcommand of the program, and returns its output. @throws CaravanError with the program's reason */
+  call: (verb: string, args?: readonly string[], stdin?: string) => Promise<string>
+}>
+
+// The roles check these vars. A command that has no roles gets them as they were written.
+const declared = z.object({
+  storage: z
+    .object({ volumes: z.record(z.string(), z.object({ backup: z.unknown().optional() })) })
+    .catch({ volumes: {} }),
+  nomad: z
+    .object({ hostVolumes: z.record(z.string(), z.object({ readOnly: z.boolean().optional() })) })
+    .catch({ hostVolumes: {} }),
+  crate: z.object({ volume: z.string().optional(), backups: z.string().optional() }).catch({}),
+})
+
+const storedOn = (host: Host) =>
+  host.slot === undefined ? [] : Object.entries(declared.parse(host.vars).storage.volumes)
+
+/** The volumes of these hosts that have `backup`. Dumps come first, as they do on a host's timer. */
+export const savedVolumes = ({ hosts, fleet }: Input): readonly Volume[] =>
+  hosts
+    .flatMap((host) => storedOn(host).flatMap(([name, { backup }]) => (backup ? [{ host, name, backup }] : [])))
+    .toSorted((first, second) => Number(first.backup === true) - Number(second.backup === true))
+    .map(({ host, name }) => volumeAt(host, name, fleet))
+
+/** The names of the writable volumes that have no backup, except CrateDB's and those with `backup: false`. */
+export const unsavedVolumes = (hosts: readonly Host[]): readonly string[] => [
+  ...new Set(
+    hosts.flatMap((host) => {
+      const { nomad, crate } = declared.parse(host.vars)
+      return [
+        ...storedOn(host).filter(([, { backup }]) => backup === undefined),
+        ...Object.entries(nomad.hostVolumes).filter(([, { readOnly }]) => !readOnly),
+      ]
+        .map(([name]) => name.replace(/\[.*/, ''))
+        .filter((name) => name !== (crate.volume ?? 'crate-data') && name !== crate.backups)
+    }),
+  ),
+]
+
+/** `uploads` names that volume of each host, and `uploads[0]` that of one slot. @throws UsageError */
+export const volumesNamed = (names: readonly string[], input: Input): readonly Volume[] => {
+  const volumes = savedVolumes(input)
+  const known = volumes.flatMap(({ name, id }) => [name, id])
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown !== undefined)
+    throw new UsageError(`these hosts back up no volume ${safeLine(unknown)}${didYouMean(unknown, known)}`, {
+      hint: 'a volume needs backup in storage.volumes: docs/day-2/volumes.md',
+    })
+  return volumes.filter(({ name, id }) => names.includes(name) || names.includes(id))
+}
+
+const volumeAt = (host: Host, name: string, fleet: Input['fleet']): Volume => {
+  const id = `${name}[${host.slot}]`
+  const call: Volume['call'] = async (verb, args = [], stdin = '') => {
+    const script = `[ -e /etc/caravan-volumes ] || { echo 'its backups are not set up on this host: run the site' >&2; exit 1; }
+${words([PROGRAM, verb, name, ...args])}`
+    const errors: unknown[] = []
+    const failed = (_: Host, error: unknown) => errors.push(error)
+    const [result] = await openHosts([host], { ...fleet, forks: 1, failed }, () =>
+      fleet.transport(host).send(script, Buffer.from(stdin), { timeout: TIMEOUT_SECONDS }),
+    )
+    if (result === undefined) throw asCaravanError(errors[0]).with({ host: host.name })
+    if (result.code === 0) return result.stdout.toString().trim()
+    const reason = result.stderr.trim().split('\n').at(-1) || `${verb} failed (exit ${result.code})`
+    throw new CaravanError(`volume ${id}: ${safeLine(reason)}`, { host: host.name })
+  }
+  return { host, name, id, call }
+}
+
+const state = z.object({
+  /** The oldest first. */
+  backups: z.array(z.object({ name: z.string().regex(/^[\w.-]+$/), isDump: z.boolean() })),
+  hasFiles: z.boolean(),
+  /** Its directory is newer than its backups, as on a new machine. */
+  awaitsRestore: z.boolean(),
+})
+
+export type State = z.infer<typeof state>
+
+/** @throws CaravanError */
+export const stateOf = async ({ call, id, host }: Volume): Promise<State> => {
+  const { data } = state.safeParse(parseJson(await call('state')))
+  if (data === undefined) throw new CaravanError(`volume ${id}: its backups cannot be listed`, { host: host.name })
+  return data
+}

@@ -1,0 +1,43 @@
+import { derivedBytes, derivedIdentity, type RoleInput, Secret } from '../../../core/index.ts'
+import type { SavedVolume } from '../../storage/index.ts'
+import type { BackupVars } from '../vars.ts'
+
+export const CONFIG = '/etc/caravan-volumes'
+
+type Input = Pick<RoleInput<BackupVars>, 'host' | 'cluster' | 'vars' | 'secrets'>
+
+/** A repository belongs to a slot, so a host that is renamed or replaced finds it again. */
+const repositoryName = (volume: string, { host }: Input): string => `${volume}.${host.slot}`
+
+export const settingsOf = (volumes: readonly SavedVolume[], input: Input) => {
+  const { s3, directory, keep, keepDaily, keepWeekly } = input.vars
+  const cluster = input.cluster.name
+  const folder = `${s3 === undefined ? directory : `s3:${s3.url}`}/volumes-${cluster}`
+  const entries = volumes.map(({ name, ...volume }) => [
+    name,
+    { ...volume, repository: `${folder}/${repositoryName(name, input)}` },
+  ])
+  return { cluster, directory, region: s3?.region, keep, keepDaily, keepWeekly, volumes: Object.fromEntries(entries) }
+}
+
+/**
+ * Each volume's password, followed by those from before rotations. They derive from the identities that open the other
+ * backups, which no host has. So a host cannot compute the password of another slot.
+ */
+export const passwordsOf = (volumes: readonly SavedVolume[], input: Input): Secret => {
+  const { value, identities = [] } = input.secrets
+  const keys = [derivedIdentity(value('backup-encryption-key'), 'backups'), ...identities.toReversed()]
+  const entries = volumes.map(({ name }) => [
+    name,
+    [...new Set(keys.map((key) => derivedBytes(key, `volume ${repositoryName(name, input)}`).toString('hex')))],
+  ])
+  return Secret.of('the passwords of the volumes', JSON.stringify(Object.fromEntries(entries)))
+}
+
+/** The bucket's key as an AWS credentials file. In triple quotes, `#` and `;` start no comment. Source: go-ini/ini */
+export const credentialsOf = ({ vars: { s3 }, secrets }: Input): Secret | undefined => {
+  if (s3 === undefined) return undefined
+  const key = secrets.value('backup-secret-key')
+  const text = `[default]\naws_access_key_id = """${s3.accessKey}"""\naws_secret_access_key = """${key.reveal()}"""\n`
+  return Secret.of('the key of the bucket', text, [key])
+}

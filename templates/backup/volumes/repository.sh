@@ -1,0 +1,87 @@
+#!/bin/bash
+# Written by Caravan. Saves and restores the volumes of this host with restic: docs/day-2/volumes.md.
+# shellcheck disable=SC2034,SC2154
+set -eu -o pipefail
+umask 077
+export LC_ALL=C TZ=UTC
+config=/etc/caravan-volumes
+
+fail() {
+  printf '%s\n' "$*" >&2
+  exit 1
+}
+
+# setting FILTER: reads a setting of the volume. A missing one prints nothing.
+setting() { jq -r --arg volume "$volume" ". + .volumes[\$volume] | $1 // empty" "$config/settings.json"; }
+
+# password N: the volume's current password is number 0, and those from before rotations follow.
+password() { jq -er --arg volume "$volume" ".[\$volume][$1]" "$config/passwords.json"; }
+
+# Source: restic's manual, "Environment variables"
+plain_restic() {
+  timeout --foreground "${seconds:-0}" env -i PATH="$PATH" TZ=UTC TMPDIR="$work" \
+    AWS_SHARED_CREDENTIALS_FILE="$config/credentials" AWS_DEFAULT_REGION="$region" \
+    restic --repo "$repository" --password-file <(password "${key:-0}") --cache-dir /var/cache/caravan-volumes "$@"
+}
+
+# Fails with restic's own reason.
+restic() { plain_restic "$@" 2>"$work/restic" || restic_failed; }
+
+restic_failed() {
+  fail "${repository#s3:}: $(grep -m 1 -i -e fatal -e error "$work/restic" || tail -n 1 "$work/restic" | grep . || echo 'no answer')"
+}
+
+reach_location() {
+  local directory
+  directory=$(setting .directory)
+  if [ -z "$directory" ]; then
+    # without it, restic would ask the cloud's metadata service for a key
+    [ -s "$config/credentials" ] || fail "$config/credentials is missing: run the site"
+    return
+  fi
+  [ -d "$directory" ] || fail "$directory does not exist"
+  [ "$(findmnt -n -o TARGET -T "$directory")" != / ] || fail "$directory is on the disk of the system, and is lost with it"
+}
+
+# Lists all snapshots in the file `snapshots`. restic would retry an unreachable store for many minutes.
+opens() { seconds=60 plain_restic snapshots --no-lock --json >"$work/snapshots" 2>"$work/restic"; }
+
+read_snapshots() {
+  reach_location
+  opens || restic_failed
+}
+
+# Like read_snapshots, but creates a missing repository, and gives it the current password after a rotation.
+prepare_repository() {
+  reach_location
+  opens && return
+  if grep -q 'wrong password' "$work/restic"; then change_password; else seconds=60 restic init >/dev/null; fi
+  read_snapshots
+}
+
+change_password() {
+  local key=1
+  while password "$key" >/dev/null; do
+    if opens; then
+      remove_locks
+      restic key passwd --new-password-file <(password 0) >/dev/null
+      return
+    fi
+    key=$((key + 1))
+  done
+  fail "${repository#s3:} was written with another secrets.age: use that file, or another location"
+}
+
+# Only this host writes to the repository, under take_lock. So a lock there is from a process that was killed.
+remove_locks() { restic unlock --remove-all >/dev/null; }
+
+# backups FILTER [OPTION ...]: reads the finished backups, of which the newest is last.
+# A snapshot gets the tag `whole` only once it is known to be complete.
+backups() {
+  jq -cr "${@:2}" '[.[]? | select(any(.tags[]?; . == "whole"))] | sort_by(.time) | map({
+    id,
+    name: (.tags[] | select(startswith("name=")) | ltrimstr("name=")),
+    isDump: any(.tags[]; . == "dump"),
+    time: (.time[:19] + "Z" | fromdate)
+  }) | '"$1" "$work/snapshots"
+}

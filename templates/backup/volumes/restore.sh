@@ -1,0 +1,95 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+
+# find_backup NAME: sets `snapshot` and `is_dump`.
+find_backup() {
+  read_snapshots
+  # shellcheck disable=SC2016
+  read -r snapshot is_dump < <(backups 'map(select(.name == $name)) | last // empty | "\(.id) \(.isDump)"' --arg name "$1") ||
+    fail "it has no backup $1"
+}
+
+# require_room BYTES: a full disk would stop the jobs too.
+require_room() {
+  local needed=$(($1 * 11 / 10)) free
+  free=$(df -B1 --output=avail "$beside" | tail -n 1)
+  [ "$needed" -le "$free" ] || fail "a copy needs $(numfmt --to=si "$needed")B beside $path, and $(numfmt --to=si $((free)))B are free"
+}
+
+make_empty() { install -d -o "$(setting .owner)" -g "$(setting .group)" -m "$(setting .mode)" "$1"; }
+
+# Restores the found backup as the directory `copy`, compares it with the backup, and prints its bytes.
+make_copy() {
+  local bytes
+  bytes=$(restic stats --no-lock --json --mode restore-size "$snapshot" | jq .total_size)
+  if "$is_dump"; then
+    # indexes and the log take room too
+    require_room $((bytes * 3))
+    make_empty "$work/copy"
+    load_dump "$snapshot" "$bytes" "$work/copy"
+  else
+    require_room "$bytes"
+    restic restore --no-lock --verify --target "$work/restored" "$snapshot" >/dev/null
+    mv -T "$work/restored"/* "$work/copy"
+  fi
+  echo "$bytes"
+}
+
+# stage NAME: prepares the directory that `swap` puts in the volume's place, while the job still runs.
+stage() {
+  rm -rf "$beside"/staged-*
+  find_backup "$1"
+  make_copy
+  sync -f "$work/copy"
+  mv -T "$work/copy" "$beside/staged-$1"
+}
+
+# Moves the volume's directory away, and prints its new path if it has files. They are never deleted.
+set_aside() {
+  local aside
+  [ "$(containers)" = '[]' ] || fail "these containers still use it: $(containers | jq -r 'map(.Name[1:]) | join(", ")')"
+  [ -e "$path" ] || return 0
+  aside=$(mktemp -d "$beside/before-$(date +%Y%m%d-%H%M%S)-XXX")
+  mv -T "$path" "$aside"
+  if has_files "$aside"; then echo "$aside"; else rm -r "$aside"; fi
+}
+
+swap() {
+  [ -d "$beside/staged-$1" ] || fail 'another restore has replaced the copy of this one'
+  identity_of "$beside/staged-$1" >>"$beside/identity"
+  set_aside
+  mv -T "$beside/staged-$1" "$path"
+  rm -f "$beside/failure"
+}
+
+# restore_path NAME PATH: restores a file or directory as PATH.NAME, and prints that.
+restore_path() {
+  local pattern restored
+  find_backup "$1"
+  ! "$is_dump" || fail "$1 is a dump, which has no paths"
+  # shellcheck disable=SC2016
+  require_room "$(restic ls --no-lock --json "$snapshot" | jq -n --arg wanted "$2/" \
+    'reduce (inputs | select(.path) | select(.path + "/" | sub("^/[^/]+/"; "") | startswith($wanted))) as $node (0; . + $node.size)')"
+  pattern=$(printf %s "$2" | sed 's/[][*?\\]/\\&/g')
+  restic restore --no-lock --verify --target "$work/restored" --include "/*/$pattern" "$snapshot" >/dev/null
+  restored=("$work/restored"/*/"$2")
+  [ -e "${restored[0]}" ] || [ -L "${restored[0]}" ] || fail "$1 has no $2"
+  enter "$(dirname -- "$2")"
+  set -- "$(basename -- "$2").$1"
+  if [ -e "./$1" ] || [ -L "./$1" ]; then fail "$PWD/$1 exists already"; fi
+  mv -T "${restored[0]}" "./$1"
+  echo "$PWD/$1"
+}
+
+# enter DIRECTORY: changes to this directory of the volume, and makes it if it is gone. The job may have put links there.
+enter() {
+  local part parts parent
+  cd -P "$path" || exit
+  [ "$1" != . ] || return 0
+  IFS=/ read -ra parts <<<"$1"
+  for part in "${parts[@]}"; do
+    parent=$PWD
+    if mkdir "./$part" 2>/dev/null; then set -- new; else set -- old; fi
+    if ! cd -P "./$part" 2>/dev/null || [ "$(pwd -P)" != "$parent/$part" ]; then fail "$parent/$part is not a directory"; fi
+    [ "$1" = old ] || { chown --reference=.. . && chmod --reference=.. .; }
+  done
+}
