@@ -1,0 +1,229 @@
+// Follows docs/postgres-and-uploads.md, with PostgreSQL from Debian's packages and SeaweedFS. The tests build on each other.
+import { execFile, execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { request } from 'node:https'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import test from 'ava'
+import { parse } from 'yaml'
+import { labReset, labUp, nodeNamed } from '../../lab/index.ts'
+import { sshOptions } from '../../lab/ssh.ts'
+import { startBucket } from '../crate/bucket.ts'
+import { holdTimers, PLACE, provideKey, WITHOUT_TABLES } from './backups.ts'
+import { eventually, patiently } from './cluster.ts'
+import { FULL, saySkipped, slow } from './full.ts'
+import { changedNothing, NODES, on, site } from './machines.ts'
+import { ownInventory } from './own-inventory.ts'
+
+saySkipped('backups of volumes')
+
+const EXAMPLE = 'examples/postgres-and-uploads'
+const PROGRAM = '/usr/local/lib/caravan/volumes'
+const UPLOADS = '/var/lib/nomad-volumes/uploads'
+const POSTGRES = 'docker exec $(docker ps -qf name=^postgres-)'
+// within Nomad's ports, which the firewall opens to the other hosts
+const REGISTRY = `${nodeNamed('node-2').privateIp}:31999`
+
+const PAGE = readFileSync('docs/postgres-and-uploads.md', 'utf8')
+  .replaceAll('registry.example.com', REGISTRY)
+  .replaceAll('gallery.example.com', 'shop.lab')
+  .replaceAll('file: ', `file: ${EXAMPLE}/`)
+
+let bucket: Awaited<ReturnType<typeof startBucket>>
+let inventory: string
+
+const start = (...words: readonly string[]) =>
+  promisify(execFile)(process.execPath, ['commands/caravan.mjs', ...words, '--inventory', inventory], {
+    maxBuffer: 1e8,
+  })
+
+/** The output of a command that exits with this status, on one line. */
+const exiting = async (status: number, ...words: readonly string[]): Promise<string> => {
+  const { code = 0, stdout, stderr } = await start(...words).catch((error) => error)
+  if (code !== status) throw new Error(`${words.join(' ')} exits with ${code}:\n${stdout.slice(-4000)}${stderr}`)
+  return `${stdout}${stderr}`.replaceAll(/\s+/g, ' ')
+}
+const caravan = (...words: readonly string[]) => exiting(0, ...words)
+
+/** Runs a verb of `backup` for everything. The stand-in for CrateDB fails it, because it has no snapshots. */
+const backup = async (verb: string): Promise<string> => {
+  const hasStandIn = readFileSync(inventory, 'utf8').includes('crate-stand-in')
+  const output = await exiting(hasStandIn ? 1 : 0, 'backup', verb)
+  if (hasStandIn && verb === 'now' && !WITHOUT_TABLES.test(output)) throw new Error(output)
+  return output
+}
+
+const upload = async (): Promise<string> => {
+  const target = { host: nodeNamed('node-2').address, servername: 'shop.lab', rejectUnauthorized: false }
+  const sent = request({ ...target, method: 'POST', headers: { host: 'shop.lab' } }).end(randomBytes(20_000))
+  const [response] = (await once(sent, 'response')) as [IncomingMessage]
+  const body = await text(response)
+  if (response.statusCode !== 201) throw new Error(`${response.statusCode} ${body}`)
+  return body.trim()
+}
+
+// pg_dump guards its output with a random key
+const withoutKey = (dump: string) => dump.replaceAll(/^\\(un)?restrict .*/gm, '')
+const liveDump = async () => withoutKey(await on('node-1', `${POSTGRES} pg_dump gallery`))
+const checksums = async () => (await on('node-1', `cd ${UPLOADS}; sha256sum -- *`)).split('\n')
+const liveData = async () => ({ dump: await liveDump(), files: await checksums() })
+
+const holdVolumeTimer = (name: string) =>
+  on(
+    name,
+    `mkdir -p /run/systemd/system/caravan-volumes.service.d; cd /run/systemd/system/caravan-volumes.service.d
+printf '[Unit]\\nConditionPathExists=/run/triggered\\n' >test.conf`,
+  ).then(() => holdTimers([name]))
+
+/** The lab reaches no registry, so a new machine's own files stand in for Debian's image. */
+const buildImages = async (): Promise<void> => {
+  execFileSync('scp', [...sshOptions(), '-qr', EXAMPLE, `root@${nodeNamed('node-2').address}:example`])
+  await on(
+    'node-2',
+    `docker import /var/tmp/debian.tar debian:12-slim
+apt-get download -q docker-registry; dpkg -x docker-registry_*.deb registry
+echo '{version: 0.1, storage: {filesystem: {rootdirectory: /var/tmp/registry}}, http: {addr: "${REGISTRY}"}}' >registry.yaml
+systemd-run /root/registry/usr/bin/docker-registry serve /root/registry.yaml`,
+  )
+  for (const command of PAGE.match(/^docker .*/gm) ?? []) await on('node-2', `cd example; ${command}`)
+}
+
+if (FULL) {
+  test.before('sets up the site of the page', async (t) => {
+    await labUp({ nodes: NODES.length, log: t.log })
+    bucket = await startBucket()
+    await provideKey(t)
+    await labReset({ nodes: NODES.length, log: t.log })
+    for (const name of NODES) await holdVolumeTimer(name)
+    await on(
+      'node-2',
+      'tar -cf /var/tmp/debian.tar -C / --one-file-system --exclude ./var/tmp/* --exclude ./var/log/journal .',
+    )
+    inventory = await ownInventory(({ vars }) => {
+      const page = parse(/^```yaml\n(.*?)^```/ms.exec(PAGE)?.[1] ?? '').vars
+      Object.assign(vars, page, { haproxy: { ...vars.haproxy, ...page.haproxy } })
+      vars.backup = parse(PLACE.replace('backup.s3=', 's3: '))
+      const docker = vars.docker as { settings: { 'insecure-registries': string[] } }
+      docker.settings['insecure-registries'].push(REGISTRY)
+    })
+    await caravan('site', '--yes', '--skip-tags', 'jobs')
+    await buildImages()
+    await caravan('site', '--yes')
+    await patiently(upload, 60)
+  })
+
+  test.after.always(async (t) => {
+    await bucket?.end()
+    if (!process.env.CARAVAN_LAB_KEEP) await labReset({ nodes: NODES.length, log: t.log })
+  })
+}
+
+slow('brings back the data of a backup under writes, after the machine is wiped and replaced', async (t) => {
+  const before = [await upload(), await upload()]
+  let isWriting = true
+  const write = async () => {
+    while (isWriting) await Promise.all([upload(), sleep(200)])
+  }
+  const saveAndVerify = async () => {
+    t.regex(
+      await backup('now'),
+      /postgres\[0] on node-1 is saved .*uploads\[0] on node-1 is saved .*uploads\[1] on node-2 is empty/,
+    )
+    t.regex(await backup('verify'), /postgres\[0] on node-1 can be restored .*uploads\[0] on node-1 can be restored/)
+  }
+  await Promise.all([write(), saveAndVerify().finally(() => (isWriting = false))])
+  const saved = withoutKey(await on('node-1', `${PROGRAM} restic postgres dump latest /dump`))
+  const savedFiles = await on(
+    'node-1',
+    `cd "$(mktemp -d)"; ${PROGRAM} restic uploads dump latest / | tar -x; cd uploads; sha256sum -- *`,
+  )
+  const last = await liveDump()
+
+  await labReset({ names: ['node-1'], log: t.log })
+  await holdVolumeTimer('node-1')
+  await eventually('node-2', 'dig +short consul.service.consul | wc -l | grep -x 2', 120)
+  t.regex(await caravan('replace', 'node-1', '--yes'), /postgres\[0] is restored .*uploads\[0] is restored/)
+
+  const { dump, files } = await liveData()
+  t.deepEqual({ dump, files }, { dump: saved, files: savedFiles.split('\n') })
+  const namesIn = (sql: string): readonly string[] => sql.match(/\b[0-9a-f]{64}\b/g) ?? []
+  const rows = namesIn(dump)
+  t.log(`${rows.length} rows and ${files.length} files came back, of ${namesIn(last).length} at the loss`)
+  t.deepEqual(rows, namesIn(last).slice(0, rows.length))
+  t.true(before.every((name) => rows.includes(name)) && rows.length < namesIn(last).length)
+  // a picture's name is its checksum
+  t.deepEqual(
+    rows.filter((name) => !files.includes(`${name}  ${name}`)),
+    [],
+  )
+  await patiently(upload, 60)
+  changedNothing(t, await site(['--yes', '--inventory', inventory]))
+})
+
+slow('finishes a restore that was killed while the jobs were stopped, and keeps the newer data aside', async (t) => {
+  await on('node-1', 'touch /run/triggered; systemctl start caravan-volumes; rm /run/triggered')
+  const saved = await liveData()
+  const newer = await upload()
+  const restore = ['restore', '--volume', 'postgres,uploads']
+  t.regex(await exiting(1, ...restore), /add --over lab/)
+  const killed = start(...restore, '--over', 'lab')
+  killed.catch(() => {})
+  await eventually('node-1', '! docker ps | grep " postgres-"', 300)
+  killed.child.kill('SIGKILL')
+  t.regex(await exiting(1, 'status', '--roles', 'backup'), /the volume uploads: a restore has not ended/)
+  await caravan(...restore, '--over', 'lab')
+  t.deepEqual(await liveData(), saved)
+  t.regex(await on('node-1', `sha256sum ${UPLOADS}.caravan/before-*/${newer}`), new RegExp(`^${newer} `))
+})
+
+slow('fails the backup and the status when the dump fails, and restores a database that cannot start', async (t) => {
+  const saved = await liveDump()
+  await on('node-1', `${POSTGRES} dropdb --force gallery`)
+  const reason = /its dump command failed \(exit 1\): .*"gallery" does not exist/
+  t.regex(await exiting(1, 'backup', 'now', '--volume', 'postgres[0]'), reason)
+  t.regex(await exiting(1, 'status', '--roles', 'backup'), reason)
+  await on('node-1', 'rm -r /var/lib/nomad-volumes/postgres/global; docker kill $(docker ps -qf name=^postgres-)')
+  await caravan('restore', '--volume', 'postgres', '--over', 'lab')
+  t.is(await liveDump(), saved)
+  t.notRegex(await exiting(1, 'status', '--roles', 'backup'), /the volume/)
+})
+
+slow('continues after a killed backup, and sends under 50 MB when 10 MB of 1 GB have changed', async (t) => {
+  const now = ['backup', 'now', '--volume', 'uploads[0]']
+  const sent = async () => Number(await on('node-1', 'cat /sys/class/net/eth0/statistics/tx_bytes'))
+  await on('node-1', `head -c 1GB /dev/urandom >${UPLOADS}/large`)
+  const [listed, atStart] = [await caravan('backup', 'list', '--volume', 'uploads[0]'), await sent()]
+  const killed = exiting(1, ...now)
+  await eventually(
+    'node-1',
+    `[ $(cat /sys/class/net/eth0/statistics/tx_bytes) -gt ${atStart + 5e7} ]; pkill -KILL -x restic`,
+    120,
+  )
+  await killed
+  t.is(await caravan('backup', 'list', '--volume', 'uploads[0]'), listed)
+  await caravan(...now)
+  await on(
+    'node-1',
+    `for at in 100 300 500 700 900; do dd if=/dev/urandom of=${UPLOADS}/large bs=1MB count=2 seek=$at conv=notrunc; done`,
+  )
+  const first = await sent()
+  await caravan(...now)
+  const second = (await sent()) - first
+  t.log(`the first backups sent ${first - atStart} bytes, and the next one ${second}`)
+  t.true(second > 1e7 && second < 5e7)
+  await caravan('restore', '--volume', 'uploads', '--path', 'large')
+  await on('node-1', `cd ${UPLOADS}; cmp large large.lab-*; rm large*`)
+})
+
+slow('opens earlier backups after a rotation, and keeps the site working', async (t) => {
+  const password = () => on('node-1', 'jq -r ".postgres[0]" /etc/caravan-volumes/passwords.json')
+  const former = await password()
+  await caravan('secrets', 'rotate', 'backup-encryption-key', 'gallery-database', '--yes')
+  t.not(await password(), former)
+  t.regex(await caravan('backup', 'verify', '--volume', 'postgres[0]'), /can be restored/)
+  await patiently(upload, 60)
+})
