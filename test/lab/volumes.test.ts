@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import test from 'ava'
 import { parse } from 'yaml'
+import { labNodes } from '../../lab/config.ts'
 import { labReset, labUp, nodeNamed } from '../../lab/index.ts'
 import { sshOptions } from '../../lab/ssh.ts'
 import { startBucket } from '../crate/bucket.ts'
@@ -26,7 +27,7 @@ const PROGRAM = '/usr/local/lib/caravan/volumes'
 const UPLOADS = '/var/lib/nomad-volumes/uploads'
 const POSTGRES = 'docker exec $(docker ps -qf name=^postgres-)'
 // within Nomad's ports, which the firewall opens to the other hosts
-const REGISTRY = `${nodeNamed('node-2').privateIp}:31999`
+const REGISTRY = `${labNodes(2)[1]?.privateIp}:31999`
 
 const PAGE = readFileSync('docs/postgres-and-uploads.md', 'utf8')
   .replaceAll('registry.example.com', REGISTRY)
@@ -96,12 +97,12 @@ if (FULL) {
   test.before('sets up the site of the page', async (t) => {
     await labUp({ nodes: NODES.length, log: t.log })
     bucket = await startBucket()
-    await provideKey(t)
     await labReset({ nodes: NODES.length, log: t.log })
     for (const name of NODES) await holdVolumeTimer(name)
     await on(
       'node-2',
-      'tar -cf /var/tmp/debian.tar -C / --one-file-system --exclude ./var/tmp/* --exclude ./var/log/journal .',
+      `for name in $(id -nu 1000 2>/dev/null); do userdel $name; done
+tar -cf /var/tmp/debian.tar -C / --one-file-system --exclude './var/tmp/*' --exclude ./var/log/journal . || [ $? = 1 ]`,
     )
     inventory = await ownInventory(({ vars }) => {
       const page = parse(/^```yaml\n(.*?)^```/ms.exec(PAGE)?.[1] ?? '').vars
@@ -110,7 +111,8 @@ if (FULL) {
       const docker = vars.docker as { settings: { 'insecure-registries': string[] } }
       docker.settings['insecure-registries'].push(REGISTRY)
     })
-    await caravan('site', '--yes', '--skip-tags', 'jobs')
+    await caravan('site', '--yes', '--skip-tags', 'jobs,backup')
+    await provideKey(t)
     await buildImages()
     await caravan('site', '--yes')
     await patiently(upload, 60)
