@@ -6,12 +6,18 @@ export type ErrorDetails = {
   role?: string | undefined
   /** The resource, as `type id`. */
   resource?: string | undefined
+  /** The type of a resource that could not be planned. */
+  type?: string | undefined
   /** The source line that declared it, as `file:line` or `file:line:column`. */
   at?: string | undefined
   /** How to fix it: a command or a sentence. */
   hint?: string | undefined
   /** Further lines that explain it, such as the last lines of a log. */
   detail?: string | undefined
+  /** True: the host was too busy to be judged. */
+  overloaded?: boolean | undefined
+  /** Where an SSH connection timed out. */
+  unanswered?: Readonly<{ address: string; port: number }> | undefined
 }
 
 /** The base class of all errors that are shown to users. Only other errors get a stack trace. */

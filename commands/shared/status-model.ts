@@ -17,6 +17,8 @@ export type Cause = Readonly<{
   role: string | undefined
   /** Such as `docker is stopped`. */
   problem: string
+  /** True: the host does not answer at all. */
+  isOff?: true
   /** Roles that fail because of it, on any host. */
   followers: readonly string[]
   /** A command that fixes it, to be pasted into a shell. */
@@ -70,6 +72,7 @@ type Found = Readonly<{
   host: string
   role: string | undefined
   problem: string
+  isOff?: true
   reach: 'all' | 'host' | 'role' | 'none'
   command?: string | undefined
   /** Replaces `command`. `HOSTS` stands for all hosts with the same cause. */
@@ -153,11 +156,11 @@ const errorsOf = ({ errors }: Seen, name: string): readonly ErrorEvent[] => erro
 
 const silence = (seen: Seen, host: string): Found => {
   const [error] = errorsOf(seen, host)
-  const [, address, port] = /^(\S+) does not answer on port (\d+)$/.exec(error?.message ?? '') ?? []
-  const isOff = address !== undefined
-  const problem = isOff ? `does not answer (${address}, port ${port})` : (error?.message ?? 'does not answer')
-  const command = isOff ? seen.commands.turnOn(host) : undefined
-  return { host, role: undefined, problem, reach: 'all', command, hint: isOff ? 'turn it on' : error?.hint }
+  const cause = { host, role: undefined, reach: 'all' } as const
+  if (error === undefined) return { ...cause, problem: 'does not answer', isOff: true }
+  if (error.unanswered === undefined) return { ...cause, problem: error.message, hint: error.hint }
+  const problem = `does not answer (${error.unanswered.address}, port ${error.unanswered.port})`
+  return { ...cause, problem, isOff: true, command: seen.commands.turnOn(host), hint: 'turn it on' }
 }
 
 /** Problems that block a site run on the host, such as a full disk. */
@@ -166,32 +169,35 @@ const refusals = (seen: Seen, host: string): readonly Found[] => {
   const own = seen.found.filter((one) => one.host === host)
   const isolated = own.find(({ well, check }) => !well && check.isolates)
   if (isolated !== undefined) return [{ ...complaint(seen, isolated), reach: 'all' }]
-  return errorsOf(seen, host).flatMap(({ role, resource, message, hint }) => {
-    if (resource !== undefined && !resource.startsWith('precondition ')) return []
+  return errorsOf(seen, host).flatMap(({ role, resource, type, message, hint }) => {
+    if (resource !== undefined && type !== 'precondition') return []
     const check = own.find((one) => one.role === role && !one.well && remedyOf(one) !== undefined)
     const problem = check === undefined ? message : problemOf(check)
     return [{ host, role, problem, reach: 'host', remedy: check?.check.remedy, hint }]
   })
 }
 
+/** The wording for the first of a resource's changes whose `was` is in the table. */
+const wordingOf = ({ changes }: PlannedEvent, wordings: Readonly<Record<string, string>>): string | undefined =>
+  changes.flatMap(({ was = '' }) => wordings[was] ?? [])[0]
+
 /** The state of a service that should be running but is not. */
-const whyStopped = ({ changes }: PlannedEvent): string | undefined =>
-  changes.find(({ property, to }) => property === 'running' && to === 'active')?.from
+const whyStopped = (planned: PlannedEvent): string | undefined =>
+  wordingOf(planned, { failed: 'has failed', stopped: 'is stopped', uninstalled: 'does not run (no unit)' })
 
 /** Stopped services. A service is omitted if a role that it depends on is also stopped. */
 const stopped = ({ hosts, roles, planned, silent, commands }: Seen): readonly Found[] =>
   hosts.flatMap((host) => {
     if (silent.includes(host)) return []
-    const all = (planned[host] ?? []).flatMap((one): readonly Found[] => {
-      const from = whyStopped(one)
-      if (from === undefined) return []
-      const name = one.resource.replace(/^service |\.service$/g, '')
-      const problem = `${name} ${from === 'failed' ? 'has failed' : from === 'inactive' ? 'is stopped' : `does not run (${from})`}`
-      return [{ host, role: one.role, problem, reach: 'role', command: commands.site }]
+    const services = (planned[host] ?? []).flatMap((service): readonly Found[] => {
+      const state = whyStopped(service)
+      if (state === undefined) return []
+      const problem = `${service.id?.replace(/\.service$/, '')} ${state}`
+      return [{ host, role: service.role, problem, reach: 'role', command: commands.site }]
     })
-    const stops = new Set(all.map(({ role }) => role))
-    return all.filter(
-      ({ role }) => !roles.some(({ name, builtOn }) => name === role && builtOn.some((one) => stops.has(one))),
+    const stops = new Set(services.map(({ role }) => role))
+    return services.filter(
+      ({ role }) => !roles.some(({ name, builtOn }) => name === role && builtOn.some((needed) => stops.has(needed))),
     )
   })
 
@@ -212,10 +218,9 @@ const explaining = (causes: readonly Found[], host: string, needs: ReadonlySet<s
 }
 
 /** `certificate /etc/x.pem has expired`, `file /etc/hosts is missing`, `sysctl vm.max_map_count is not as declared` */
-const inWords = ({ resource, changes }: PlannedEvent): string => {
-  const end = changes.find(({ property }) => property === 'valid until')
-  if (end !== undefined) return `${resource} ${Date.parse(end.from) < Date.now() ? 'has expired' : 'expires soon'}`
-  return `${resource} ${changes.some(({ from }) => from === 'absent') ? 'is missing' : 'is not as declared'}`
+const inWords = (planned: PlannedEvent): string => {
+  const state = wordingOf(planned, { expired: 'has expired', expiring: 'expires soon', absent: 'is missing' })
+  return `${planned.resource} ${state ?? 'is not as declared'}`
 }
 
 const complaints = (seen: Seen, bad: readonly Health[]): readonly Found[] =>
@@ -254,7 +259,7 @@ const joined = (
   { playbook }: Commands,
 ): readonly Cause[] =>
   [...Map.groupBy(causes, ({ role, problem }) => `${role} ${problem}`).values()].map((group) => {
-    const { role, problem, remedy, command, hint } = group[0] as Found
+    const { role, problem, isOff, remedy, command, hint } = group[0] as Found
     const hosts = [...new Set(group.map(({ host }) => host))]
     const [name, ...words] = remedy ?? []
     const filled = words.map((word) => (word === 'HOSTS' ? hosts.join(',') : word))
@@ -262,6 +267,7 @@ const joined = (
       hosts,
       role,
       problem,
+      ...(isOff && { isOff }),
       followers: [...new Set(group.flatMap((one) => [...(followers.get(one) ?? [])]))],
       command: name === undefined ? command : playbook(name, filled),
       hint,

@@ -62,24 +62,21 @@ const joined = (found: readonly Access[], options: Options): NextSteps['steps'] 
 const newRoles = (planned: Planned, plays: readonly Play[], inventory: Inventory): ReadonlySet<string> => {
   const isNew = (role: string): boolean => {
     const hosts = plays.filter((play) => play.role.name === role).flatMap((play) => hostsOfPlay(play, inventory))
-    const starts = hosts.map(({ name }) => (planned[name] ?? []).filter((one) => one.role === role))
+    const plans = hosts.map(({ name }) => (planned[name] ?? []).filter((resource) => resource.role === role))
     // a cluster that gets a helper service is not new
     const formsCluster = plays.some((play) => play.role.name === role && play.cluster !== undefined)
-    const isMain = (one: PlannedEvent) =>
-      isNewService(one) && !(formsCluster && one.resource.startsWith('service caravan-'))
-    return starts.some((all) => all.some(isNewJob)) || (starts.length > 0 && starts.every((all) => all.some(isMain)))
+    const isMain = (service: PlannedEvent) =>
+      isNewService(service) && !(formsCluster && service.id?.startsWith('caravan-'))
+    return plans.flat().some(isNewJob) || (plans.length > 0 && plans.every((plan) => plan.some(isMain)))
   }
   return new Set(plays.flatMap(({ role }) => (isNew(role.name) ? [role.name] : [])))
 }
 
-const isNewService = ({ resource, changes }: PlannedEvent): boolean =>
-  resource.startsWith('service ') &&
-  changes.some(({ property, from, to }) => property === 'running' && from === 'no unit' && to === 'active')
+const isNewService = ({ changes }: PlannedEvent): boolean => changes.some(({ was }) => was === 'uninstalled')
 
 // if Nomad is also new, the job's state cannot be probed yet
-const isNewJob = ({ resource, changes }: PlannedEvent): boolean =>
-  resource.startsWith('nomadJob ') &&
-  changes.some(({ property, from }) => property === 'state' && (from === 'absent' || from.startsWith('(cannot be')))
+const isNewJob = ({ type, changes }: PlannedEvent): boolean =>
+  type === 'nomadJob' && changes.some(({ was }) => was === 'absent' || was === 'unknown')
 
 /** Commands are never wrapped, so that they can be copied. */
 export const nextLines = ({ isFirst, steps }: NextSteps, columns: number, style: Style): readonly string[] => {

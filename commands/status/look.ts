@@ -5,7 +5,6 @@ import { openReleases, type ReleasesInput } from '../../core/artifacts/releases.
 import { factsCache } from '../../core/converge/facts-cache.ts'
 import { examining, type Health, type Question } from '../../core/converge/health.ts'
 import type { RunInput } from '../../core/converge/host-run.ts'
-import { isTooSlow } from '../../core/converge/overload.ts'
 import { run } from '../../core/converge/run.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { declaredIn, type Play } from '../../core/declare/play.ts'
@@ -58,7 +57,7 @@ export const lookAt = async (
     progress,
   )
   errors.push(...(await asking.others()))
-  for (const { host = '' } of errors.filter(isTooSlow)) asking.answers.delete(host)
+  for (const { host = '', overloaded } of errors) if (overloaded) asking.answers.delete(host)
   const found = hosts.flatMap(({ name }) => asking.answers.get(name) ?? [])
   return { found, planned, errors, silent: hosts.flatMap(({ name }) => (asking.answers.has(name) ? [] : [name])) }
 }

@@ -115,11 +115,11 @@ const remedyLines = ({ command, hint }: Cause, columns: number, style: Style): r
   return hint === undefined ? [] : hanging('  ', `try: ${safeLine(hint)}`, columns)
 }
 
-const sentence = ({ hosts, problem, followers }: Cause): string => {
+const sentence = ({ hosts, problem, isOff, followers }: Cause): string => {
   const names = hostNames(hosts)
   const text = safeLine(problem)
   const so = followers.length === 0 ? '' : `; ${listed(followers)} ${followers.length === 1 ? 'fails' : 'fail'} with it`
-  return `${names}${hosts.length === 1 && text.startsWith('does not answer') ? ' ' : ': '}${text}${so}`
+  return `${names}${hosts.length === 1 && isOff ? ' ' : ': '}${text}${so}`
 }
 
 const listed = (names: readonly string[]): string =>

@@ -9,13 +9,12 @@ const LEAST = { loadPerCpu: 12, seconds: 5 }
 export const isOverloaded = ({ load, cpus, seconds }: Strain): boolean =>
   load >= LEAST.loadPerCpu * cpus && seconds >= LEAST.seconds
 
-const TOO_SLOW = 'too slow to judge'
-
 /** One error for all overloaded hosts, so that it is printed once. */
 export const tooSlow = (strains: readonly Strain[]): ProbeError => {
   const loads = strains.map(({ load }) => Math.round(load))
   const range = [...new Set([Math.min(...loads), Math.max(...loads)])].join(' to ')
-  return new ProbeError(`${TOO_SLOW}, at a load of ${range}`, { hint: 'top shows what is busy there' })
+  return new ProbeError(`too slow to judge, at a load of ${range}`, {
+    hint: 'top shows what is busy there',
+    overloaded: true,
+  })
 }
-
-export const isTooSlow = ({ message }: Readonly<{ message: string }>): boolean => message.startsWith(TOO_SLOW)

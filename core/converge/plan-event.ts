@@ -1,4 +1,4 @@
-import { type Change, describe } from '../declare/resource.ts'
+import { creates, describe } from '../declare/resource.ts'
 import { type CaravanError, ConvergenceError, WaitError } from '../errors.ts'
 import { changeEvent } from '../events/change.ts'
 import type { ForeignEvent, PlannedEvent } from '../events/schema.ts'
@@ -29,8 +29,15 @@ export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInp
 }
 
 const plannedEvent = (planned: Planned, play: string): PlannedEvent => {
+  const { type, id } = planned.resource
   const losses = lostPaths(planned)
-  return { ...foreignEvent(planned, play), kind: planned.kind, ...(losses.length > 0 && { losses }) }
+  return {
+    ...foreignEvent(planned, play),
+    type: type.name,
+    id,
+    kind: planned.kind,
+    ...(losses.length > 0 && { losses }),
+  }
 }
 
 const foreignEvent = ({ role, resource, changes }: Foreign, play: string): ForeignEvent => ({
@@ -39,11 +46,13 @@ const foreignEvent = ({ role, resource, changes }: Foreign, play: string): Forei
   resource: describe(resource),
   at: resource.at,
   changes: changes.map((change) =>
-    changeEvent(resource.type.sensitive?.(resource.want) ? withoutDiff(change) : change),
+    changeEvent({
+      ...change,
+      was: creates(change) ? 'absent' : change.was,
+      diff: resource.type.sensitive?.(resource.want) ? undefined : change.diff,
+    }),
   ),
 })
-
-const withoutDiff = ({ property, from, to }: Change): Change => ({ property, from, to })
 
 /** The error for a resource that still differs in the final verification. */
 export const notConverged = ({ role, resource, changes, kind }: Planned): CaravanError => {

@@ -123,7 +123,13 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
       if (changes.length > 0) progress.foreign.push({ ...entry, changes })
     } catch (error) {
       const { role, resource } = entry
-      const details = { host: state.host, role, resource: describe(resource), at: resource.at }
+      const details = {
+        host: state.host,
+        role,
+        resource: describe(resource),
+        type: resource.type.name,
+        at: resource.at,
+      }
       progress.problems.push(asCaravanError(error).with(details))
       for (const { path } of writtenBy(resource)) progress.hiding.add(path)
     }
@@ -176,7 +182,7 @@ const planEntry = (
     if (!fixed) throw cannotObserve(entry, have)
     // A new program holds nothing of a role that is off. If an old one does, its play asks again.
     if (entry.off) return undefined
-    return notYet(entry, `cannot be observed yet: ${have.why}`, have)
+    return notYet(entry, { from: `(cannot be observed yet: ${have.why})`, was: 'unknown' }, have)
   }
   const triggersRestart = (resource: Resource): boolean =>
     (changed.get(identityOf(resource)) ?? []).some(
@@ -197,11 +203,8 @@ const planEntry = (
   } catch (error) {
     // Replacing the program does not resolve a foreign set-up.
     if (!replaced || !(error instanceof ProbeError) || error instanceof ForeignError) throw error
-    return notYet(
-      entry,
-      `provisional, since the program that answers is replaced first: ${error.message}`,
-      new Unknown(error.message),
-    )
+    const from = `(provisional, since the program that answers is replaced first: ${error.message})`
+    return notYet(entry, { from }, new Unknown(error.message))
   }
 }
 
@@ -218,9 +221,9 @@ const recheck = (entry: Entry, have: unknown, followsChange: boolean, { planned 
   return isOutdated ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true } : undefined
 }
 
-const notYet = (entry: Entry, why: string, have: Unknown): Planned => {
+const notYet = (entry: Entry, state: Pick<Change, 'from' | 'was'>, have: Unknown): Planned => {
   const kind = entry.resource.type.waits ? 'wait' : 'provisional'
-  return { ...entry, kind, changes: [{ property: 'state', from: `(${why})`, to: 'as declared' }], have }
+  return { ...entry, kind, changes: [{ property: 'state', ...state, to: 'as declared' }], have }
 }
 
 const foreignTo = ({ resource: { type, want } }: Entry, have: unknown): readonly Change[] =>

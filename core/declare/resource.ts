@@ -12,13 +12,31 @@ export type Change = Readonly<{
   property: string
   from: string
   to: string
+  /** The state that `from` describes. Decisions read this, so `from` can be reworded. */
+  was?: Was
+  /** True: the thing is gone afterwards. Only a type's own hooks read this. */
+  removes?: true
   diff?: Readonly<{ from: string; to: string }>
   /** Every path whose undeclared content the change deletes or overwrites. `apply` destroys nothing else. */
   loses?: readonly string[]
 }>
 
-/** Every type reports a thing that does not exist as `absent`. Users' types and `--json` rely on that word. */
-export const creates = ({ from }: Pick<Change, 'from'>): boolean => from === 'absent'
+/**
+ * `absent`: the change creates the thing. `unknown`: it cannot be observed yet. `uninstalled`, `stopped` and `failed`:
+ * the change starts a service. `expiring` and `expired`: it renews a certificate.
+ */
+export type Was = 'absent' | 'unknown' | 'uninstalled' | 'stopped' | 'failed' | 'expiring' | 'expired'
+
+/** The change of a thing that does not exist yet. */
+export const creation = (to = 'present', property = 'state'): Change => ({
+  property,
+  from: 'absent',
+  to,
+  was: 'absent',
+})
+
+/** For compatibility, a type that does not set `was` can report a missing thing with the reserved word `absent`. */
+export const creates = ({ was, from }: Change): boolean => (was ?? from) === 'absent'
 
 /** `name`: for `acceptWarnings`. `orphan`: a thing that nothing declares any more, and that `hint` removes. */
 export type Warning = Readonly<{ message: string; hint: string; name?: string; orphan?: string }>

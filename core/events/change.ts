@@ -6,7 +6,8 @@ type WholeChange = Readonly<{
   property: string
   from: string
   to: string
-  diff?: Readonly<{ from: string; to: string }>
+  was?: string | undefined
+  diff?: Readonly<{ from: string; to: string }> | undefined
 }>
 
 /** The longest text to diff, in UTF-16 code units. */
@@ -17,8 +18,14 @@ const TIMEOUT_MS = 1000
 const LONGEST_VALUE = 4000
 
 /** Converts a change for an event: a unified diff replaces the two texts. */
-export const changeEvent = ({ property, from, to, diff }: WholeChange): ChangeEvent =>
-  Object.freeze({ property, from: cut(from), to: cut(to), ...(diff && { diff: unifiedDiff(diff.from, diff.to) }) })
+export const changeEvent = ({ property, from, to, was, diff }: WholeChange): ChangeEvent =>
+  Object.freeze({
+    property,
+    from: cut(from),
+    to: cut(to),
+    ...(was && { was }),
+    ...(diff && { diff: unifiedDiff(diff.from, diff.to) }),
+  })
 
 const cut = (text: string): string =>
   text.length <= LONGEST_VALUE ? text : `${text.slice(0, LONGEST_VALUE)}… (${text.length} characters)`

@@ -12,6 +12,10 @@ const change = z.object({
   property: z.string().describe('what differs, such as `mode`'),
   from: z.string().describe('the current value, as text'),
   to: z.string().describe('what it should be'),
+  was: z
+    .string()
+    .exactOptional()
+    .describe('`from` for programs: `absent`, `unknown`, `uninstalled`, `stopped`, `failed`, `expiring` or `expired`'),
   diff: z.string().exactOptional().describe('a unified diff of the contents, without its two header lines'),
 })
 
@@ -28,6 +32,8 @@ const foreign = z.object({
 })
 
 const planned = foreign.extend({
+  type: z.string().exactOptional().describe('the type of a declared resource, such as `file`'),
+  id: z.string().exactOptional().describe('its id, such as `/etc/hosts`'),
   kind: z
     .enum(['firm', 'provisional', 'wait'])
     .describe('`firm`: will be made; `provisional`: depends on an earlier change; `wait`: is waited for'),
@@ -55,9 +61,15 @@ const error = z.object({
   host: z.string().optional().describe('on which host'),
   role: z.string().optional().describe('the role of the resource'),
   resource: z.string().optional().describe('type and id of the resource'),
+  type: z.string().optional().describe('the type of a resource that could not be planned'),
   at: z.string().optional().describe('a source line, as `file:line` or `file:line:column`'),
   hint: z.string().optional().describe('what to do about it'),
   detail: z.string().optional().describe('further lines, such as the last ones of a log'),
+  overloaded: z.boolean().optional().describe('true: the host was too busy to be judged'),
+  unanswered: z
+    .object({ address: z.string().describe('the address'), port: amount.describe('the port') })
+    .optional()
+    .describe('where an SSH connection timed out'),
 } satisfies Record<keyof ErrorDetails | 'message', z.ZodType>)
 
 const phase = z

@@ -11,9 +11,14 @@ const judge = (rules: readonly Rule[], printed: string, peer: Peer): ConnectErro
   for (const [pattern, verdict] of rules) {
     const found = pattern.exec(text)
     if (!found) continue
-    const { message, hint, askable, detail } = verdict(peer, found)
+    const { message, hint, askable, detail, ...fields } = verdict(peer, found)
     const Kind = askable ? AskableError : ConnectError
-    return new Kind(safeLine(message), { host: peer.name, hint: safeLine(hint), ...said(detail ?? text, pattern) })
+    return new Kind(safeLine(message), {
+      host: peer.name,
+      hint: safeLine(hint),
+      ...fields,
+      ...said(detail ?? text, pattern),
+    })
   }
   return undefined
 }

@@ -1,5 +1,7 @@
+import type { ErrorDetails } from '../errors.ts'
 import { howToHide } from '../local/modes.ts'
 import { quote } from '../local/quote.ts'
+import { safeLine } from '../text/safe.ts'
 
 export type Peer = Readonly<{
   /** The name in the inventory. */
@@ -12,7 +14,8 @@ export type Peer = Readonly<{
 }>
 
 /** An error for display. `askable`: a prompt at a terminal could fix it. */
-export type Verdict = Readonly<{ message: string; hint: string; detail?: string; askable?: true }>
+export type Verdict = Readonly<{ message: string; hint: string; detail?: string; askable?: true }> &
+  Pick<ErrorDetails, 'unanswered'>
 export type Rule = readonly [pattern: RegExp, verdict: (peer: Peer, found: RegExpExecArray) => Verdict]
 
 /** Messages that ssh prints before it exits with 255, most specific first. Source: OpenSSH 8.4 to 9.9. */
@@ -36,8 +39,9 @@ export const opening: readonly Rule[] = [
   ],
   [
     /connect to (?:host|address) (\S+) port (\d+): (?:Connection|Operation) timed out/,
-    (_, [, where, port]) => ({
+    (_, [, where = '', port]) => ({
       message: `${where} does not answer on port ${port}`,
+      unanswered: { address: safeLine(where), port: Number(port) },
       hint: 'is it running, is the address right, does a firewall let you through?',
     }),
   ],

@@ -79,9 +79,9 @@ const inBase64 = (bytes: Uint8Array): readonly string[] => {
 }
 
 // Structural keys that the display and record readers depend on. They never hold a role's values.
-const NAMES = new Set(['event', 'host', 'play', 'role', 'run', 'playbook', 'kind', 'phase'])
+const NAMES = new Set(['event', 'host', 'play', 'role', 'run', 'playbook', 'kind', 'phase', 'type', 'was'])
 const isName = (key: string, value: unknown): boolean =>
-  NAMES.has(key) || (/^(hosts|roles)$/.test(key) && Array.isArray(value))
+  (NAMES.has(key) && typeof value === 'string') || (/^(hosts|roles)$/.test(key) && Array.isArray(value))
 
 /** Wraps `emit` to redact all secrets found in the result of `held`. */
 export const redacting = (emit: Emit, held: () => readonly unknown[]): Emit => {

@@ -46,7 +46,7 @@ const fitting = (line: string, { columns = Number.POSITIVE_INFINITY }: Layout): 
   line.startsWith('  | ') ? [line] : hanging('', line, columns, 4)
 
 const safeError = ({ message, host: _, detail, ...others }: ErrorEvent, hosts: readonly string[]): string => {
-  const lines = Object.entries(others).map(([key, text]) => [key, text === undefined ? text : safeLine(text)])
+  const lines = Object.entries(others).map(([key, text]) => [key, typeof text === 'string' ? safeLine(text) : text])
   const ours = hosts.length === 0 && others.resource === undefined
   return formatError(
     new CaravanError(ours ? safeText(message) : indented(message), {

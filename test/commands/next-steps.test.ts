@@ -10,23 +10,23 @@ import haproxy from '../../roles/haproxy/index.ts'
 import { hosts } from '../roles/fixtures.ts'
 
 const inventory = { hosts, groups: {}, cluster: { name: 'test' } } as unknown as Inventory
-const planned = (role: string, resource: string, property: string, from: string, to: string): PlannedEvent => ({
-  ...{ play: role, role, resource, at: '', kind: 'firm' },
-  changes: [{ property, from, to }],
+const planned = (role: string, type: string, id: string, was: string): PlannedEvent => ({
+  play: role,
+  role,
+  resource: 'any label',
+  type,
+  id,
+  at: '',
+  kind: 'firm',
+  changes: [{ property: 'any', from: 'any text', to: 'any text', was }],
 })
-const service = (name: string, from = 'no unit') => planned(name, `service ${name}.service`, 'running', from, 'active')
+const service = (name: string, was = 'uninstalled') => planned(name, 'service', `${name}.service`, was)
 const everywhere = (...all: readonly PlannedEvent[]) => Object.fromEntries(hosts.map(({ name }) => [name, all]))
 const options = { lab: true, inventory: undefined }
 const plain = createStyle(false)
 
 test('lists the services of a new cluster, each with a command for the same inventory', (t) => {
-  const job = planned(
-    'crate',
-    'nomadJob crate',
-    'state',
-    '(cannot be observed yet: its API does not answer)',
-    'as declared',
-  )
+  const job = planned('crate', 'nomadJob', 'crate', 'unknown')
   const plan = everywhere(service('consul'), service('nomad'), service('haproxy'), job)
   const next = nextStepsOf(plan, plays, inventory, options, undefined)
   t.true(next.isFirst)
@@ -38,6 +38,11 @@ test('lists the services of a new cluster, each with a command for the same inve
     '  CrateDB: user admin, password  npx caravan secrets --lab show crate-admin-password',
     '  Check the cluster              npx caravan status --lab',
   ])
+})
+
+test('lists a role whose job is new in an existing cluster', (t) => {
+  const plan = everywhere(planned('crate', 'nomadJob', 'crate', 'absent'))
+  t.like(nextStepsOf(plan, plays, inventory, options, undefined), { isFirst: false, steps: [{ topic: 'CrateDB' }] })
 })
 
 test('never wraps a command, even with a narrow terminal and a long path', (t) => {
@@ -57,6 +62,6 @@ test('a later run lists only new services, and nothing when it fixes or adds a h
   const of = (plan: Readonly<Record<string, readonly PlannedEvent[]>>) =>
     nextLines(nextStepsOf(plan, [play(haproxy)], inventory, options, undefined), 80, plain)
   t.deepEqual(of(everywhere(service('haproxy'))), ['', 'New in this cluster:', '  HAProxy  npx caravan tunnel --lab'])
-  t.deepEqual(of(everywhere(service('haproxy', 'inactive'))), [])
+  t.deepEqual(of(everywhere(service('haproxy', 'stopped'))), [])
   t.deepEqual(of({ [hosts[0]?.name ?? '']: [service('haproxy')] }), [])
 })

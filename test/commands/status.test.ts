@@ -33,11 +33,17 @@ const health = ({ host, role, problem, more }: Failure, well = false): Health =>
   well,
 })
 
-const change = (role: string, resource: string, property: string, from: string, to: string): PlannedEvent => ({
-  ...{ play: role, role, resource, at: 'roles/x.ts:1', kind: 'firm' },
-  changes: [{ property, from, to }],
+const change = (role: string, type: string, id: string, was?: string): PlannedEvent => ({
+  play: role,
+  role,
+  resource: `${type} ${id}`,
+  type,
+  id,
+  at: 'roles/x.ts:1',
+  kind: 'firm',
+  changes: [{ property: 'any', from: 'any text', to: 'any text', ...(was && { was }) }],
 })
-const stops = (role: string, from = 'inactive') => change(role, `service ${role}.service`, 'running', from, 'active')
+const stops = (role: string, was = 'stopped') => change(role, 'service', `${role}.service`, was)
 
 const seen = (failures: readonly Failure[], more: Partial<Seen> = {}, count = 3): Seen => {
   const hosts = Array.from({ length: count }, (_, index) => `node-${index + 1}`)
@@ -95,7 +101,10 @@ test('reports a host that is off as the cause of failures on its neighbours', (t
         { host: 'node-1', role: 'consul', problem: 'Consul does not see node-3' },
         { host: 'node-2', role: 'crate' },
       ],
-      { silent: ['node-3'], errors: [{ host: 'node-3', message: '198.18.37.13 does not answer on port 22' }] },
+      {
+        silent: ['node-3'],
+        errors: [{ host: 'node-3', message: 'any text', unanswered: { address: '198.18.37.13', port: 22 } }],
+      },
     ),
   )
   t.deepEqual(told(overview), [
@@ -131,13 +140,7 @@ test('reports a timeout, and not the problem or remedy of a check that returned 
 })
 
 test('detects an expired certificate from the renewal in the plan', (t) => {
-  const due = change(
-    'consul',
-    'certificate /etc/consul.d/tls/agent.pem',
-    'valid until',
-    '2026-01-01T00:00:00Z',
-    'renewed',
-  )
+  const due = change('consul', 'certificate', '/etc/consul.d/tls/agent.pem', 'expired')
   const overview = overviewOf(seen([{ host: 'node-1', role: 'consul' }], { planned: { 'node-1': [due] } }))
   t.deepEqual(told(overview), [
     ['node-1', 'certificate /etc/consul.d/tls/agent.pem has expired', '', 'npx caravan site --lab'],
@@ -145,7 +148,7 @@ test('detects an expired certificate from the renewal in the plan', (t) => {
 })
 
 test('reports drift on a host as the cause when the same role fails elsewhere', (t) => {
-  const due = change('consul', 'certificate /etc/x.pem', 'valid until', '2026-01-01T00:00:00Z', 'renewed')
+  const due = change('consul', 'certificate', '/etc/x.pem', 'expired')
   const failures = ['node-1', 'node-2', 'node-3'].map((host) => ({ host, role: 'consul', problem: 'no leader' }))
   const overview = overviewOf(seen(failures, { planned: { 'node-3': [due] } }))
   t.deepEqual(told(overview), [['node-3', 'certificate /etc/x.pem has expired', '', 'npx caravan site --lab']])
@@ -154,7 +157,7 @@ test('reports drift on a host as the cause when the same role fails elsewhere', 
 
 test('does not report drift as a failure when all checks pass', (t) => {
   const overview = overviewOf(
-    seen([], { planned: { 'node-2': [change('docker', 'json /etc/docker/daemon.json', 'mtu', '1500', '1450')] } }),
+    seen([], { planned: { 'node-2': [change('docker', 'json', '/etc/docker/daemon.json')] } }),
   )
   t.deepEqual(overview.causes, [])
   t.is(overview.cells['node-2']?.docker, 'differs')

@@ -18,6 +18,7 @@ test('reports overloaded hosts with their load, and without the remedy of a fail
   const { exit, events } = await toyRun(hosts, { docker: () => [slowly(1)] }, { check: true })
   const errors = events.flatMap((event) => (event.event === 'error' ? [event.error] : []))
   t.is(exit, 1)
+  t.like(errors, [{ overloaded: true }, { overloaded: true }, { overloaded: undefined, type: 'precondition' }])
   t.deepEqual(
     errors.map(({ host, message, hint }) => `${host}: ${message}: ${hint}`),
     [

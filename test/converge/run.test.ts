@@ -396,3 +396,11 @@ for (const [victim, error] of [
     t.is(exit, 1)
     t.regex(errors.join('\n'), error)
   })
+
+test('reports a creation also for a type that has only the word absent', async (t) => {
+  const host = toyHost(t)
+  const id = `${host.dir}/package`
+  const { events } = await toyRun([host], { web: () => [bringer(id, {})] }, { check: true })
+  const plan = events.find(({ event }) => event === 'plan')
+  t.like(plan, { hosts: { 'node-1': [{ type: 'bringer', id, changes: [{ from: 'absent', was: 'absent' }] }] } })
+})

@@ -234,3 +234,15 @@ test('reports a wrong user once for three hosts', (t) => {
     '  try: check the user and the key, and ~nobody/.ssh/authorized_keys there',
   ])
 })
+
+test('reports the address and port as fields only when the connection timed out', (t) => {
+  const detailsAfter = (reason: string) =>
+    notConnected(`ssh: connect to host 192.0.2.1 port 22: ${reason}`, peer).details
+  t.deepEqual(detailsAfter('Connection timed out').unanswered, { address: '192.0.2.1', port: 22 })
+  t.is(detailsAfter('Connection refused').unanswered, undefined)
+})
+
+test('prints an error whose details are not all texts', (t) => {
+  const error = notConnected('ssh: connect to host 192.0.2.1 port 22: Connection timed out', peer)
+  t.is(errorLines(errorEvents(error), createStyle(false))[0], 'node-1: 192.0.2.1 does not answer on port 22')
+})

@@ -498,8 +498,8 @@ test('plans the ACL bootstrap when Nomad rejects the token', (t) => {
     const [have] = resource.type.parse(`GET /v1/acl/token/self ${status} ${text}\0`, [resource])
     return Unknown.is(have) ? have.why : resource.type.diff(resource.want, have, { triggersRestart: () => false })
   }
-  t.deepEqual(answer(403, 'ACL token not found'), [{ property: 'state', from: 'absent', to: 'present' }])
-  t.deepEqual(answer(403, 'Permission denied'), [{ property: 'state', from: 'absent', to: 'present' }])
+  t.like(answer(403, 'ACL token not found'), [{ property: 'state', from: 'absent', to: 'present' }])
+  t.like(answer(403, 'Permission denied'), [{ property: 'state', from: 'absent', to: 'present' }])
   t.deepEqual(answer(200, '{"Name":"Bootstrap Token","Type":"management"}'), [])
   t.is(answer(500, 'No cluster leader'), 'its API answers 500 No cluster leader')
 })

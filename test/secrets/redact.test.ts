@@ -126,3 +126,14 @@ test('finds each of many secrets that begin alike, also side by side', (t) => {
   const secrets = Array.from({ length: 300 }, (_, index) => Secret.of(`s${index}`, `same start ${index}.`))
   t.is(redactor(secrets)('same start 7.same start 299.same start 300.'), '[secret s7][secret s299]same start 300.')
 })
+
+test('redacts the plan of a host that has the name of a field', (t) => {
+  const planned = { play: 'a', role: 'a', resource: token.reveal(), at: '', kind: 'firm', changes: [] } as const
+  const seen: RunEvent[] = []
+  const emit = redacting(
+    (event) => seen.push(event),
+    () => [token],
+  )
+  emit({ event: 'plan', hosts: { host: [planned] }, unchanged: {} })
+  t.like(seen, [{ hosts: { host: [{ resource: '[secret token]' }] } }])
+})

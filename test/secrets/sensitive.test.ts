@@ -44,7 +44,7 @@ test('writes a secret file unchanged for its owner alone, and never prints it', 
   t.deepEqual(first.errors, [])
   t.is(readFileSync(path, 'utf8'), 'datacenter = "dc1"\nencrypt = "q7\\"Zk$Xw0{v9+Tr/Lm2"\n')
   t.is(statSync(path).mode & 0o777, 0o600)
-  t.deepEqual(changesIn(first.events), [{ property: 'state', from: 'absent', to: 'present' }])
+  t.deepEqual(changesIn(first.events), [{ property: 'state', from: 'absent', to: 'present', was: 'absent' }])
 
   const same = await toyRun([host], with_(Secret.of('other name', VALUE)), { check: true })
   t.is(same.exit, 0)

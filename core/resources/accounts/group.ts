@@ -1,5 +1,12 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
-import { type Change, declare, type PlanSoFar, type Resource, type ResourceType } from '../../declare/resource.ts'
+import {
+  type Change,
+  creation,
+  declare,
+  type PlanSoFar,
+  type Resource,
+  type ResourceType,
+} from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { checkName, checkNumber, type Entry, getent, ownerOf, parseGetent, refuseTaken } from './accounts.ts'
 
@@ -45,7 +52,7 @@ export const groupType: ResourceType<GroupWant, GroupHave> = {
   diff: (want, have, plan) => {
     if (want.absent) return removal(have, plan)
     refuseTaken('gid', want.gid, have.owner)
-    if (have.state === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }]
+    if (have.state === 'absent') return [creation()]
     if (want.gid === undefined || want.gid === have.gid) return []
     return [{ property: 'gid', from: `${have.gid}`, to: `${want.gid}` }]
   },

@@ -2,6 +2,7 @@ import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts
 import {
   type ApplyInput,
   type Change,
+  creation,
   declare,
   type Resource,
   type ResourceType,
@@ -55,7 +56,7 @@ export const userType: ResourceType<UserWant, UserHave> = {
     if (want.absent) return have.state === 'absent' ? [] : removal(have)
     refuseTaken('uid', want.uid, have.owner)
     need(plan, have.noGroups === undefined, `there is no group ${have.noGroups?.join(', ')}`)
-    if (have.state === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }]
+    if (have.state === 'absent') return [creation()]
     const changed = PROPERTIES.filter((property) => want[property] !== undefined && want[property] !== have[property])
     const missing = want.groups.filter((group) => group !== have.group && !have.groups.includes(group))
     return [
@@ -134,8 +135,7 @@ const HOME = 'home directory'
 const homeChanges = (want: UserWant, have: Existing, changed: readonly string[]): readonly Change[] => {
   const home = want.home ?? have.home
   const isPerson = have.uid >= FIRST_UID && home.startsWith('/home/')
-  if (have.noHomes?.includes(home))
-    return want.home !== undefined || isPerson ? [{ property: HOME, from: 'absent', to: home }] : []
+  if (have.noHomes?.includes(home)) return want.home !== undefined || isPerson ? [creation(home, HOME)] : []
   if (!changed.includes('uid') && !changed.includes('group')) return []
   const to = `${want.uid ?? have.uid}:${want.group ?? have.group}`
   return [{ property: `its files in ${home}`, from: `${have.uid}:${have.group}`, to }]

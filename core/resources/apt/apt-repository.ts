@@ -1,6 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
-import { type Change, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import {
+  type Change,
+  creation,
+  declare,
+  pathIdentity,
+  type Resource,
+  type ResourceType,
+} from '../../declare/resource.ts'
 import { DeclarationError, ForeignError } from '../../errors.ts'
 import { sourcePath } from '../../local/project.ts'
 import { withoutCredentials } from '../common/credentials.ts'
@@ -165,7 +172,7 @@ const sourceText = (resource: string, options: RepositoryOptions, keyring: strin
 
 const partChanges = (property: string, want: Content, have: PathState): readonly Change[] => {
   const to = `sha256 ${sha256Of(want.content).slice(0, 12)}`
-  if (have.kind === 'absent') return [{ property, from: 'absent', to, ...diffOf(property, want, '') }]
+  if (have.kind === 'absent') return [{ ...creation(to, property), ...diffOf(property, want, '') }]
   if (have.kind !== 'file') return [{ property, from: have.kind, to }]
   if (have.sha256 !== sha256Of(want.content))
     return [

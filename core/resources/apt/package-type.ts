@@ -2,6 +2,8 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   type ApplyInput,
   type Change,
+  creates,
+  creation,
   type PlanSoFar,
   type Resource,
   type ResourceType,
@@ -57,13 +59,15 @@ export const packageType: ResourceType<PackageWant, PackageHave> = {
     inputs: (id) => [`/var/lib/dpkg/info/${id}.md5sums`],
     ignores: ['hold'],
     // a new package stops nothing, but a version change restarts the package's services
-    nonDisruptive: (changes) => changes.every(({ property, from }) => property === 'hold' || from === 'absent'),
+    nonDisruptive: (changes) => changes.every((change) => change.property === 'hold' || creates(change)),
   },
   order: {
     installs: (changes) =>
-      changes.some(({ property, to }) => property !== 'hold' && to !== 'absent') ? 'package' : undefined,
+      changes.some(({ property, removes }) => property !== 'hold' && !removes) ? 'package' : undefined,
     ifInstalled: ({ state }) =>
-      state === 'absent' ? [{ property: 'state', from: '(another package may need it)', to: 'absent' }] : [],
+      state === 'absent'
+        ? [{ property: 'state', from: '(another package may need it)', to: 'absent', removes: true }]
+        : [],
     outdatedBy: (want, earlier) => {
       const { path, sha256 } = (want.state === 'installed' && want.deb) || {}
       if (path === undefined || sha256 !== undefined) return false
@@ -74,7 +78,7 @@ export const packageType: ResourceType<PackageWant, PackageHave> = {
     applyAll: (inputs) => applyPackages(inputs),
     // apt installs the recommended packages of all or of none
     transaction: (want, [first]) =>
-      want.state === 'installed' && !want.deb && first?.from === 'absent'
+      want.state === 'installed' && !want.deb && first?.was === 'absent'
         ? `install${want.minimal ? ' minimal' : ''}`
         : undefined,
   },
@@ -101,10 +105,11 @@ const refuseUninstallable = (
 
 const stateChange = (want: PackageWant, have: PackageHave): readonly Change[] => {
   if (want.state === have.state) return []
-  if (want.state === 'absent') return [{ property: 'state', from: have.state, to: 'absent' }]
+  if (want.state === 'absent') return [{ property: 'state', from: have.state, to: 'absent', removes: true }]
   const origin = want.release ?? (want.deb && fileNameOf(want.deb))
   const to = ['installed', want.version, origin && `from ${origin}`].filter(Boolean).join(' ')
-  return [{ property: 'state', from: have.state, to }, ...holdChange(want.hold, have.state !== 'absent' && have.hold)]
+  if (have.state === 'absent') return [creation(to), ...holdChange(want.hold, false)]
+  return [{ property: 'state', from: have.state, to }, ...holdChange(want.hold, have.hold)]
 }
 
 const matches = (pattern: string, version: string): boolean =>

@@ -3,6 +3,7 @@ import { checkOptions, type OptionsOf, optional, required } from '../../declare/
 import { MAX_DOWNLOAD } from '../../declare/products.ts'
 import {
   type Change,
+  creation,
   declare,
   pathIdentity,
   type Resource,
@@ -178,7 +179,7 @@ const fromController = async (
 
 const contentChanges = (want: ArtifactWant, { header, url, files, present }: Stamp): readonly Change[] => {
   const to = nameOf(want.url)
-  if (header === undefined) return [{ property: 'state', from: present ? 'of unknown origin' : 'absent', to }]
+  if (header === undefined) return [present ? { property: 'state', from: 'of unknown origin', to } : creation(to)]
   const [, , sha256 = ''] = header.split(' ')
   if (sha256 !== want.sha256) {
     refuseOlder(want, versionIn(url))

@@ -3,6 +3,7 @@ import { isIP } from 'node:net'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
+  creation,
   declare,
   pathIdentity,
   type Resource,
@@ -172,9 +173,7 @@ const checkAuthority = (resource: string, ca: CertificateAuthority): void => {
 }
 
 const missing = ({ kind }: PathState): Change =>
-  kind === 'absent'
-    ? { property: 'state', from: 'absent', to: 'issued' }
-    : { property: 'kind', from: kind, to: 'certificate' }
+  kind === 'absent' ? creation('issued') : { property: 'kind', from: kind, to: 'certificate' }
 
 const isFile = ({ kind }: PathState): boolean => kind === 'file'
 
@@ -215,6 +214,11 @@ const certificateChanges = (want: CertificateWant, found: Found | undefined, now
   if (names !== has) due.push({ property: 'names', from: has, to: names })
   if (!found.byCa) due.push({ property: 'issuer', from: 'another CA', to: 'this CA' })
   if (now > dueAt(found.notBefore, found.notAfter) || now < found.notBefore)
-    due.push({ property: 'valid until', from: new Date(found.notAfter).toISOString(), to: 'renewed' })
+    due.push({
+      property: 'valid until',
+      from: new Date(found.notAfter).toISOString(),
+      to: 'renewed',
+      was: found.notAfter < now ? 'expired' : 'expiring',
+    })
   return due
 }

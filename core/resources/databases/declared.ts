@@ -1,5 +1,5 @@
 /** What the types for PostgreSQL and MariaDB share. */
-import type { Change } from '../../declare/resource.ts'
+import { type Change, creation } from '../../declare/resource.ts'
 import { isSecret, Secret } from '../../secrets/secret.ts'
 import { declarationError } from '../common/declared.ts'
 
@@ -15,7 +15,7 @@ export const checkPassword = (resource: string, password: string | Secret): Secr
   return isSecret(password) ? password : Secret.of(`password of ${resource}`, password)
 }
 
-export const CREATED: Change = { property: 'state', from: 'absent', to: 'present' }
+export const CREATED: Change = creation()
 export const DROPPED: Change = { property: 'state', from: 'present', to: 'absent' }
 export const NEW_PASSWORD: Change = { property: 'password', from: 'another', to: 'as declared' }
 

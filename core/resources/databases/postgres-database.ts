@@ -1,5 +1,5 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
-import { declare, type Resource } from '../../declare/resource.ts'
+import { creation, declare, type Resource } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName } from './declared.ts'
@@ -53,7 +53,7 @@ SELECT json_build_object(${columns}, 'extensions', ARRAY(SELECT extname FROM pg_
     const missing = want.extensions?.filter((extension) => !have.extensions.includes(extension)) ?? []
     return [
       ...changeOf('owner', have.owner, want.owner),
-      ...missing.map((extension) => ({ property: 'extension', from: 'absent', to: extension })),
+      ...missing.map((extension) => creation(extension, 'extension')),
     ]
   },
   apply: (_, want) => {

@@ -1,5 +1,5 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
-import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ANY_USER, creation, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { asActor, give } from '../common/actor.ts'
 import { checkPath, parentOf } from '../common/declared.ts'
@@ -53,7 +53,7 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
     (state) => state,
   ),
   diff: (want, have) => {
-    if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }]
+    if (have.kind === 'absent') return [creation()]
     if (have.kind !== 'directory') return [{ property: 'kind', from: have.kind, to: 'directory' }]
     return ownershipChanges(want, have)
   },

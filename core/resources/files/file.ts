@@ -6,6 +6,7 @@ import {
   type ApplyInput,
   type Batched,
   type Change,
+  creation,
   declare,
   type PlanSoFar,
   pathIdentity,
@@ -70,7 +71,7 @@ export const fileType: ResourceType<FileWant, PathState> = {
     (state) => state,
   ),
   diff: (want, have, plan) => {
-    if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present', ...diffOf(want, have) }]
+    if (have.kind === 'absent') return [{ ...creation(), ...diffOf(want, have) }]
     if (have.kind !== 'file') return [{ property: 'kind', from: have.kind, to: 'file' }]
     return [...contentChange(want, have, plan), ...ownershipChanges(withKept(want, have), have)]
   },

@@ -3,6 +3,7 @@ import { checkOptions, type OptionsOf, optional, required } from '../../declare/
 import {
   ANY_USER,
   type Change,
+  creation,
   declare,
   pathIdentity,
   type Resource,
@@ -79,7 +80,7 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
       to: isSecret(want.merge) ? hideValue(to) : to,
     }))
     if (isNeedless(want, have)) return []
-    if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }, ...leaves]
+    if (have.kind === 'absent') return [creation(), ...leaves]
     return [...leaves, ...ownershipChanges(ownershipFor(want, have), have.state)]
   },
   apply: async ({ id, want, have, upload }) => {

@@ -1,5 +1,5 @@
 /** Finds and changes single lines. Source: grep(1), -P */
-import type { Change, PlanSoFar } from '../../declare/resource.ts'
+import { type Change, creation, type PlanSoFar } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import type { Validation } from '../common/replace.ts'
@@ -51,7 +51,7 @@ const managed = ({ line, alone, occurrence }: LineWant, matches: readonly string
 export const lineChanges = (want: LineWant, have: LineHave, plan?: PlanSoFar): readonly Change[] => {
   const text = revealed(want.line) as string | undefined
   const to = text === undefined ? 'absent' : isSecret(want.line) ? hidden(text) : text
-  if (have === 'absent') return text === undefined ? [] : [{ property: 'state', from: 'absent', to }]
+  if (have === 'absent') return text === undefined ? [] : [creation(to)]
   requireFile(have)
   const lines = managed(want, have.lines)
   const wrong = want.alone && lines.length > 1 ? lines : lines.filter((line) => line !== text)

@@ -1,5 +1,13 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
-import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType, stamped } from '../../declare/resource.ts'
+import {
+  ANY_USER,
+  creation,
+  declare,
+  pathIdentity,
+  type Resource,
+  type ResourceType,
+  stamped,
+} from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
 import { onlyGive } from '../common/actor.ts'
@@ -64,7 +72,7 @@ ${want.recursive ? `[ -L "$path" ] || [ ! -d "$path" ] || (cd -P -- "$path" && {
   ),
   diff: ({ recursive, ...want }, have, plan) => {
     need(plan, have.kind !== 'absent', 'there is no such path')
-    if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'with these permissions' }]
+    if (have.kind === 'absent') return [creation('with these permissions')]
     if (have.kind !== 'file' && have.kind !== 'directory')
       throw new ProbeError(`it is a ${have.kind}`, { hint: 'name the file or directory where it really is' })
     const changes = ownershipChanges({ owner: have.uid, group: have.gid, mode: have.mode, ...want }, have)

@@ -1,5 +1,5 @@
 import { checkOptions, type OptionsOf } from '../../declare/options.ts'
-import { ANY_USER, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ANY_USER, creation, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { quote } from '../../remote/shell.ts'
 import { asActor, give } from '../common/actor.ts'
 import { checkAccount, checkFilePath, checkText, declarationError } from '../common/declared.ts'
@@ -43,7 +43,7 @@ echo`,
     return states.map(of)
   },
   diff: (want, { state, target }) => {
-    if (state.kind === 'absent') return [{ property: 'state', from: 'absent', to: `link to ${want.target}` }]
+    if (state.kind === 'absent') return [creation(`link to ${want.target}`)]
     if (state.kind !== 'symlink') return [{ property: 'kind', from: state.kind, to: `link to ${want.target}` }]
     const other = target === want.target ? [] : [{ property: 'target', from: target ?? '', to: want.target }]
     return [...other, ...ownershipChanges({ ...want, mode: state.mode }, state)]

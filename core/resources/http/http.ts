@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
-import { type Change, declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
+import { type Change, creation, declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
 import { hidden, revealed, secretsIn } from '../../secrets/secret.ts'
@@ -71,7 +71,7 @@ export const httpType: ResourceType<HttpWant, HttpHave> = {
   diff: (want, have, plan) => {
     if (have.kind === 'unfit')
       throw new ProbeError(have.problem, { hint: `on the host, look at ${want.url}${want.observe.path}` })
-    if (have.kind === 'absent') return [{ property: 'state', from: 'absent', to: 'present' }]
+    if (have.kind === 'absent') return [creation()]
     const changes = bodyChanges(want.want, have.body)
     if (isSensitive(want)) return changes.map(hideValues)
     return plan.heldSecret ? changes.map((change) => ({ ...change, from: hideValue(change.from) })) : changes

@@ -1,5 +1,5 @@
 import { checkOptions, type OptionsOf, required } from '../../declare/options.ts'
-import { declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
+import { creation, declare, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
 import { answersOf } from '../common/answers.ts'
@@ -50,8 +50,7 @@ fi`,
   diff: (_, have) => {
     if ('refused' in have) throw refusal(have.refused)
     const { live, wanted } = have
-    if (live === undefined)
-      return [{ property: 'state', from: 'absent', to: 'present', diff: { from: '', to: wanted } }]
+    if (live === undefined) return [{ ...creation(), diff: { from: '', to: wanted } }]
     return ruleChange(live.trimEnd().split('\n'), wanted.trimEnd().split('\n'))
   },
   apply: ({ want }) => `

@@ -1,5 +1,5 @@
 import { checkOptions, type OptionsOf, required } from '../../declare/options.ts'
-import { declare, pathIdentity, type Resource, type ResourceType, stamped } from '../../declare/resource.ts'
+import { creation, declare, pathIdentity, type Resource, type ResourceType, stamped } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
 import { checkFilePath, declarationError, temporaryOf } from '../common/declared.ts'
@@ -38,7 +38,7 @@ fi`,
     },
   ),
   diff: ({ mib }, { kind, bytes, mode, isOn }) => {
-    if (kind === 'absent') return [{ property: 'state', from: 'absent', to: `${mib} MiB, in use` }]
+    if (kind === 'absent') return [creation(`${mib} MiB, in use`)]
     if (kind !== 'swap')
       throw new ForeignError('something else than swap space is there', { hint: 'move it away by hand' })
     return [

@@ -72,8 +72,9 @@ export const fromScripts = <Want, Have>({
 }
 
 /** The old value may be a secret that this run does not know, so it cannot be redacted. */
-const withoutOldValue = ({ property, from, to }: Change): Change => ({
+const withoutOldValue = ({ property, from, to, was }: Change): Change => ({
   property,
   from: /^\(?(absent|none)?\)?$/.test(from) ? from : hidden(from),
   to,
+  ...(was && { was }),
 })

@@ -8,14 +8,13 @@ export type Override = Readonly<{
   does: string
   /** True if it changes something that roles rely on, such as the command line. False for a limit or a proxy. */
   matters: boolean
+  isMask?: true
 }>
 
 // These settings decide whether a program runs, which one, as which user, where it listens and how it signals
 // readiness. KillMode keeps Docker's containers running.
 const MATTERS =
   /^(Exec(Start|Reload|Stop|Condition)|Type|NotifyAccess|User|Group|DynamicUser|WorkingDirectory|RootDirectory|RootImage|KillMode|Service|(Listen|Socket|Condition|Assert)\w+)$/
-
-export const MASKS = 'is masked'
 
 /**
  * Prints the overrides of units: drop-ins, units that replace a package's unit, and masks. Prints only the names of
@@ -57,7 +56,7 @@ export const parseOverrides = (output: string): readonly Override[] => {
   for (const line of output.split('\n').filter((one) => one !== '')) {
     const [, kind, path = '', key = ''] =
       /^(mask|unit|sets)\t([^\t]+)\t([\w-]+)$/.exec(line) ?? unexpectedOutput('service', line)
-    if (kind === 'mask') found.push({ path, does: MASKS, matters: true })
+    if (kind === 'mask') found.push({ path, does: 'is masked', matters: true, isMask: true })
     else if (kind === 'unit') found.push({ path, does: 'replaces the unit of its package', matters: true })
     else settings.set(path, (settings.get(path) ?? new Set()).add(key))
   }
@@ -85,11 +84,11 @@ export const overridesOf = (
 ): readonly Override[] => {
   const units = [id, ...needs].flatMap((unit) => [unit, `${unit}.d`])
   return all.filter(
-    ({ path, does }) =>
+    ({ path, isMask }) =>
       /^\/(etc|run)\//.test(path) &&
       !ours.includes(path) &&
       // `enabled` handles the unit's own mask
-      !(does === MASKS && path.split('/')[4] === id) &&
+      !(isMask && path.split('/')[4] === id) &&
       (dropIns.includes(path) || units.includes(path.split('/')[4] ?? '')),
   )
 }

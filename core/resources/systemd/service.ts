@@ -15,7 +15,6 @@ import { checkInputs, nameOf } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeServices } from './observe.ts'
-import { MASKS } from './overrides.ts'
 import { type ReloadFirst, rehearsal, serviceScript } from './script.ts'
 
 const SERVICE_OPTIONS = {
@@ -48,8 +47,6 @@ const SERVICE_OPTIONS = {
 }
 
 export type ServiceOptions = WritableOptionsOf<typeof SERVICE_OPTIONS>
-
-const NO_UNIT = 'no unit'
 
 /** Restarts are state, not events: a marker records the files that the running invocation started with. */
 export const serviceType: ResourceType<ServiceOptions, Have> = {
@@ -84,7 +81,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
     foreign: (_, { overrides }) => overrides.map(({ path, does }) => ({ property: path, from: '(absent)', to: does })),
   },
   guards: {
-    rehearse: ({ want: { validate, restartOn = [], reloadOn = [] }, changes }, { staged, others }) => {
+    rehearse: ({ want: { validate, running, restartOn = [], reloadOn = [] }, changes }, { staged, others }) => {
       const inputs = [...restartOn, ...reloadOn].map(identityOf)
       // the validator may need what another change makes
       const isBlind = others.some(
@@ -94,7 +91,9 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
           theirs.some(creates) ||
           !(resource.type === serviceType || resource.type.restarts?.nonDisruptive?.(theirs)),
       )
-      const starts = changes.some(({ property, to }) => ['restart', 'reload'].includes(property) || to === 'active')
+      const starts = changes.some(
+        ({ property }) => ['restart', 'reload'].includes(property) || (property === 'running' && running !== false),
+      )
       return validate === undefined || isBlind || !starts ? undefined : rehearsal(staged, validate)
     },
   },
@@ -102,7 +101,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
     reasons: ['definition', 'running', 'restart', 'reload'],
     // a unit that did not exist cannot have been running
     nonDisruptive: (changes) =>
-      changes.every(({ property, from }) => from === NO_UNIT || !['running', 'restart'].includes(property)),
+      changes.every(({ property, was }) => was === 'uninstalled' || !['running', 'restart'].includes(property)),
   },
   order: {
     ifInstalled: (want, have) => [
@@ -136,7 +135,7 @@ const withinOf = (name: string, { within = '600s' }: Pick<ServiceOptions, 'withi
 const refuseOverrides = ({ keep }: ServiceOptions, { overrides }: Have): void => {
   const refused = overrides.filter(({ path, matters }) => matters && !keep?.includes(nameOf(path)))
   if (refused.length === 0) return
-  const masked = refused.filter(({ does }) => does === MASKS).map(({ path }) => nameOf(path))
+  const masked = refused.filter(({ isMask }) => isMask).map(({ path }) => nameOf(path))
   if (masked.length === refused.length) {
     const names = [...new Set(masked)].join(' ')
     throw new ProbeError(`it needs ${names}, which is masked`, { hint: `systemctl unmask ${names} on the host` })
@@ -187,9 +186,13 @@ const enablement = ({ enabled }: ServiceOptions, { unitFile, loaded, unlinked }:
 const stop = (have: Have): readonly Change[] =>
   isActive(have) ? [{ property: 'running', from: have.active, to: 'stopped' }] : []
 
+const start = ({ loaded, active }: Have): Change =>
+  loaded === 'not-found'
+    ? { property: 'running', from: 'no unit', to: 'active', was: 'uninstalled' }
+    : { property: 'running', from: active, to: 'active', was: active === 'failed' ? 'failed' : 'stopped' }
+
 const run = (want: ServiceOptions, have: Have, plan: PlanSoFar): readonly Change[] => {
-  if (!isActive(have))
-    return [{ property: 'running', from: have.loaded === 'not-found' ? NO_UNIT : have.active, to: 'active' }]
+  if (!isActive(have)) return [start(have)]
   const restart = because(want.restartOn, plan) ?? stale(have, have.restart, 'restart')
   if (restart !== undefined) return [{ property: 'restart', from: restart, to: 'restarted' }]
   const reload = because(want.reloadOn, plan) ?? (wasReloaded(have) ? undefined : stale(have, have.reload, 'reload'))

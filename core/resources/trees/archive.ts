@@ -1,5 +1,13 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
-import { type Change, declare, type Resource, type ResourceType, stamped, writtenBy } from '../../declare/resource.ts'
+import {
+  type Change,
+  creation,
+  declare,
+  type Resource,
+  type ResourceType,
+  stamped,
+  writtenBy,
+} from '../../declare/resource.ts'
 import { count } from '../../text/layout.ts'
 import { checkUrl } from '../artifact/declared.ts'
 import { checkPath, declarationError, nameOf } from '../common/declared.ts'
@@ -33,8 +41,7 @@ const diff = (want: ArchiveWant, { unpacked, missing, edited }: ArchiveHave): re
     const more = missing.length > 1 ? ` and ${count(missing.length - 1, 'more path')}` : ''
     return missing.length === 0 ? [] : [{ property: 'content', from: `without ${missing[0]}${more}`, to }]
   }
-  const change =
-    unpacked === '' ? { property: 'state', from: 'absent', to } : { property: 'content', from: unpacked, to }
+  const change = unpacked === '' ? creation(to) : { property: 'content', from: unpacked, to }
   if (edited.length === 0) return [change]
   const loses = edited.map((name) => pathIn(want.path, name))
   const fate = 'overwritten if the archive has them'

@@ -2,6 +2,7 @@ import { unescape as percentDecoded } from 'node:querystring'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
+  creation,
   declare,
   pathIdentity,
   type Resource,
@@ -65,7 +66,7 @@ const diff = (want: GitWant, have: GitHave): readonly Change[] => {
   const { repo, ref } = want
   const { target, head, origin } = have
   const to = ref === target ? ref.slice(0, 12) : `${ref} (${target.slice(0, 12)})`
-  if (head === '') return [{ property: 'state', from: 'absent', to }, ...discarded(want, have)]
+  if (head === '') return [creation(to), ...discarded(want, have)]
   const moved = origin === repo ? [] : [{ property: 'repo', from: origin, to: repo }]
   if (isCheckedOut(have)) return moved
   const from = head === target ? 'incomplete' : head.slice(0, 12)

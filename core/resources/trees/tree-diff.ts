@@ -1,4 +1,4 @@
-import type { Change } from '../../declare/resource.ts'
+import { type Change, creation } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { hidden } from '../../secrets/secret.ts'
 import { count } from '../../text/layout.ts'
@@ -90,7 +90,7 @@ export const diffTree = (want: TreeWant, have: TreeHave): readonly Change[] => {
   })
   const diff = { from: foundRows.join(''), to: wantedRows.join('') }
   const top = have.found.get('.')
-  if (top === undefined) return [{ property: 'state', from: 'absent', to: count(want.entries.size, 'path'), diff }]
+  if (top === undefined) return [{ ...creation(count(want.entries.size, 'path')), diff }]
   const pathsOf = (names: readonly string[]) => names.map((name) => pathIn(have.path, name))
   const changes = differing.has('.') ? [...topChanges(want, have, top)] : []
   if (differingBelow.length > 0) {

@@ -102,6 +102,13 @@ diffTable(certificateType, [
   ['mode', want, { ...have(), state: { ...state, mode: '0644' } }, ['mode: 0644 → 0600']],
 ])
 
+test('reports in a field whether a certificate has expired', (t) => {
+  const changesAt = (notAfter: number) =>
+    certificateType.diff(want, have({ notBefore: now - 20 * DAY, notAfter }), { triggersRestart: () => false })
+  t.like(changesAt(now + DAY), [{ was: 'expiring' }])
+  t.like(changesAt(now - DAY), [{ was: 'expired' }])
+})
+
 const declared =
   (changes: Partial<CertificateOptions>, path = '/x.pem') =>
   () =>

@@ -64,12 +64,13 @@ ${softCtime}
 ${hash}  /etc/toy.conf
 ${hash}  /etc/toy.soft
 `
-const diff = (resource: Resource, host: Host, changed: readonly Resource[] = []): readonly string[] => {
+const changesOf = (resource: Resource, host: Host, changed: readonly Resource[] = []) => {
   const have = serviceType.parse(output(host), [resource])[0]
   if (have === undefined || Unknown.is(have)) throw new Error('nothing was observed')
-  const changes = serviceType.diff(resource.want, have, { triggersRestart: (one) => changed.includes(one) })
-  return changes.map(({ property, from, to }) => `${property}: ${from} → ${to}`)
+  return serviceType.diff(resource.want, have, { triggersRestart: (input) => changed.includes(input) })
 }
+const diff = (...args: Parameters<typeof changesOf>): readonly string[] =>
+  changesOf(...args).map(({ property, from, to }) => `${property}: ${from} → ${to}`)
 
 const unit = service('toy', { enabled: true, running: true, restartOn: [config], reloadOn: [soft] })
 const restart = (why: string) => [`restart: ${why} → restarted`]
@@ -202,11 +203,17 @@ for (const [title, host, changed, ...changes] of cases) {
 }
 
 test('service: a change is disruptive only when the unit may be running', (t) => {
-  const ends = (property: string, from: string) => !serviceType.restarts?.nonDisruptive?.([{ property, from, to: '' }])
-  t.deepEqual(
-    [ends('enabled', 'no'), ends('running', 'no unit'), ends('running', 'failed'), ends('restart', 'x')],
-    [false, false, true, true],
-  )
+  const disrupts = (host: Host) => !serviceType.restarts?.nonDisruptive?.(changesOf(unit, host))
+  t.false(disrupts({ unitFile: 'disabled' }))
+  t.false(disrupts({ active: 'inactive', load: 'not-found' }))
+  t.true(disrupts({ active: 'failed' }))
+  t.true(disrupts({ ctime: after }))
+})
+
+test('service: reports in a field why it does not run', (t) => {
+  t.like(changesOf(unit, { active: 'inactive' }), [{ was: 'stopped' }])
+  t.like(changesOf(unit, { active: 'failed' }), [{ was: 'failed' }])
+  t.like(changesOf(unit, { active: 'inactive', load: 'not-found' }), [{ was: 'uninstalled' }])
 })
 
 const off = service('toy', { enabled: false, running: false })
