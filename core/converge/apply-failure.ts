@@ -1,9 +1,9 @@
 import { describe } from '../declare/resource.ts'
 import { ApplyError, type CaravanError, WaitError } from '../errors.ts'
-import type { Fragment } from './apply-script.ts'
 import { LOCKED } from './obstacles.ts'
+import type { Planned } from './plan.ts'
 
-export const detailsOf = ({ works }: Fragment) => {
+export const detailsOf = (works: readonly Planned[]) => {
   const [first] = works
   const names = works.map(({ resource }) => describe(resource))
   const resource = names.length > 30 ? `${names[0]} and ${names.length - 1} more` : names.join(', ')
@@ -25,7 +25,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** The most useful line: usually the last, but apt and dpkg print the cause first and a summary last. */
-const telling = (lines: readonly string[]): string | undefined => {
+const causeIn = (lines: readonly string[]): string | undefined => {
   if (!lines.at(-1)?.startsWith('E: ')) return lines.at(-1)
   const broken = lines.findIndex((line) => line.startsWith('dpkg: error'))
   return broken < 0
@@ -34,18 +34,18 @@ const telling = (lines: readonly string[]): string | undefined => {
 }
 
 /** The error of a failed fragment, with a hint for known kernel errors. */
-export const failure = (fragment: Fragment, code: number | undefined, output: string): CaravanError => {
+export const failure = (works: readonly Planned[], code: number | undefined, output: string): CaravanError => {
   // The script sends no more than this, but the host is not trusted.
   const lines = output
     .slice(-4000)
     .trim()
     .split('\n')
     .filter((line) => line !== '')
-  const last = telling(lines)
+  const last = causeIn(lines)
   const detail = lines.length > 1 ? lines.slice(-25).join('\n') : undefined
   const hint = remedies.find(([pattern]) => pattern.test(last ?? ''))?.[1]
-  const details = { ...detailsOf(fragment), detail, hint }
-  if (fragment.works[0]?.resource.type.waits) return new WaitError(last ?? 'did not become true in time', details)
+  const details = { ...detailsOf(works), detail, hint }
+  if (works[0]?.resource.type.waits) return new WaitError(last ?? 'did not become true in time', details)
   const ended = code === undefined ? 'did not end' : `exit ${code}`
   return new ApplyError(`apply failed: ${last ?? 'it printed nothing'} (${ended})`, details)
 }

@@ -1,4 +1,4 @@
-import { type ResourceType, Unknown } from '../declare/resource.ts'
+import { Unknown } from '../declare/resource.ts'
 import { ApplyError, asCaravanError, ChangedSincePlanError } from '../errors.ts'
 import { leaseLost } from '../remote/lease.ts'
 import type { Transport } from '../remote/transport.ts'
@@ -36,9 +36,10 @@ export const apply = async (
   run: string,
   works: readonly Work[],
   transport: Transport,
-  progress: Progress = () => {},
+  progress: Progress,
 ): Promise<void> => {
-  for (const [index, segment] of segmentsOf(works).entries()) {
+  const segments = consecutive(works, (first, next) => first.resource.deadMan === next.resource.deadMan)
+  for (const [index, segment] of segments.entries()) {
     const deadMan = segment.find(isChange)?.resource.deadMan
     // Only the first segment is checked against the plan: it may change the resources of later segments.
     const isFirst = index === 0
@@ -50,15 +51,15 @@ export const apply = async (
   }
 }
 
-/** Groups consecutive works that have the same dead-man switch, or none. */
-const segmentsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
-  const segments: Work[][] = []
+/** Splits the works into groups of neighbours that belong together. */
+const consecutive = (works: readonly Work[], belongsTo: (first: Work, next: Work) => boolean) => {
+  const groups: [Work, ...Work[]][] = []
   for (const work of works) {
-    const last = segments.at(-1)
-    if (last !== undefined && last[0]?.resource.deadMan === work.resource.deadMan) last.push(work)
-    else segments.push([work])
+    const last = groups.at(-1)
+    if (last !== undefined && belongsTo(last[0], work)) last.push(work)
+    else groups.push([work])
   }
-  return segments
+  return groups
 }
 
 const applySegment = async (
@@ -71,10 +72,9 @@ const applySegment = async (
 ): Promise<void> => {
   const nonce = newNonce()
   const plain = await fragmentsOf(works, transport)
-  const fragments =
-    guard === undefined
-      ? plain
-      : plain.map((fragment, index) => (index > 0 ? fragment : armedFirst(fragment, guard.armed)))
+  const fragments = plain.map((fragment, index) =>
+    guard && index === 0 ? armedFirst(fragment, guard.armed) : fragment,
+  )
   const reader = frameReader(nonce, fragments.length, reporter(fragments, progress))
   const result = await transport
     .run(applyScript(nonce, run, fragments, checksApproved), {
@@ -86,7 +86,7 @@ const applySegment = async (
       const open = fragments.find(
         (_, index) => reader.frames().has(index) && reader.frames().get(index)?.code === undefined,
       )
-      throw open === undefined ? error : asCaravanError(error).with(detailsOf(open))
+      throw open === undefined ? error : asCaravanError(error).with(detailsOf(open.works))
     })
   if (result.code === 76) throw leaseLost()
   if (result.code === 75)
@@ -96,7 +96,7 @@ const applySegment = async (
   if (changed !== undefined) {
     const position = Number(changed.output) || 0
     throw new ChangedSincePlanError('it changed after the plan, so nothing was applied', {
-      ...detailsOf({ text: '', works: fragments[changed.index]?.works.slice(position, position + 1) ?? [] }),
+      ...detailsOf(fragments[changed.index]?.works.slice(position, position + 1) ?? []),
       hint: 'run again: the next plan will show it',
     })
   }
@@ -104,7 +104,7 @@ const applySegment = async (
     const frame = frames.get(index)
     if (stateOf(frame?.code) !== 'failed') continue
     const explanation = await explain(fragment, transport).catch(() => undefined)
-    throw failure(fragment, frame?.code, explanation ?? frame?.output ?? result.stderr)
+    throw failure(fragment.works, frame?.code, explanation ?? frame?.output ?? result.stderr)
   }
 }
 
@@ -137,27 +137,21 @@ const reporter = (fragments: readonly Fragment[], progress: Progress) => {
 
 /** Joins consecutive works into one fragment if their type has `applyAll`. */
 const fragmentsOf = async (works: readonly Work[], transport: Transport): Promise<readonly Fragment[]> => {
-  const uploadsFor = (work: Work) => {
+  const inputOf = (work: Work) => {
     const blame = (error: unknown): never => {
-      throw asCaravanError(error).with(detailsOf({ works: [work], text: '' }))
+      throw asCaravanError(error).with(detailsOf([work]))
     }
-    return {
-      upload: (content: Uint8Array) => uploadContent(transport, content).catch(blame),
-      uploadStream: (content: AsyncIterable<Uint8Array>) => uploadStream(transport, content).catch(blame),
-    }
+    const upload = (content: Uint8Array) => uploadContent(transport, content).catch(blame)
+    const stream = (content: AsyncIterable<Uint8Array>) => uploadStream(transport, content).catch(blame)
+    const { resource, have, changes } = work
+    return { id: resource.id, want: resource.want, have, changes, upload, uploadStream: stream }
   }
   const fragments: Fragment[] = []
-  for (const group of groupsOf(works)) {
-    const type = group[0]?.resource.type as ResourceType<unknown, unknown>
-    const inputs = group.map((work) => {
-      const { resource, have, changes } = work
-      return { id: resource.id, want: resource.want, have, changes, ...uploadsFor(work) }
-    })
+  for (const group of consecutive(works, sharesBatch)) {
+    const { type } = group[0].resource
     try {
-      const [first] = inputs
-      const many = type.batches?.applyAll !== undefined && inputs.length > 1
-      if (first === undefined) continue
-      const made = (await (many ? type.batches?.applyAll?.(inputs) : type.apply(first))) ?? ''
+      const made =
+        (await (group.length > 1 ? type.batches?.applyAll?.(group.map(inputOf)) : type.apply(inputOf(group[0])))) ?? ''
       let done = 0
       for (const { count, text } of typeof made === 'string' ? [{ count: group.length, text: made }] : made) {
         const batched = group.slice(done, done + count)
@@ -168,19 +162,11 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
         })
       }
     } catch (error) {
-      throw asCaravanError(error).with(detailsOf({ works: group, text: '' }))
+      throw asCaravanError(error).with(detailsOf(group))
     }
   }
   return fragments
 }
 
-const groupsOf = (works: readonly Work[]): readonly (readonly Work[])[] => {
-  const groups: Work[][] = []
-  for (const work of works) {
-    const last = groups.at(-1)
-    const type = work.resource.type
-    if (last !== undefined && type.batches?.applyAll !== undefined && last[0]?.resource.type === type) last.push(work)
-    else groups.push([work])
-  }
-  return groups
-}
+const sharesBatch = ({ resource: { type } }: Work, next: Work): boolean =>
+  type === next.resource.type && type.batches?.applyAll !== undefined

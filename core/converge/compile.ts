@@ -20,6 +20,9 @@ export type Entry = Readonly<{
   off?: true
 }>
 
+/** The details that point an error or an event to a declaration. */
+export const originOf = ({ role, resource }: Entry) => ({ role, resource: describe(resource), at: resource.at })
+
 export const inputFor = (
   plays: readonly Play[],
   { role }: Play,

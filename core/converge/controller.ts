@@ -1,14 +1,13 @@
 import os from 'node:os'
 import { controllerHost, type Facts } from '../declare/host.ts'
-import { type ApiAccess, describe, identityOf, type Reach, type Resource } from '../declare/resource.ts'
+import { type ApiAccess, identityOf, type Reach, type Resource } from '../declare/resource.ts'
 import { asCaravanError, DeclarationError, ProbeError } from '../errors.ts'
 import { proxiedFetch } from '../local/fetched.ts'
 import type { Progress, Work } from './apply.ts'
+import { originOf } from './compile.ts'
 import type { Haves } from './probe.ts'
 
-export type CountingFetch = Readonly<{ fetch: typeof globalThis.fetch; requests: () => number }>
-
-export const countingFetch = (): CountingFetch => {
+export const countingFetch = () => {
   let requests = 0
   const fetch: typeof globalThis.fetch = (...args) => {
     requests++
@@ -17,7 +16,7 @@ export const countingFetch = (): CountingFetch => {
   return { fetch, requests: () => requests }
 }
 
-export type Api = CountingFetch & Reach
+export type Api = ReturnType<typeof countingFetch> & Reach
 
 export const controllerFacts = (): Facts =>
   Object.freeze({
@@ -54,7 +53,7 @@ export const probeApis = async (resources: readonly Resource[], api: Api): Promi
 /** Changes API resources in order, and stops at the first failure. */
 export const applyApis = async (works: readonly Work[], api: Api, progress: Progress): Promise<void> => {
   for (const work of works) {
-    const { resource, have, changes, role } = work
+    const { resource, have, changes } = work
     const began = Date.now()
     const seconds = () => (Date.now() - began) / 1000
     progress(work, 'begin', 0)
@@ -63,7 +62,7 @@ export const applyApis = async (works: readonly Work[], api: Api, progress: Prog
       progress(work, 'done', seconds())
     } catch (error) {
       progress(work, 'failed', seconds())
-      throw asCaravanError(error).with({ role, resource: describe(resource), at: resource.at })
+      throw asCaravanError(error).with(originOf(work))
     }
   }
 }

@@ -148,7 +148,7 @@ export const refuseStopped = ({ stop }: Pick<RunInput, 'stop'>): void => {
 export const eachActive = async (
   hostRuns: readonly HostRun[],
   input: RunInput,
-  work: (hostRun: HostRun) => Promise<void>,
+  work: (hostRun: HostRun) => Promise<unknown>,
 ): Promise<void> => {
   const queue = [...active(hostRuns)]
   const worker = async (): Promise<void> => {

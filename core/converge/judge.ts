@@ -1,6 +1,7 @@
 import { dirname } from 'node:path/posix'
-import { creates, describe, pathIdentity } from '../declare/resource.ts'
+import { creates, pathIdentity } from '../declare/resource.ts'
 import { ProbeError } from '../errors.ts'
+import { originOf } from './compile.ts'
 import { eachActive, type HostRun, leaveRun, type RunInput } from './host-run.ts'
 import type { HostPlan, Plan } from './plan.ts'
 import { type Question, rehearsalsOf } from './rehearse.ts'
@@ -22,13 +23,11 @@ export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, inp
       const asked = questions.get(hostRun) ?? []
       const { stdout } = await hostRun.transport.run(judging(asked), { timeout: 60 * asked.length + 60 })
       for (const [, index, reason = ''] of stdout.toString().matchAll(/^refused (\d+) (\S+)$/gm)) {
-        const { role, resource } = asked[Number(index)]?.planned ?? {}
-        if (role === undefined || resource === undefined) continue
+        const question = asked[Number(index)]
+        if (question === undefined) continue
         const lines = Buffer.from(reason, 'base64').toString().trim().split('\n')
         const error = new ProbeError(lines.at(-1) ?? '', {
-          role,
-          resource: describe(resource),
-          at: resource.at,
+          ...originOf(question.planned),
           detail: lines.length > 1 ? lines.slice(-25).join('\n') : undefined,
           hint: 'nothing was changed on this host: correct the role, its vars, or the file',
         })

@@ -1,6 +1,6 @@
 import { active, eachActive, type HostRun, isOutdated, type RunInput } from './host-run.ts'
-import { observeAgain } from './observe.ts'
-import { makePlan, type Plan } from './plan.ts'
+import { observeEntries } from './observe.ts'
+import { type Plan, planHost } from './plan.ts'
 
 /**
  * After a change, observes in one round trip the `remaining` plays up to the first one with planned work. If no work is
@@ -23,10 +23,12 @@ export const lookAhead = async (
     const asked = hostRun.entries.filter(
       ({ play, resource }) => idle.has(play) && (resource.one || isOutdated(hostRun)),
     )
-    if (asked.length > 0) await observeAgain(hostRun, asked, input, end === -1 ? undefined : remaining[0])
+    if (asked.length === 0) return
+    if (end === -1) await observeEntries(hostRun, asked, 'verify', input)
+    else await observeEntries(hostRun, asked, 'probe', input, remaining[0])
     for (const [play, entries] of Map.groupBy(asked, (entry) => entry.play)) {
-      const [hostPlan] = makePlan([{ host: hostRun.host.name, entries, haves: hostRun.haves }], true).values()
-      if (hostPlan?.planned.length !== 0 || hostPlan.problems.length > 0) differing.add(play)
+      const { planned, problems } = planHost({ host: hostRun.host.name, entries, haves: hostRun.haves }, true)
+      if (planned.length > 0 || problems.length > 0) differing.add(play)
     }
   })
   return isComplete() ? new Set([...idle].filter((play) => !differing.has(play))) : undefined

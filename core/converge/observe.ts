@@ -13,13 +13,16 @@ import { sameFacts } from './facts-cache.ts'
 import { active, eachActive, type HostRun, leaveRun, type RunInput, refuseStopped } from './host-run.ts'
 import { type OtherFacts, otherFacts } from './other-facts.ts'
 import { isOverloaded } from './overload.ts'
-import { type Haves, type Probe, probe, probeAgain } from './probe.ts'
-import { questionsOf, withAnswers } from './questions.ts'
+import { type Haves, type Probe, probeAgain } from './probe.ts'
+import { probeWithAnswers } from './questions.ts'
 import { lenient } from './unselected.ts'
+import { warn } from './warnings.ts'
 
 type Observing = RunInput &
   Readonly<{
     others: OtherFacts
+    /** For each cluster resource identity, the host that probes it. */
+    askers: Map<string, HostRun>
     /** The facts that each host reported. */
     facts: Map<HostRun, Facts>
     /** For each host, the errors of unselected roles in its last compilation. */
@@ -27,27 +30,32 @@ type Observing = RunInput &
   }>
 
 export const observeAll = async (hostRuns: readonly HostRun[], given: RunInput): Promise<void> => {
-  const input: Observing = { ...given, others: otherFacts(given), facts: new Map(), leftOut: new Map() }
+  const input: Observing = {
+    ...given,
+    others: otherFacts(given),
+    askers: new Map(),
+    facts: new Map(),
+    leftOut: new Map(),
+  }
   const { fleet, forks, emit } = input
   const byHost = new Map(hostRuns.map((hostRun) => [hostRun.host, hostRun]))
   const runOf = (host: Host) => byHost.get(host) as HostRun
-  const askers: Askers = new Map()
   const cached = new Map<Host, Facts | undefined>()
   const connect = async (host: Host): Promise<void> => {
     refuseStopped(input)
     if (runOf(host).api !== undefined) return
     await Promise.all([
-      timed(runOf(host), 'connect', input, () => fleet.connect(host)),
+      timed(runOf(host), 'connect', input, () => fleet.connect(host).then(() => undefined)),
       // Compile while ssh connects.
-      setImmediate().then(() => cached.set(host, prepare(runOf(host), askers, input))),
+      setImmediate().then(() => cached.set(host, prepare(runOf(host), input))),
     ])
   }
   const failed = (host: Host, error: unknown) => leaveRun(runOf(host), error, emit)
   const opening = { connect, ask: fleet.ask, forks, failed }
   const hosts = hostRuns.flatMap(({ api, host }) => (api === undefined ? [host] : []))
-  await openHosts(hosts, opening, (host) => observe(runOf(host), cached.get(host), askers, input))
+  await openHosts(hosts, opening, (host) => observe(runOf(host), cached.get(host), input))
   await confirmOthers(hostRuns, input)
-  await observeUnanswered(hostRuns, askers, input)
+  await observeUnanswered(hostRuns, input)
   // API resources may depend on the SSH connections, so the controller comes last.
   const controllers = hostRuns.flatMap(({ api, host }) => (api === undefined ? [] : [host]))
   await openHosts(controllers, opening, (host) => observeController(runOf(host), input))
@@ -59,20 +67,19 @@ export const observeAll = async (hostRuns: readonly HostRun[], given: RunInput):
 }
 
 /** Runs one phase of a host, reports its start and end, and records its duration. */
-const timed = async <T>(
+const timed = async <T extends Partial<Probe> | undefined>(
   { host, seconds }: HostRun,
   phase: 'connect' | 'facts' | 'probe' | 'verify',
   { emit }: RunInput,
   work: () => Promise<T>,
   play?: string,
-  partsOf?: (result: T) => Probe['parts'],
 ): Promise<T> => {
   emit({ event: 'phase', host: host.name, phase, ...(play === undefined ? {} : { play }) })
   const began = Date.now()
   const took = () => (Date.now() - began) / 1000
   try {
     const result = await work()
-    emit({ event: 'phaseEnd', host: host.name, phase, seconds: took(), ...(partsOf && { parts: partsOf(result) }) })
+    emit({ event: 'phaseEnd', host: host.name, phase, seconds: took(), ...(result?.parts && { parts: result.parts }) })
     return result
   } finally {
     seconds[phase === 'connect' ? 'connect' : 'probe'] += took()
@@ -87,7 +94,7 @@ const confirmOthers = async (hostRuns: readonly HostRun[], input: Observing): Pr
     await input.others.fetchFor(unconfirmed())
     await eachActive(unconfirmed(), input, async (hostRun) => {
       if (compileAs(hostRun, input.facts.get(hostRun) as Facts, input))
-        hostRun.haves = await probeMember(hostRun, hostRun.compiled, 'probe', input)
+        hostRun.haves = await observeEntries(hostRun, hostRun.compiled, 'probe', input)
     })
   }
 }
@@ -97,14 +104,11 @@ const observeController = async (hostRun: HostRun, input: Observing): Promise<vo
     await input.others.fetchFor([hostRun])
     refuseStopped(input)
   }
-  hostRun.haves = await probeMember(hostRun, hostRun.compiled, 'probe', input)
+  await observeEntries(hostRun, hostRun.compiled, 'probe', input)
 }
 
-/** For each cluster resource identity, the host that probes it. */
-type Askers = Map<string, HostRun>
-
 /** Compiles a host from its cached facts. Hosts come in inventory order, so the first candidate is the asker. */
-const prepare = (hostRun: HostRun, askers: Askers, input: Observing): Facts | undefined => {
+const prepare = (hostRun: HostRun, input: Observing): Facts | undefined => {
   const cached = input.cache.get(hostRun.host)
   if (cached === undefined) return undefined
   try {
@@ -114,49 +118,44 @@ const prepare = (hostRun: HostRun, askers: Askers, input: Observing): Facts | un
     return undefined
   }
   for (const { identity, resource } of hostRun.compiled)
-    if (resource.one && !askers.has(identity)) askers.set(identity, hostRun)
+    if (resource.one && !input.askers.has(identity)) input.askers.set(identity, hostRun)
   return cached
 }
 
 /** Observes a host's facts and selected resources: one round trip if the cached facts are current, else two. */
-const observe = async (
-  hostRun: HostRun,
-  cached: Facts | undefined,
-  askers: Askers,
-  input: Observing,
-): Promise<void> => {
-  const toProbe = () =>
-    hostRun.compiled.filter(({ identity, resource }) => !resource.one || (askers.get(identity) ?? hostRun) === hostRun)
-  const seen = await timedProbe(hostRun, toProbe(), cached === undefined ? 'facts' : 'probe', input)
+const observe = async (hostRun: HostRun, cached: Facts | undefined, input: Observing): Promise<void> => {
+  const seen = await probeWithFacts(hostRun, cached === undefined ? 'facts' : 'probe', input)
   if (cached !== undefined && sameFacts(seen.observed.facts, cached)) return settle(hostRun, seen, input)
-  input.others.report(hostRun.host, seen.observed.facts)
   if (!compileAs(hostRun, seen.observed.facts, input)) return settle(hostRun, seen, input)
-  settle(hostRun, await timedProbe(hostRun, toProbe(), 'probe', input), input)
+  settle(hostRun, await probeWithFacts(hostRun, 'probe', input), input)
 }
 
 /** The other candidates probe a cluster resource only if its asker got no answer or left the run. */
-const observeUnanswered = (hostRuns: readonly HostRun[], askers: Askers, input: RunInput): Promise<void> => {
+const observeUnanswered = (hostRuns: readonly HostRun[], input: Observing): Promise<void> => {
   const unanswered = ({ compiled, haves }: HostRun) =>
     compiled.filter(({ identity }) => {
-      const asker = askers.get(identity)
+      const asker = input.askers.get(identity)
       return asker && !haves.has(identity) && (asker.failures.length > 0 || !hasObserved(asker, identity))
     })
   const candidates = hostRuns.filter((hostRun) => unanswered(hostRun).length > 0)
-  return eachActive(candidates, input, async (hostRun) => {
-    hostRun.haves = new Map([...hostRun.haves, ...(await probeMember(hostRun, unanswered(hostRun), 'probe', input))])
-  })
+  return eachActive(candidates, input, (hostRun) => observeEntries(hostRun, unanswered(hostRun), 'probe', input))
 }
 
-/** `play`: the play that is about to be applied. Omit it for the final verification. */
-export const observeAgain = async (
+/** Adds to a host's observations, and returns the new ones. `play`: the play that is about to be applied. */
+export const observeEntries = async (
   hostRun: HostRun,
   entries: readonly Entry[],
+  phase: 'probe' | 'verify',
   input: RunInput,
   play?: number,
-): Promise<void> => {
+): Promise<Haves> => {
+  const { api, host, transport } = hostRun
+  const resources = entries.map(({ resource }) => resource)
   const name = play === undefined ? undefined : input.plays[play]?.role.name
-  const haves = await probeMember(hostRun, entries, play === undefined ? 'verify' : 'probe', input, name)
+  const work = async () => (api ? { haves: await probeApis(resources, api) } : probeAgain(host, transport, resources))
+  const { haves } = await timed(hostRun, phase, input, work, name)
   hostRun.haves = new Map([...hostRun.haves, ...haves])
+  return haves
 }
 
 /** False: it failed with facts of other hosts that are not confirmed yet, so the host has no resources for now. */
@@ -178,36 +177,19 @@ const compileAs = (hostRun: HostRun, facts: Facts, input: Observing): boolean =>
   return true
 }
 
-const probeMember = async (
-  hostRun: HostRun,
-  entries: readonly Entry[],
-  phase: 'probe' | 'verify',
-  input: RunInput,
-  play?: string,
-): Promise<Haves> => {
-  const { api } = hostRun
-  const resources = entries.map(({ resource }) => resource)
-  if (api !== undefined) return timed(hostRun, phase, input, () => probeApis(resources, api), play)
-  const work = () => probeAgain(hostRun.host, hostRun.transport, resources)
-  return (await timed(hostRun, phase, input, work, play, ({ parts }) => parts)).haves
-}
-
-const timedProbe = (
-  hostRun: HostRun,
-  entries: readonly Entry[],
-  phase: 'facts' | 'probe',
-  input: RunInput,
-): Promise<Probe> => {
-  const resources = entries.map(({ resource }) => resource)
-  const questions = questionsOf(input.plays, hostRun.host, input.inventory)
-  const work = async () =>
-    withAnswers(await probe(hostRun.host, hostRun.transport, [...resources, ...questions]), questions)
-  return timed(hostRun, phase, input, work, undefined, ({ parts }) => parts)
+/** Leaves out the cluster resources that another host probes. */
+const probeWithFacts = async (hostRun: HostRun, phase: 'facts' | 'probe', input: Observing): Promise<Probe> => {
+  const resources = hostRun.compiled
+    .filter(({ identity, resource }) => !resource.one || (input.askers.get(identity) ?? hostRun) === hostRun)
+    .map(({ resource }) => resource)
+  const work = () => probeWithAnswers(hostRun.host, hostRun.transport, resources, input)
+  const seen = await timed(hostRun, phase, input, work)
+  input.others.report(hostRun.host, seen.observed.facts)
+  return seen
 }
 
 const settle = (hostRun: HostRun, { observed, vitals, strain, haves }: Probe, input: Observing): void => {
   verifyInventory(hostRun.host, observed)
-  input.others.report(hostRun.host, observed.facts)
   input.facts.set(hostRun, observed.facts)
   hostRun.haves = haves
   if (isOverloaded(strain)) hostRun.overload = strain
@@ -218,15 +200,10 @@ const settle = (hostRun: HostRun, { observed, vitals, strain, haves }: Probe, in
   for (const index of input.selected) {
     const play = input.plays[index] as Play
     if (!hostPlays.includes(play)) continue
-    const { acceptWarnings: accepted = [] } = input.inventory.cluster
-    for (const { level, message, hint, name } of play.role.preflight({
-      ...inputFor(input.plays, play, host, input.inventory, true, input.providers ?? noProviders),
-      vitals,
-    })) {
-      if (level === 'error') throw new ProbeError(message, { role: play.role.name, hint })
-      if (name !== undefined && accepted.includes(name)) continue
-      const accept = name === undefined ? '' : `; to accept it: cluster: { acceptWarnings: [${name}] }`
-      input.emit({ event: 'warning', host: hostRun.host.name, message, hint: `${hint}${accept}` })
+    const roleInput = inputFor(input.plays, play, host, input.inventory, true, input.providers ?? noProviders)
+    for (const finding of play.role.preflight({ ...roleInput, vitals })) {
+      if (finding.level === 'error') throw new ProbeError(finding.message, { role: play.role.name, hint: finding.hint })
+      warn(finding, host.name, input)
     }
   }
 }

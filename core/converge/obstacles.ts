@@ -6,7 +6,7 @@ import { escapeField, heredoc, words } from '../remote/shell.ts'
 export type Place = Readonly<{
   kind: 'absent' | 'file' | 'symlink' | 'FIFO' | 'directory' | 'socket' | 'device'
   /** Why even root cannot change the path, or `-`. See `LOCKED`. */
-  own: Lock | '-'
+  itself: Lock | '-'
   /** The same for the nearest existing parent. */
   above: Lock | '-'
   /** The number of missing directories between that parent and the path. */
@@ -72,8 +72,8 @@ const LINE =
 
 const parsePlace = (line: string): Place => {
   if (!LINE.test(line)) throw new ProbeError(`the probe of paths was not understood: ${JSON.stringify(line)}`)
-  const [kind, own, above, missing] = line.split(' ') as [Place['kind'], Place['own'], Place['above'], string]
-  return { kind, own, above, missing: Number(missing) }
+  const [kind, itself, above, missing] = line.split(' ') as [Place['kind'], Place['itself'], Place['above'], string]
+  return { kind, itself, above, missing: Number(missing) }
 }
 
 /** The part of a host's plan that precedes a resource. */
@@ -102,7 +102,7 @@ type Obstacle = readonly [why: string, remedy: string]
 
 const obstacleTo = (
   { path, becomes, parents }: Written,
-  { kind, own, above, missing }: Place,
+  { kind, itself, above, missing }: Place,
   changes: readonly Change[],
   earlier: boolean,
 ): Obstacle | undefined => {
@@ -110,7 +110,7 @@ const obstacleTo = (
   const isInside = path.endsWith('/')
   const fits = isInside || /directory|mount/.test(becomes) ? ['absent', 'directory'] : REPLACED
   if (becomes !== 'nothing' && !fits.includes(kind)) return [`a ${kind} is in its place, and is not replaced`, AWAY]
-  const lock = isInside ? '-' : own
+  const lock = isInside ? '-' : itself
   // A symlink is always recreated.
   if (kind !== 'symlink' && changes.every(({ property }) => OWNERSHIP.includes(property)))
     return lock === '-' || lock === 'busy' ? undefined : locked(path, lock)

@@ -5,24 +5,15 @@ import { asCaravanError, type CaravanError } from '../errors.ts'
 import { openHosts } from '../remote/open-hosts.ts'
 import { sameFacts } from './facts-cache.ts'
 import type { HostRun, RunInput } from './host-run.ts'
-import { probe } from './probe.ts'
-import { questionsOf, withAnswers } from './questions.ts'
+import { probeWithAnswers } from './questions.ts'
 
-export type OtherFacts = Readonly<{
-  /** For a new compilation of this host. It records what is read. */
-  readerFor: (hostRun: HostRun) => FactsOf
-  /** Records what a host reported in this run. */
-  report: (host: Host, facts: Facts) => void
-  /** Whether the host's last compilation read facts that this run has not confirmed. */
-  isUnconfirmed: (hostRun: HostRun) => boolean
-  /** Reads the facts that these hosts need and that no host has reported yet. */
-  fetchFor: (hostRuns: readonly HostRun[]) => Promise<void>
-}>
+export type OtherFacts = ReturnType<typeof otherFacts>
 
-export const otherFacts = (input: RunInput): OtherFacts => {
+export const otherFacts = (input: RunInput) => {
   const reported = new Map<string, Facts | CaravanError>()
   const reads = new Map<HostRun, Map<string, Facts | undefined>>()
-  const readerFor: OtherFacts['readerFor'] = (hostRun) => {
+  /** For a new compilation of this host. It records what is read. */
+  const readerFor = (hostRun: HostRun): FactsOf => {
     const read = new Map<string, Facts | undefined>()
     reads.set(hostRun, read)
     return ({ name }) => {
@@ -39,11 +30,12 @@ export const otherFacts = (input: RunInput): OtherFacts => {
     const known = reported.get(name)
     return cached !== undefined && known !== undefined && !(known instanceof Error) && sameFacts(known, cached)
   }
-  const report: OtherFacts['report'] = (host, facts) => {
+  const report = (host: Host, facts: Facts): void => {
     reported.set(host.name, facts)
     input.cache.put(host, facts)
   }
-  const fetchFor: OtherFacts['fetchFor'] = async (hostRuns) => {
+  /** Reads the facts that these hosts need and that no host has reported yet. */
+  const fetchFor = async (hostRuns: readonly HostRun[]): Promise<void> => {
     const needed = new Set(hostRuns.flatMap((hostRun) => [...(reads.get(hostRun)?.keys() ?? [])]))
     const hosts = input.inventory.hosts.filter(({ name }) => needed.has(name) && !reported.has(name))
     const failed = ({ name }: Host, error: unknown) => reported.set(name, asCaravanError(error))
@@ -51,12 +43,9 @@ export const otherFacts = (input: RunInput): OtherFacts => {
       report(host, await factsFrom(host, input)),
     )
   }
-  return {
-    readerFor,
-    report,
-    fetchFor,
-    isUnconfirmed: (hostRun) => ![...(reads.get(hostRun) ?? [])].every(isConfirmed),
-  }
+  /** Whether the host's last compilation read facts that this run has not confirmed. */
+  const isUnconfirmed = (hostRun: HostRun): boolean => ![...(reads.get(hostRun) ?? [])].every(isConfirmed)
+  return { readerFor, report, fetchFor, isUnconfirmed }
 }
 
 const unknown = (name: string): never => {
@@ -64,10 +53,5 @@ const unknown = (name: string): never => {
 }
 
 /** The facts of a host with its answers, in one round trip. */
-export const factsFrom = async (
-  host: Host,
-  { plays, inventory, fleet }: Pick<RunInput, 'plays' | 'inventory' | 'fleet'>,
-): Promise<Facts> => {
-  const questions = questionsOf(plays, host, inventory)
-  return withAnswers(await probe(host, fleet.transport(host), questions), questions).observed.facts
-}
+export const factsFrom = async (host: Host, input: Pick<RunInput, 'plays' | 'inventory' | 'fleet'>): Promise<Facts> =>
+  (await probeWithAnswers(host, input.fleet.transport(host), [], input)).observed.facts

@@ -20,8 +20,8 @@ import type { Entry } from './compile.ts'
 import { asApproved } from './early-packages.ts'
 import { active, eachActive, type HostRun, isOutdated, leaveRun, type RunInput } from './host-run.ts'
 import { lookAhead } from './look-ahead.ts'
-import { observeAgain } from './observe.ts'
-import { makePlan, type Plan, type Planned } from './plan.ts'
+import { observeEntries } from './observe.ts'
+import { type Plan, type Planned, planHost } from './plan.ts'
 import { startPrefetch } from './prefetch.ts'
 
 /** `isVerified`: all plays were observed to be up to date after the last change. */
@@ -64,7 +64,7 @@ const runPlay = async (play: number, hostRuns: readonly HostRun[], plan: Plan, i
   const work = new Map<HostRun, readonly Planned[]>()
   await eachActive(hostsInPlay, input, async (hostRun) => {
     if (isOutdated(hostRun) && !justObserved.has(hostRun))
-      await observeAgain(hostRun, ofPlay(hostRun.entries, play), input, play)
+      await observeEntries(hostRun, ofPlay(hostRun.entries, play), 'probe', input, play)
     const planned = isOutdated(hostRun) ? replan(hostRun, play) : plan.get(hostRun.host.name)?.planned
     work.set(hostRun, ofPlay(planned ?? [], play))
   })
@@ -113,7 +113,9 @@ const assignOwnersAgain = async (
   )
   if (candidates.length === 0 || !hostRuns.some((hostRun) => isOutdated(hostRun) || hostRun.failures.length > 0))
     return new Set()
-  await eachActive(candidates, input, (hostRun) => observeAgain(hostRun, ofPlay(hostRun.compiled, play), input, play))
+  await eachActive(candidates, input, (hostRun) =>
+    observeEntries(hostRun, ofPlay(hostRun.compiled, play), 'probe', input, play),
+  )
   assignOwners(active(hostRuns))
   // The plan is based on older observations.
   for (const hostRun of candidates) hostRun.stale = true
@@ -122,9 +124,7 @@ const assignOwnersAgain = async (
 
 const replan = (hostRun: HostRun, play: number): readonly Planned[] => {
   const entries = ofPlay(hostRun.entries, play)
-  const state = { host: hostRun.host.name, entries, haves: hostRun.haves }
-  const hostPlan = makePlan([state], true).get(hostRun.host.name)
-  const [problem] = hostPlan?.problems ?? []
-  if (problem !== undefined) throw problem
-  return (hostPlan?.planned ?? []).map((planned) => asApproved(planned, hostRun))
+  const { planned, problems } = planHost({ host: hostRun.host.name, entries, haves: hostRun.haves }, true)
+  if (problems.length > 0) throw problems[0]
+  return planned.map((work) => asApproved(work, hostRun))
 }

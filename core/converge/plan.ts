@@ -22,7 +22,7 @@ import {
   writtenBy,
 } from '../declare/resource.ts'
 import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../errors.ts'
-import type { Entry } from './compile.ts'
+import { type Entry, originOf } from './compile.ts'
 import { refuseObstacles } from './obstacles.ts'
 import { WHY } from './path-users.ts'
 import { type Haves, heldSecretIn, placesIn } from './probe.ts'
@@ -90,6 +90,10 @@ export const makePlan = (states: readonly HostState[], earlier = false): Plan =>
   return progress
 }
 
+/** The plan of a host on its own. */
+export const planHost = (state: HostState, earlier = false): HostPlan =>
+  makePlan([state], earlier).get(state.host) as HostPlan
+
 const newProgress = (): Progress => ({
   planned: [],
   problems: [],
@@ -117,21 +121,14 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
         recheck(entry, have, progress.changed.size > atStart, progress)
       if (planned !== undefined)
         refuseObstacles(planned, placesIn(state.haves, entry.identity), { hiding: progress.hiding, earlier })
-      if (planned === undefined) takeRight(entry, have, replaced, progress)
+      if (planned === undefined) takeUpToDate(entry, have, replaced, progress)
       else takePlanned(withInstalled(planned, progress), progress)
       const changes = foreignTo(entry, have)
       if (changes.length > 0) progress.foreign.push({ ...entry, changes })
     } catch (error) {
-      const { role, resource } = entry
-      const details = {
-        host: state.host,
-        role,
-        resource: describe(resource),
-        type: resource.type.name,
-        at: resource.at,
-      }
+      const details = { host: state.host, ...originOf(entry), type: entry.resource.type.name }
       progress.problems.push(asCaravanError(error).with(details))
-      for (const { path } of writtenBy(resource)) progress.hiding.add(path)
+      for (const { path } of writtenBy(entry.resource)) progress.hiding.add(path)
     }
   }
 }
@@ -159,7 +156,7 @@ const withInstalled = (planned: Planned, progress: Progress): Planned => {
 }
 
 /** An up-to-date resource may need changes after an earlier install. This alone restarts no service. */
-const takeRight = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
+const takeUpToDate = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
   const changes = ifInstalled(entry, have, progress)
   if (changes.length > 0) progress.planned.push({ ...entry, kind: 'provisional', changes, have })
   else progress.unchanged++
@@ -239,6 +236,3 @@ const cannotObserve = ({ resource }: Entry, { why, directory }: Unknown): ProbeE
 
 export const hasChanges = (plan: Plan): boolean =>
   [...plan.values()].some(({ planned }) => planned.some(({ kind }) => kind !== 'wait'))
-
-export const hasWaits = (plan: Plan): boolean =>
-  [...plan.values()].some(({ planned }) => planned.some(({ kind }) => kind === 'wait'))

@@ -5,7 +5,8 @@ import { declare, identityOf, type Resource, type ResourceType } from '../declar
 import { ConflictError, ProbeError } from '../errors.ts'
 import type { Inventory } from '../inventory/read.ts'
 import { heredoc } from '../remote/shell.ts'
-import type { Probe } from './probe.ts'
+import type { Transport } from '../remote/transport.ts'
+import { type Probe, probe } from './probe.ts'
 
 const MOST_BYTES = 4096
 
@@ -29,7 +30,7 @@ const questionType: ResourceType<Readonly<{ script: string }>, string | null> = 
 }
 
 /** Those of all roles of the host, because another host's role may need them. @throws ConflictError */
-export const questionsOf = (plays: readonly Play[], host: Host, inventory: Inventory): readonly Resource[] => {
+const questionsOf = (plays: readonly Play[], host: Host, inventory: Inventory): readonly Resource[] => {
   const asking = plays.filter(({ role }) => Object.keys(role.questions ?? {}).length > 0)
   const scripts = new Map<string, string>()
   for (const { role } of playsOfHost(asking, host, inventory))
@@ -41,7 +42,15 @@ export const questionsOf = (plays: readonly Play[], host: Host, inventory: Inven
   return [...scripts].map(([name, script]) => declare(questionType, name, { script }))
 }
 
-export const withAnswers = (seen: Probe, questions: readonly Resource[]): Probe => {
+/** Like `probe`, with the answers among the facts. */
+export const probeWithAnswers = async (
+  host: Host,
+  transport: Transport,
+  resources: readonly Resource[],
+  { plays, inventory }: Readonly<{ plays: readonly Play[]; inventory: Inventory }>,
+): Promise<Probe> => {
+  const questions = questionsOf(plays, host, inventory)
+  const seen = await probe(host, transport, [...resources, ...questions])
   if (questions.length === 0) return seen
   const answers = Object.fromEntries(questions.map((question) => [question.id, seen.haves.get(identityOf(question))]))
   return { ...seen, observed: { ...seen.observed, facts: { ...seen.observed.facts, answers } as Facts } }

@@ -23,10 +23,10 @@ import { active, eachActive, type HostRun, leaveRun, newHostRun, type RunInput }
 import { judgePlanned } from './judge.ts'
 import { takeLeases } from './leases.ts'
 import { reportPlannedLosses } from './losses.ts'
-import { observeAgain, observeAll } from './observe.ts'
+import { observeAll, observeEntries } from './observe.ts'
 import { tooSlow } from './overload.ts'
 import { runPlays } from './perform.ts'
-import { hasChanges, hasWaits, makePlan, type Plan } from './plan.ts'
+import { hasChanges, makePlan, type Plan, planHost } from './plan.ts'
 import { emitPlan, notConverged } from './plan-event.ts'
 import { reportWarnings } from './warnings.ts'
 
@@ -44,11 +44,10 @@ export const run = async (asked: RunInput): Promise<Exit> => {
       thinking += Date.now() - since
     })
   }
-  const given = { ...asked, approve }
-  const hostRuns: readonly HostRun[] = given.hosts.map((host) => newHostRun(host, given.fleet, () => hostRuns))
+  const hostRuns: readonly HostRun[] = asked.hosts.map((host) => newHostRun(host, asked.fleet, () => hostRuns))
   const unseen: unknown[] = []
   const conceal = (value: unknown) => unseen.push(value)
-  const input = { ...given, conceal, emit: redacting(given.emit, () => unseen.splice(0)) }
+  const input = { ...asked, approve, conceal, emit: redacting(asked.emit, () => unseen.splice(0)) }
   input.emit({
     event: 'start',
     version: EVENTS_VERSION,
@@ -85,7 +84,7 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   await judgePlanned(hostRuns, plan, input)
   emitPlan(plan, hostRuns, input)
   const failed = () => active(hostRuns).length < hostRuns.length
-  const drift = hasChanges(plan) || hasWaits(plan) || closedGates(hostRuns, input).length > 0
+  const drift = [...plan.values()].some(({ planned }) => planned.length > 0) || closedGates(hostRuns, input).length > 0
   if (input.check) return failed() ? 1 : drift ? 2 : 0
   // The user must resolve a foreign set-up before any host is changed.
   if (hostRuns.some(({ failures }) => failures.some((error) => error instanceof ForeignError))) return 1
@@ -112,11 +111,8 @@ const awaitClusters = async (hostRuns: readonly HostRun[], input: RunInput): Pro
   for (const { play } of clustersOf(hostRuns, input)) await waitAtGate(play, hostRuns, input)
 }
 
-const planFor = (hostRuns: readonly HostRun[], earlier = false): Plan =>
-  makePlan(
-    hostRuns.map(({ host, entries, haves }) => ({ host: host.name, entries, haves })),
-    earlier,
-  )
+const planFor = (hostRuns: readonly HostRun[]): Plan =>
+  makePlan(hostRuns.map(({ host, entries, haves }) => ({ host: host.name, entries, haves })))
 
 /** Plans without the overloaded hosts on which anything failed. The others can still get a change that relieves them. */
 const planForJudged = (hostRuns: readonly HostRun[], input: RunInput): Plan => {
@@ -152,12 +148,9 @@ const verify = (hostRuns: readonly HostRun[], input: RunInput): Promise<void> =>
     hostRuns.filter(({ touched }) => touched),
     input,
     async (hostRun) => {
-      await observeAgain(hostRun, hostRun.entries, input)
-      const hostPlan = planFor([hostRun]).get(hostRun.host.name)
-      const remaining = (hostPlan?.planned ?? []).map(notConverged)
-      const [first, ...others] = [...(hostPlan?.problems ?? []), ...remaining]
-      for (const error of others) leaveRun(hostRun, error, input.emit)
-      if (first !== undefined) throw first
+      await observeEntries(hostRun, hostRun.entries, 'verify', input)
+      const { problems, planned } = planHost({ ...hostRun, host: hostRun.host.name })
+      for (const error of [...problems, ...planned.map(notConverged)]) leaveRun(hostRun, error, input.emit)
     },
   )
 

@@ -7,12 +7,15 @@ import type { Haves } from './probe.ts'
 export const warningsOf = ({ identity, resource: { type, want } }: Entry, haves: Haves): readonly Warning[] =>
   haves.has(identity) && !Unknown.is(haves.get(identity)) ? (type.warnings?.(want, haves.get(identity)) ?? []) : []
 
-export const reportWarnings = (hostRuns: readonly HostRun[], { inventory, emit }: RunInput): void => {
+/** Emits a warning unless the inventory accepts it. */
+export const warn = ({ message, hint, name }: Warning, host: string | undefined, { inventory, emit }: RunInput) => {
+  if (name !== undefined && inventory.cluster.acceptWarnings?.includes(name)) return
+  const accept = name === undefined ? '' : `; to accept it: cluster: { acceptWarnings: [${name}] }`
+  emit({ event: 'warning', ...(host !== undefined && { host }), message, hint: `${hint}${accept}` })
+}
+
+export const reportWarnings = (hostRuns: readonly HostRun[], input: RunInput): void => {
   for (const { host, entries, haves } of hostRuns)
     for (const entry of entries)
-      for (const { message, hint, name } of warningsOf(entry, haves)) {
-        if (name !== undefined && inventory.cluster.acceptWarnings?.includes(name)) continue
-        const accept = name === undefined ? '' : `; to accept it: cluster: { acceptWarnings: [${name}] }`
-        emit({ event: 'warning', ...(!entry.resource.one && { host: host.name }), message, hint: `${hint}${accept}` })
-      }
+      for (const warning of warningsOf(entry, haves)) warn(warning, entry.resource.one ? undefined : host.name, input)
 }

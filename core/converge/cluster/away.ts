@@ -23,14 +23,14 @@ export const takeAway = async (
   await sequentially(steps, input, async (hostRun) => {
     const clusters = runs.filter(({ play }) => hostsOfPlay(play, input.inventory).includes(hostRun.host))
     const work = await prepare(hostRun)
-    const whole: ClusterRun[] = []
+    const withQuorum: ClusterRun[] = []
     for (const run of clusters) {
       const health = await waitUntilRemovable(run, hostRun)
-      if (hasQuorum(health)) whole.push(run)
+      if (hasQuorum(health)) withQuorum.push(run)
       await retire(run, hostRun, health)
     }
     if (!(await work())) return
-    for (const run of whole) await waitUntil(run, (now) => gate([hostRun.host.name], now))
+    for (const run of withQuorum) await waitUntil(run, (now) => gate([hostRun.host.name], now))
   })
 }
 

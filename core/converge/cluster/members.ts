@@ -10,8 +10,8 @@ import type { Host } from '../../declare/host.ts'
 export const doubtsAbout = (hosts: readonly Host[], members: readonly Member[]): ReadonlyMap<string, string> =>
   new Map(
     hosts.flatMap((host) => {
-      const other = members.find((member) => member.state !== 'alive' && isAbout(member, host))
-      return other === undefined ? [] : [[host.name, doubtOf(host, other)]]
+      const gone = members.find((member) => member.state !== 'alive' && isAbout(member, host))
+      return gone === undefined ? [] : [[host.name, doubtOf(host, gone)]]
     }),
   )
 
@@ -24,7 +24,7 @@ const isAbout = (member: Member, host: Host): boolean => member.address === host
 /** Nomad adds its region to the name. */
 const isCalled = ({ name }: Member, host: Host): boolean => name === host.name || name.startsWith(`${host.name}.`)
 
-const doubtOf = (host: Host, other: Member): string =>
-  isCalled(other, host)
-    ? `${host.name} has ${other.state}, as the other servers report`
-    : `${host.name} has the address of ${other.name}, a member that has ${other.state}: it will lose its vote with it`
+const doubtOf = (host: Host, gone: Member): string =>
+  isCalled(gone, host)
+    ? `${host.name} has ${gone.state}, as the other servers report`
+    : `${host.name} has the address of ${gone.name}, a member that has ${gone.state}: it will lose its vote with it`

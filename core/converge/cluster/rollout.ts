@@ -54,7 +54,7 @@ const rollOutCluster = async (run: ClusterRun, work: Work): Promise<Gate> => {
     await oneByOne(run, work, health)
     return passGate(run, work.busy)
   }
-  if (!isWhole(run, work.busy, health)) return false
+  if (!hasAllServers(run, work.busy, health)) return false
   // The servers wait for each other, so all must start at once.
   await eachActive(work.busy, { ...run.input, forks: work.busy.length }, work.apply)
   return allStarted(run, work.busy) && (() => passGate(run, work.busy))
@@ -74,7 +74,7 @@ const mark = ({ cluster, input }: ClusterRun, servers: readonly HostRun[]): Prom
   })
 
 /** A first boot starts only if all servers are selected, still in the run, and reported that they have no mark. */
-const isWhole = (
+const hasAllServers = (
   { cluster, play, hostRuns, input }: ClusterRun,
   busy: readonly HostRun[],
   { servers }: ClusterHealth,
