@@ -1,8 +1,8 @@
-import { takeAway } from '../../core/converge/cluster/away.ts'
 import { type HostRun, newHostRun, type RunInput } from '../../core/converge/host-run.ts'
 import { takeLeases } from '../../core/converge/leases.ts'
 import type { RunEvent } from '../../core/events/schema.ts'
 import { prepareReboot, TIMEOUTS } from '../reboot/index.ts'
+import { takeAway } from '../shared/take-away.ts'
 
 /** Keeps the run's host off while `work` runs. `work` must turn it on again. @throws CaravanError */
 export const turnedOff = async (given: RunInput, work: () => Promise<void>, timeouts = TIMEOUTS): Promise<void> => {

@@ -1,4 +1,3 @@
-import { examine, type Question } from '../../core/converge/health.ts'
 import type { HostRun, RunInput } from '../../core/converge/host-run.ts'
 import type { Leases } from '../../core/converge/leases.ts'
 import { reportWait } from '../../core/converge/long-wait.ts'
@@ -11,6 +10,7 @@ import { BOOT } from '../../core/remote/lease.ts'
 import { unseenShell } from '../../core/remote/shell.ts'
 import type { Transport } from '../../core/remote/transport.ts'
 import { revealed, type Secret } from '../../core/secrets/secret.ts'
+import { examine, type Question } from '../shared/health.ts'
 import { questionsFor } from '../shared/questions.ts'
 import { evacuate } from './evacuate.ts'
 

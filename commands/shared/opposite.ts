@@ -1,4 +1,3 @@
-import { FILES_OF_STAMP } from '../../core/converge/orphans.ts'
 import { markPath } from '../../core/declare/mark.ts'
 import { declare, identityOf, pathIdentity, type Resource, writtenBy } from '../../core/declare/resource.ts'
 import { quote } from '../../core/remote/shell.ts'
@@ -12,6 +11,7 @@ import { NFT } from '../../core/resources/kernel/nft-table.ts'
 import { netplan } from '../../core/resources/network/netplan.ts'
 import { command } from '../../core/resources/run/command.ts'
 import { type ServiceOptions, service } from '../../core/resources/systemd/service.ts'
+import { FILES_OF_STAMP } from './orphans.ts'
 
 /** Undoes a role's resources, except packages, accounts, mounts and API resources. */
 export const oppositesOf = (resources: readonly Resource[], purge: boolean): readonly Resource[] => {

@@ -1,9 +1,9 @@
-import type { Question } from '../../core/converge/health.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { declaredIn, type Play, playsOfHost } from '../../core/declare/play.ts'
 import type { Providers } from '../../core/declare/providers.ts'
 import { ownVarsOf } from '../../core/declare/role.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
+import type { Question } from './health.ts'
 
 type Known = Pick<Providers, 'secrets' | 'image'>
 

@@ -1,6 +1,6 @@
-import { type Health, timeoutOf } from '../../core/converge/health.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
 import type { ErrorEvent, PlannedEvent } from '../../core/events/schema.ts'
+import { type Health, timeoutOf } from './health.ts'
 
 /**
  * The state of a role on a host.

@@ -1,9 +1,9 @@
-import { type Health, timeoutOf } from '../../core/converge/health.ts'
 import { isSecret } from '../../core/secrets/secret.ts'
 import { hostNames } from '../../core/terminal/host-names.ts'
 import type { Style } from '../../core/terminal/style.ts'
 import { count, hanging, pad, truncate, width } from '../../core/text/layout.ts'
 import { safeJson, safeLine } from '../../core/text/safe.ts'
+import { type Health, timeoutOf } from '../shared/health.ts'
 import { type Cause, type Cell, isWarning, type Overview } from '../shared/status-model.ts'
 
 export type StatusOptions = Readonly<{ columns: number; style: Style; details: string }>

@@ -1,7 +1,7 @@
 import test from 'ava'
+import type { Health } from '../../commands/shared/health.ts'
 import { type Cause, overviewOf, type Seen } from '../../commands/shared/status-model.ts'
 import { statusLines } from '../../commands/status/view.ts'
-import type { Health } from '../../core/converge/health.ts'
 import type { PlannedEvent } from '../../core/events/schema.ts'
 import { createStyle } from '../../core/terminal/style.ts'
 import { width } from '../../core/text/layout.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { judged } from '../../core/converge/health.ts'
+import { judged } from '../../commands/shared/health.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { Secret } from '../../core/secrets/secret.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { judged } from '../../core/converge/health.ts'
+import { judged } from '../../commands/shared/health.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
 import type { Cluster, Host } from '../../core/declare/host.ts'
 import { noProviders } from '../../core/declare/providers.ts'

@@ -1,9 +1,9 @@
-import type { HealthCheck } from '../declare/health.ts'
-import { ProbeError } from '../errors.ts'
-import { quote, unseenShell } from '../remote/shell.ts'
-import type { ScriptResult, Transport } from '../remote/transport.ts'
-import { isSecret } from '../secrets/secret.ts'
-import { ENVIRONMENT, newNonce } from './frames.ts'
+import { ENVIRONMENT, newNonce } from '../../core/converge/frames.ts'
+import type { HealthCheck } from '../../core/declare/health.ts'
+import { ProbeError } from '../../core/errors.ts'
+import { quote, unseenShell } from '../../core/remote/shell.ts'
+import type { ScriptResult, Transport } from '../../core/remote/transport.ts'
+import { isSecret } from '../../core/secrets/secret.ts'
 
 export type Health = Readonly<{
   host: string

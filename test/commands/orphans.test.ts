@@ -1,5 +1,5 @@
 import test from 'ava'
-import { orphansIn } from '../../core/converge/orphans.ts'
+import { orphansIn } from '../../commands/shared/orphans.ts'
 import { noProviders } from '../../core/declare/providers.ts'
 import { artifact, defineRole, directory, file, play, z } from '../../core/index.ts'
 import { facts, host, releasesOf } from '../roles/fixtures.ts'

@@ -1,9 +1,9 @@
-import { hostsOfPlay } from '../../declare/play.ts'
-import { quote } from '../../remote/shell.ts'
-import type { HostRun, RunInput } from '../host-run.ts'
-import { type ClusterRun, clusterRunOf, observeCluster, waitUntil } from './observe.ts'
-import { type ClusterHealth, gate, hasQuorum, rolloutOrder } from './quorum.ts'
-import { sequentially, waitUntilRemovable } from './rollout.ts'
+import { type ClusterRun, clusterRunOf, observeCluster, waitUntil } from '../../core/converge/cluster/observe.ts'
+import { type ClusterHealth, gate, hasQuorum, rolloutOrder } from '../../core/converge/cluster/quorum.ts'
+import { sequentially, waitUntilRemovable } from '../../core/converge/cluster/rollout.ts'
+import type { HostRun, RunInput } from '../../core/converge/host-run.ts'
+import { hostsOfPlay } from '../../core/declare/play.ts'
+import { quote } from '../../core/remote/shell.ts'
 
 /**
  * Takes hosts offline one at a time, leaders last, and only while every cluster can lose the host.
