@@ -8,7 +8,7 @@ import type { Host } from '../core/declare/host.ts'
 import { CaravanError } from '../core/errors.ts'
 import { openHosts } from '../core/remote/open-hosts.ts'
 import type { Transport } from '../core/remote/transport.ts'
-import { type CommonOptions, commandOf, shortCommandOf } from '../core/terminal/cli.ts'
+import { type CommonOptions, commandOf } from '../core/terminal/cli.ts'
 import { printError } from '../core/terminal/errors.ts'
 import { type Playbook, type PlaybookInput, runPlaybook } from './shared/runner.ts'
 
@@ -74,7 +74,7 @@ const serve = async (input: Input, served: Served): Promise<Readonly<{ url: stri
   const port = await listen(server, page.port)
   const url = page.command === undefined ? `http://127.0.0.1:${port}${page.path}` : undefined
   const [kind, secret] = page.password === undefined ? ['token', page.token] : ['password', page.password]
-  const command = `${shortCommandOf('secrets', input.options)} show ${secret}`
+  const command = `${commandOf('secrets', input.options)} show ${secret}`
   const shown = secret === undefined ? [] : [`${' '.repeat(10)}${kind}: ${command}`]
   // not wrapped: the command can be copied
   input.ui.print(`${page.name.padEnd(8)}  ${url ?? page.command?.replace('PORT', `${port}`)}  (${host.name})`, ...shown)

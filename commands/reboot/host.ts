@@ -194,6 +194,6 @@ const waitUntilWhole = async (
   })
   if (whole === undefined)
     throw new WaitError(`the host is back, but these checks fail: ${failing} (waited ${within} s)`, {
-      hint: 'npx zx playbooks/status.mjs shows the details; the remaining hosts were not rebooted',
+      hint: 'npx caravan status shows the details; the remaining hosts were not rebooted',
     })
 }

@@ -114,7 +114,7 @@ const namesFor = (
     if (secrets[name] === undefined) throw new UsageError(`no secret "${name}"${didYouMean(name, used)}`)
     if (!used.includes(name))
       throw new UsageError(kinds.has(name) ? `${name} cannot be generated` : `no role uses the secret ${name}`, {
-        hint: 'change it with npx zx playbooks/secrets.mjs edit',
+        hint: 'change it with npx caravan secrets edit',
       })
   }
   if (names.length === 0 && !all && Object.keys(rotating).length === 0)

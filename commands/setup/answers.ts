@@ -51,7 +51,7 @@ export const textsOf = (options: Values<typeof setupFlags>): Texts => {
   if (options.for === 'servers')
     for (const [name] of texts)
       if (OF_CLUSTER.includes(name)) problems.push(`--${flagName(name)} is only for the cluster`)
-  if (problems.length > 0) throw new UsageError(problems.join('\n'), { hint: 'npx zx playbooks/setup.mjs --help' })
+  if (problems.length > 0) throw new UsageError(problems.join('\n'), { hint: 'npx caravan setup --help' })
   return Object.fromEntries(texts)
 }
 
@@ -69,7 +69,7 @@ export const refuseMissing = (texts: Texts, writes: boolean, hasUsers: boolean):
   const missing = [...open.map(flagName), ...(writes ? [] : ['write'])].map((flag) => `--${flag}`)
   if (missing.length === 0) return
   throw new UsageError(`these answers are required without a terminal: ${missing.join(' ')}`, {
-    hint: 'add --defaults to accept the proposals, or run it in a terminal; npx zx playbooks/setup.mjs --help',
+    hint: 'add --defaults to accept the proposals, or run it in a terminal; npx caravan setup --help',
   })
 }
 

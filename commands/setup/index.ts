@@ -3,7 +3,7 @@ import type { Play } from '../../core/declare/play.ts'
 import { projectRoot } from '../../core/local/project.ts'
 import { identityPath, makeIdentity, readIdentities } from '../../core/secrets/identity.ts'
 import { TEACH_GIT } from '../../core/secrets/merge.ts'
-import { shortCommandOf } from '../../core/terminal/cli.ts'
+import { commandOf } from '../../core/terminal/cli.ts'
 import { createUi, type Ui } from '../../core/terminal/ui.ts'
 import { inventoryPaths, runCommand, withInventory } from '../shared/runner.ts'
 import { reduceToServers } from '../shared/starter.ts'
@@ -52,7 +52,7 @@ const guide = async (definition: Setup, options: SetupOptions): Promise<number> 
   const whole = { ...options, ...same, limit: [], vars: [], check: false, json: false }
   const paths = options.lab ? place : inventoryPaths(place.inventory)
   const exit = await withInventory(paths, whole, roles, (input) => runSite({ playbook: 'site', plays }, input))
-  if (exit !== 0) ui.print('', 'To continue:', `  ${shortCommandOf('site', { lab: options.lab, ...same })}`)
+  if (exit !== 0) ui.print('', 'To continue:', `  ${commandOf('site', { lab: options.lab, ...same })}`)
   return exit
 }
 

@@ -171,7 +171,7 @@ export const questions = {
     ask: 'Pages and APIs',
     note: () => [
       'Who reaches those of Nomad, Consul and CrateDB:',
-      'private     the machines themselves, and you through SSH (playbooks/tunnel.mjs)',
+      'private     the machines themselves, and you through SSH (npx caravan tunnel)',
       'management  also the addresses that you name next, at the public addresses',
     ],
     initial: () => 'private',

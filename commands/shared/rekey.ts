@@ -22,7 +22,7 @@ export const rekey = async (
   const identities = key.kind === 'identities' ? key.identities : await readIdentities(place.identity)
   if (identities === undefined)
     throw new CaravanError(`there is no age identity at ${place.identity}`, {
-      hint: 'npx zx playbooks/secrets.mjs init',
+      hint: 'npx caravan secrets init',
     })
   const own = await recipientsOf(identities)
   for (const one of add)

@@ -208,6 +208,6 @@ export const roleNames = (): readonly string[] =>
 const refuseExample = ({ file, hosts }: Inventory): void => {
   if (!hosts.some(({ address }) => address === 'example.com' || address.endsWith('.example.com'))) return
   throw new InventoryError(`${file} is still the unedited example: its hosts do not exist`, {
-    hint: 'npx zx playbooks/setup.mjs to make it yours, or --lab for three machines on this computer',
+    hint: 'npx caravan setup to make it yours, or --lab for three machines on this computer',
   })
 }

@@ -23,7 +23,7 @@ export type Paths = Readonly<{ file: string; cluster: string | undefined; identi
 export const openFile = async (place: Paths): Promise<Readonly<{ store: Store; key: FileKey }>> => {
   const content = await readEncrypted(place.file)
   if (content === undefined)
-    throw new CaravanError(`there is no ${place.file}`, { hint: 'the first run of playbooks/site.mjs makes it' })
+    throw new CaravanError(`there is no ${place.file}`, { hint: 'the first run of npx caravan site makes it' })
   const key = await keyFor(place, content)
   return { store: await unlock(place.file, content, key), key }
 }

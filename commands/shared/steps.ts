@@ -25,12 +25,15 @@ export const stepsTo = (
   if (newer !== undefined) {
     const [host, version] = newer
     const back = upgrades === undefined || wayTo(upgrades, version, to).length === 1
-    throw new CaravanError(`${product} ${version} is installed, and ${to} is older: upgrade.mjs cannot downgrade`, {
-      host,
-      hint: back
-        ? `its publisher lets ${to} take over again: write it into versions of the inventory, then npx zx playbooks/site.mjs`
-        : `keep ${version}, or use a newer one: its publisher does not support downgrades`,
-    })
+    throw new CaravanError(
+      `${product} ${version} is installed, and ${to} is older: npx caravan upgrade cannot downgrade`,
+      {
+        host,
+        hint: back
+          ? `its publisher lets ${to} take over again: write it into versions of the inventory, then npx caravan site`
+          : `keep ${version}, or use a newer one: its publisher does not support downgrades`,
+      },
+    )
   }
   if (oldest === to) return []
   const way = upgrades === undefined ? [to] : wayTo(upgrades, oldest, to)

@@ -4,7 +4,7 @@ import type { Access } from '../../core/declare/role.ts'
 import { ownVarsOf } from '../../core/declare/role.ts'
 import type { PlannedEvent } from '../../core/events/schema.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
-import { type CommonOptions, shortCommandOf } from '../../core/terminal/cli.ts'
+import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
 import type { Style } from '../../core/terminal/style.ts'
 import { pad, width } from '../../core/text/layout.ts'
 
@@ -39,7 +39,7 @@ export const nextStepsOf = (
     })
   const steps = joined(found, options)
   const about = [
-    { topic: 'Check the cluster', command: shortCommandOf('status', options) },
+    { topic: 'Check the cluster', command: commandOf('status', options) },
     ...(identity === undefined ? [] : [{ topic: 'Keep a copy elsewhere', command: identity }]),
   ]
   return { isFirst, steps: isFirst ? [...steps, ...about] : steps }
@@ -50,7 +50,7 @@ const joined = (found: readonly Access[], options: Options): NextSteps['steps'] 
   [...Map.groupBy(found, ({ open, note }) => JSON.stringify([open, note])).values()].map((group) => {
     const { note, open } = group[0] as Access
     const [playbook, ...words] = open
-    const command = shortCommandOf(playbook, options)
+    const command = commandOf(playbook, options)
     return {
       topic: [...new Set(group.map(({ topic }) => topic))].join(', '),
       ...(note !== undefined && { note }),

@@ -10,7 +10,7 @@ import { writeWhole } from '../../core/local/write-whole.ts'
 import { dueIn } from '../../core/secrets/age.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
 import type { Values } from '../../core/secrets/rotation.ts'
-import { commandOf, type Options, shortCommandOf } from '../../core/terminal/cli.ts'
+import { commandOf, type Options } from '../../core/terminal/cli.ts'
 import { errorEvents, printError } from '../../core/terminal/errors.ts'
 import { hanging } from '../../core/text/layout.ts'
 import { warnOfExposure } from '../shared/exposure.ts'
@@ -127,15 +127,15 @@ const seenBy = (looked: Looked, chosen: readonly Play[], { inventory, hosts, opt
   return {
     ...{ ...looked, hosts: names, roles },
     commands: {
-      site: shortCommandOf('site', options),
-      playbook: (name, words) => [shortCommandOf(name, options), ...words.map(quote)].join(' '),
+      site: commandOf('site', options),
+      playbook: (name, words) => [commandOf(name, options), ...words.map(quote)].join(' '),
       turnOn: (host) =>
         options.lab
           ? `npx caravan lab start ${host}`
           : inventory.hetzner === undefined
             ? undefined
             : `hcloud server poweron ${host}`,
-      details: (host, role) => `${shortCommandOf('status', options)} --limit ${host} --roles ${role}`,
+      details: (host, role) => `${commandOf('status', options)} --limit ${host} --roles ${role}`,
     },
   }
 }
@@ -143,7 +143,7 @@ const seenBy = (looked: Looked, chosen: readonly Play[], { inventory, hosts, opt
 /** Lists every check for a single host or with `--verbose`. Otherwise shows only the overview. */
 const screenOf = ({ found, overview }: Viewed, { options, hosts, ui }: Input): readonly string[] => {
   const isDetailed = options.verbose || hosts.length === 1
-  const details = isDetailed ? '' : `details: ${shortCommandOf('status', options)} --verbose`
+  const details = isDetailed ? '' : `details: ${commandOf('status', options)} --verbose`
   const view = { columns: ui.columns(), style: ui.style, details }
   const checks = isDetailed ? [...checkLines(found, view), ''] : []
   return [...checks, ...statusLines(overview, view)]

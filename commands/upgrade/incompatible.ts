@@ -45,6 +45,6 @@ const askFirst = async (
   }
   throw new CaravanError(`no server of ${play.cluster?.name} lists what would stop working`, {
     detail: errors.join('\n'),
-    hint: 'npx zx playbooks/status.mjs reports the cause',
+    hint: 'npx caravan status reports the cause',
   })
 }

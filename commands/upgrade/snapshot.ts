@@ -69,6 +69,6 @@ const takeSnapshot = async (play: Play, secrets: SecretsOf, { inventory, fleet }
   }
   throw new CaravanError(`${cluster?.name} returned no snapshot, so nothing is upgraded`, {
     detail: errors.map(({ message, details }) => `${details.host}: ${message}`).join('\n'),
-    hint: 'npx zx playbooks/status.mjs reports the cause; npx zx playbooks/site.mjs fixes its servers',
+    hint: 'npx caravan status reports the cause; npx caravan site fixes its servers',
   })
 }

@@ -96,7 +96,7 @@ const staying = (input: ReleasesInput, catalogue: Catalogue): readonly Warning[]
     return isBehind ? [`${program} ${own}`] : []
   })
   if (names.length === 0) return []
-  const hint = `npx zx playbooks/upgrade.mjs installs the releases of the set ${versions.set}`
+  const hint = `npx caravan upgrade installs the releases of the set ${versions.set}`
   return [{ message: `${names.join(', ')}: kept, and there are newer releases`, hint }]
 }
 

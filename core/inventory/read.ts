@@ -55,7 +55,7 @@ export const readInventory = (file: string, options: InventoryOptions): Inventor
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException
     const reason = { ENOENT: 'does not exist', EISDIR: 'is a directory' }[code] ?? `cannot be read (${code})`
-    throw new InventoryError(`${file}: ${reason}`, { hint: 'npx zx playbooks/setup.mjs writes one' })
+    throw new InventoryError(`${file}: ${reason}`, { hint: 'npx caravan setup writes one' })
   }
   return parseInventory(text, file, options)
 }
@@ -65,7 +65,7 @@ export const parseInventory = (text: string, file: string, options: InventoryOpt
   const yaml = parsePlacedYaml(text, file)
   if (yaml.problems.length > 0) throw refused(yaml.problems)
   if (yaml.value === null)
-    throw new InventoryError(`${file}:1:1: the file is empty`, { hint: 'npx zx playbooks/setup.mjs writes one' })
+    throw new InventoryError(`${file}:1:1: the file is empty`, { hint: 'npx caravan setup writes one' })
   const value = withFound(withoutAnchors(yaml.value), options.found ?? {})
   refuseUnmade(value, file)
   const { data: written, problems } = checkSchema(inventorySchema, value)
@@ -101,7 +101,7 @@ const refuseUnmade = (value: unknown, file: string): void => {
   const names = unmadeHosts(value)
   if (names.length === 0 || checkSchema(unmadeSchema, value).data === undefined) return
   throw new InventoryError(`${file}: ${names.join(', ')}: no address yet`, {
-    hint: 'npx zx playbooks/machines.mjs apply makes what is missing at Hetzner, and writes the addresses',
+    hint: 'npx caravan machines apply makes what is missing at Hetzner, and writes the addresses',
   })
 }
 

@@ -113,7 +113,7 @@ export const clusterSchema = z.strictObject({
 
 export const versionsSchema = z.strictObject({
   set: z.enum(SETS).default(DEFAULT_SET).meta({
-    description: 'The set of versions.yaml that new hosts of a new cluster get, and that upgrade.mjs installs',
+    description: 'The set of versions.yaml that new hosts of a new cluster get, and that npx caravan upgrade installs',
   }),
   accept: z
     .array(vulnerabilitySchema)

@@ -2,7 +2,10 @@ import { isDeepStrictEqual } from 'node:util'
 import { CaravanError } from '../errors.ts'
 import type { Store } from './store.ts'
 
-/** Sets up git to merge `secrets.age` by its content. `.gitattributes` names the driver. */
+/**
+ * Sets up git to merge `secrets.age` by its content. `.gitattributes` names the driver. It uses zx, because without a
+ * terminal npx would fetch a missing `caravan`, which is another project on npm.
+ */
 export const TEACH_GIT = "git config merge.caravan.driver 'npx zx playbooks/secrets.mjs merge %O %A %B'"
 
 /** Merges two stores. Where both changed a secret, ours stays and theirs is `undecided`. @throws CaravanError */
@@ -53,7 +56,7 @@ export const undecidedError = (file: string, { undecided = {} }: Store): Caravan
   const names = Object.keys(undecided)
   if (names.length === 0) return undefined
   return new CaravanError(`${file}: both branches changed ${names.join(', ')}, and both values are in it`, {
-    hint: 'npx zx playbooks/secrets.mjs edit: leave the right one under secrets, and delete it under undecided',
+    hint: 'npx caravan secrets edit: leave the right one under secrets, and delete it under undecided',
   })
 }
 

@@ -126,7 +126,7 @@ export const newStore = async (identity: string): Promise<Omit<Opened, 'file'>> 
   const identities = await readIdentities(identity)
   if (identities === undefined)
     throw new CaravanError(`there is no age identity at ${identity}, so that no secrets can be made`, {
-      hint: 'npx zx playbooks/secrets.mjs init makes one; or CARAVAN_AGE_IDENTITY names yours',
+      hint: 'npx caravan secrets init makes one; or CARAVAN_AGE_IDENTITY names yours',
     })
   return {
     store: { recipients: await recipientsOf(identities), edition: EDITION, secrets: {} },
@@ -145,7 +145,7 @@ export const fileKeyFor = async (
   if (kind === 'passphrase') {
     if (askPassphrase === undefined)
       throw new CaravanError(`${file} is locked by a passphrase, and there is no terminal to ask for it`, {
-        hint: 'run it on a terminal, or encrypt it to an identity: npx zx playbooks/secrets.mjs rekey',
+        hint: 'run it on a terminal, or encrypt it to an identity: npx caravan secrets rekey',
       })
     return { kind, passphrase: await askPassphrase(`passphrase of ${file}`) }
   }
@@ -167,5 +167,5 @@ const checkValues = (file: string, store: Store, declared: ReadonlyMap<string, S
     }),
   )
   if (problems.length > 0)
-    throw new CaravanError(`${file}: ${problems.join('; ')}`, { hint: 'npx zx playbooks/secrets.mjs edit' })
+    throw new CaravanError(`${file}: ${problems.join('; ')}`, { hint: 'npx caravan secrets edit' })
 }

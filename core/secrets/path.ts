@@ -15,7 +15,7 @@ export const namedBeside = (file: string, cluster: string): string => join(dirna
 export const refuseForeign = (file: string, { cluster: owner }: Store, cluster: string | undefined): void => {
   if (!isForeign({ cluster: owner }, cluster)) return
   throw new CaravanError(`${file} has the secrets of the cluster ${owner}, and the inventory is that of ${cluster}`, {
-    hint: `where ${owner} is its old name: npx zx playbooks/secrets.mjs edit`,
+    hint: `where ${owner} is its old name: npx caravan secrets edit`,
   })
 }
 

@@ -69,7 +69,7 @@ export const sameRecipients = (one: Store, other: Store): boolean =>
 export const requireAccess = async (file: string, { recipients }: Store, key: FileKey): Promise<void> => {
   if (key.kind === 'passphrase')
     throw new CaravanError(`${file} has a passphrase, so it cannot be encrypted to people`, {
-      hint: 'npx zx playbooks/secrets.mjs rekey',
+      hint: 'npx caravan secrets rekey',
     })
   if (!(await recipientsOf(key.identities)).some((own) => recipients.includes(own)))
     throw new CaravanError(`this change of people would lock you out of ${file}`, {

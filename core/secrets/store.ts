@@ -115,7 +115,7 @@ const withDigest = (store: Store, content: Uint8Array): Store => {
 
 const storeIn = (path: string, text: string): Store => {
   const inside = `${path} can be decrypted, but does not contain secrets of Caravan`
-  const hint = 'npx zx playbooks/secrets.mjs edit'
+  const hint = 'npx caravan secrets edit'
   let data: unknown
   try {
     data = parseYaml(text)

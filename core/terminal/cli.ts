@@ -99,12 +99,8 @@ export const commonFlagsOf = ({ common, lab, writesInventory }: Usage): Flags =>
 
 type SameInventory = Partial<Pick<CommonOptions, 'lab' | 'inventory'>>
 
-/** The command that starts a playbook. `options` keeps it on the same inventory as the current one. */
+/** The command that starts a playbook. `options` keeps it on the same inventory as the current one, if it reads any. */
 export const commandOf = (playbook: string, options: SameInventory = {}): string =>
-  `npx zx playbooks/${playbook}.mjs${flagsOf(options)}`
-
-/** Like `commandOf`, in the short form. `docs` reads no inventory. */
-export const shortCommandOf = (playbook: string, options: SameInventory = {}): string =>
   `npx caravan ${playbook}${playbook === 'docs' ? '' : flagsOf(options)}`
 
 const flagsOf = ({ lab, inventory }: SameInventory): string =>

@@ -13,7 +13,7 @@ export const helpText = (usage: Usage): string => {
     ...hanging('', `${playbook}: ${summary}`, COLUMNS),
     '',
     ...hanging('', ['usage:', command, positionals, '[flags]'].filter(Boolean).join(' '), COLUMNS),
-    ...(usage.command === undefined ? [`   or: npx caravan ${playbook}`] : []),
+    ...(usage.command === undefined ? [`   or: npx zx playbooks/${playbook}.mjs`] : []),
     ...own,
     '',
     'flags:',

@@ -74,7 +74,7 @@ const wordsOf = ({ code, message, pos }: YAMLError, text: string): string => {
   if (key !== undefined && (code === 'MULTILINE_IMPLICIT_KEY' || code === 'MISSING_CHAR'))
     return `a space is missing after "${key}"`
   if (code === 'TAG_RESOLVE_FAILED')
-    return `${message.replace('Unresolved tag: ', '')} is not supported: write the value itself, and keep secrets with playbooks/secrets.mjs`
+    return `${message.replace('Unresolved tag: ', '')} is not supported: write the value itself, and keep secrets with npx caravan secrets`
   return code === 'MULTIPLE_DOCS' ? 'a second document begins here: remove the line with ---' : message
 }
 

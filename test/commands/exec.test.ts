@@ -118,7 +118,7 @@ for (const [argv, message, hint] of [
   test.serial(`rejects ${argv.join(' ') || 'no command'}: ${message}`, async (t) => {
     const { status, stderr } = await exec(...argv)
     t.is(status, 1)
-    t.is(stderr, `${message}\n  try: npx zx playbooks/exec.mjs ${hint}\n`)
+    t.is(stderr, `${message}\n  try: npx caravan exec ${hint}\n`)
   })
 
 test.serial('Ctrl-C ends the command on the hosts; until then one line of any terminal says so', async (t) => {

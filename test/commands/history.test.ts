@@ -71,5 +71,5 @@ test('prints no error when a reader such as head closes the pipe early', (t) => 
 test('rejects an unknown run and shows where to find the run names', async (t) => {
   const { status, stderr } = await history('--run', 'two')
   t.is(status, 1)
-  t.is(stderr, 'no run "two" is on record\n  try: npx zx playbooks/history.mjs --lab lists them\n')
+  t.is(stderr, 'no run "two" is on record\n  try: npx caravan history --lab lists them\n')
 })

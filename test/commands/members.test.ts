@@ -17,7 +17,7 @@ test('requires exactly one known host name', (t) => {
   for (const [words, message] of refused) {
     const error = t.throws(() => hostNamed('remove', words, inventory), { instanceOf: UsageError, message })
     t.notRegex(error.details.hint ?? '', /node-/, 'a hint that is copied removes nobody')
-    t.regex(error.details.hint ?? '', words.length === 1 ? /site\.mjs does the rest/ : /remove\.mjs HOST$/)
+    t.regex(error.details.hint ?? '', words.length === 1 ? /caravan site does the rest/ : /caravan remove HOST$/)
   }
 })
 

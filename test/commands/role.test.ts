@@ -29,7 +29,7 @@ test.after.always(async () => {
 
 const argv = [process.execPath, 'test/commands/asked.mjs', '--lab']
 const env = { HOME: home, CARAVAN_DIR: home, CARAVAN_KIND: 'role' }
-const SITE = 'npx zx playbooks/site.mjs --lab'
+const SITE = 'npx caravan site --lab'
 
 for (const [columns, TERM, first] of [
   [120, 'xterm-256color', ' \r'],

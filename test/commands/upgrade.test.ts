@@ -45,17 +45,17 @@ test('rejects a downgrade and suggests an alternative', (t) => {
   t.like(
     t.throws(() => stepsTo(catalogue, 'nomad', on('1.6.2', '1.8.4'), '1.6.10')),
     {
-      message: 'nomad 1.8.4 is installed, and 1.6.10 is older: upgrade.mjs cannot downgrade',
+      message: 'nomad 1.8.4 is installed, and 1.6.10 is older: npx caravan upgrade cannot downgrade',
       details: { host: 'node-2', hint: 'keep 1.8.4, or use a newer one: its publisher does not support downgrades' },
     },
   )
   t.like(
     t.throws(() => stepsTo(catalogue, 'consul', on('1.15.4'), '1.14.5')),
     {
-      message: 'consul 1.15.4 is installed, and 1.14.5 is older: upgrade.mjs cannot downgrade',
+      message: 'consul 1.15.4 is installed, and 1.14.5 is older: npx caravan upgrade cannot downgrade',
       details: {
         host: 'node-1',
-        hint: 'its publisher lets 1.14.5 take over again: write it into versions of the inventory, then npx zx playbooks/site.mjs',
+        hint: 'its publisher lets 1.14.5 take over again: write it into versions of the inventory, then npx caravan site',
       },
     },
   )

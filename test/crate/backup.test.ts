@@ -211,7 +211,7 @@ for (const [moment, flags, after, onHost] of [
     await on('node-1', signal('KILL'))
     t.notRegex(told, /restored in/)
     t.regex(await status(), new RegExp(`^exit 1 .*has not ended.* ${[first, ...flags].join(' ')} --over lab`))
-    const [, words = ''] = /finish it with: npx zx playbooks\/restore\.mjs --lab (.*)/.exec(told) ?? []
+    const [, words = ''] = /finish it with: npx caravan restore --lab (.*)/.exec(told) ?? []
     await restore(t, ...words.split(' '))
     const { watched, exposed } = await stop()
     t.log(`privileges were checked ${watched} times`)

@@ -369,6 +369,6 @@ test('reports hosts that do not exist at Hetzner yet, with the command that crea
     instanceOf: InventoryError,
     message: 'inventory.yaml: a, b: no address yet',
   })
-  t.regex(error?.details.hint ?? '', /machines\.mjs apply/)
+  t.regex(error?.details.hint ?? '', /caravan machines apply/)
   t.throws(() => parse('hetzner: {}\nhosts: { b: { adress: b.example.org } }\n'), { message: /did you mean "address"/ })
 })

@@ -140,7 +140,7 @@ const wrong: readonly [title: string, given: () => Promise<SecretsInput>, messag
     /secrets\.age is missing, but node-2 is a server of an established cluster/,
     /backup/,
   ],
-  ['no identity', async () => input(await place(false)), /there is no age identity at/, /secrets\.mjs init/],
+  ['no identity', async () => input(await place(false)), /there is no age identity at/, /caravan secrets init/],
   [
     'locked, without an identity',
     async () => {
@@ -192,7 +192,7 @@ const wrong: readonly [title: string, given: () => Promise<SecretsInput>, messag
       return input(at)
     },
     /consul-gossip-key has 16 bytes instead of 32; consul-token is not a UUID/,
-    /secrets\.mjs edit/,
+    /caravan secrets edit/,
   ],
 ]
 for (const [title, given, message, hint] of wrong)

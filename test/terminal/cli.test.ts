@@ -120,7 +120,7 @@ for (const [argv, message] of invalid) {
   test(`rejects arguments: ${JSON.stringify(argv)}`, (t) => {
     const error = t.throws(() => parse(...argv), { instanceOf: UsageError })
     t.is(error.message, message)
-    t.is(error.details.hint, 'npx zx playbooks/site.mjs --help')
+    t.is(error.details.hint, 'npx caravan site --help')
   })
 }
 
@@ -142,7 +142,7 @@ test('a playbook may have flags and arguments of its own', (t) => {
   t.throws(() => parseCommandLine(['--node=5'], lab), { message: 'unknown flag --node (did you mean "--nodes"?)' })
   t.true(
     helpText(lab).includes(
-      'usage: npx zx playbooks/lab.mjs up | ssh NAME [-- COMMAND] [flags]\n   or: npx caravan lab\n\nflags of lab:\n',
+      'usage: npx caravan lab up | ssh NAME [-- COMMAND] [flags]\n   or: npx zx playbooks/lab.mjs\n\nflags of lab:\n',
     ),
   )
 })
@@ -166,7 +166,7 @@ test('the help cuts no word on 80 columns, however long an example is', (t) => {
   const command = "'df -h / | tail -n 1' --limit node-1,node-2"
   const summary = 'Runs a command on hosts as root, without a plan or a lease.'
   const help = helpText({ playbook: 'exec', summary, examples: [`${command}   on two of them`, 'uptime  on all'] })
-  t.true(help.includes(`  npx zx playbooks/exec.mjs ${command}\n      on two of them\n`))
+  t.true(help.includes(`  npx caravan exec ${command}\n      on two of them\n`))
   t.true(help.startsWith('exec: Runs a command on hosts as root, without a plan or a lease.\n'))
   const long = help.split('\n').filter((line) => line.length > 80)
   t.deepEqual(long, [])
@@ -190,7 +190,7 @@ test('the help names every flag, the examples and the exit status, in 80 columns
   ]) {
     t.regex(help, new RegExp(`^  --${flag} `, 'm'))
   }
-  t.true(help.includes('  npx zx playbooks/site.mjs --check --diff  show what would change\n'))
+  t.true(help.includes('  npx caravan site --check --diff  show what would change\n'))
   t.true(help.includes('exit status: 0 converged; 1 failed; 2 something would change (--check)\n'))
   t.deepEqual(
     help.split('\n').filter((line) => line.length > 80),

@@ -143,7 +143,7 @@ export const handOver = async (
 }
 
 /** The hint for a gate that stays closed. */
-const CLOSED = 'run playbooks/status.mjs for the cause; to add or remove members, see docs/day-2/members.md'
+const CLOSED = 'run npx caravan status for the cause; to add or remove members, see docs/day-2/members.md'
 
 const awaitGate = async (run: ClusterRun, busy: readonly HostRun[]): Promise<boolean> => {
   const { cluster, play, input } = run

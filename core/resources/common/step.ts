@@ -13,6 +13,6 @@ export const checkStep = ({ version, upgrades }: Wanted, from: string | undefine
     hint:
       way.length === 0
         ? `keep ${from} or a newer version`
-        : `install one after the other: ${way.join(', ')}; npx zx playbooks/upgrade.mjs does that`,
+        : `install one after the other: ${way.join(', ')}; npx caravan upgrade does that`,
   })
 }

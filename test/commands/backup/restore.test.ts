@@ -77,7 +77,7 @@ test('verifies the backup, then restores it to a cluster without data', async (t
   t.is(heard, 'try restoring list get state verify mark mark restore await-crate accept state')
   t.regex(
     said,
-    /^lab-1 can be restored .*\nif this is interrupted, finish it with: npx zx playbooks\/restore.mjs --lab lab-1 --over lab\nkeys and jobs are back .*; now x.service starts again on each host\nwaits for CrateDB .*\nrestored in .*: 2 keys in Consul\nnpx zx playbooks\/site.mjs --lab /,
+    /^lab-1 can be restored .*\nif this is interrupted, finish it with: npx caravan restore --lab lab-1 --over lab\nkeys and jobs are back .*; now x.service starts again on each host\nwaits for CrateDB .*\nrestored in .*: 2 keys in Consul\nnpx caravan site --lab /,
   )
 })
 
@@ -167,7 +167,7 @@ test('replaces nothing and allows backups again when the copies are incomplete',
 
 test('resumes a restore of tables without Consul and Nomad, and prints its flag', async (t) => {
   const { heard, said } = await trial(t, { ...WITH_TABLES, restoring: 'lab-1 replacing --tables\n{}\n' })
-  t.regex(said, /finish it with: .*restore.mjs --lab lab-1 --tables --over lab$/m)
+  t.regex(said, /finish it with: .*restore --lab lab-1 --tables --over lab$/m)
   t.notRegex(said, /in Consul/)
   t.notRegex(heard, / restore /)
 })
@@ -189,7 +189,7 @@ test('restores a partial backup only by its name', async (t) => {
 test('names the backup that has the tables after it restored one without them', async (t) => {
   const first = { ...about, missing: ['CrateDB: no node of CrateDB is healthy'] }
   const { said } = await trial(t, { first, wanted: 'lab-1', list: 'lab-0.age\nlab-1.age partial\n' })
-  t.regex(said, /^CrateDB is not restored\. .*restore\.mjs --lab lab-0 --tables /m)
+  t.regex(said, /^CrateDB is not restored\. .*restore --lab lab-0 --tables /m)
 })
 
 test("asks before it deletes CrateDB's newer users, also when it cannot list them", async (t) => {

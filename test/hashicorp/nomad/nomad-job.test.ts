@@ -236,7 +236,7 @@ needs('curl')('rejects an upgrade that the publisher does not support, unless th
   }
   t.deepEqual(await refused('ours 5.10.16', '6.2.11'), [
     'its publisher does not support an upgrade from 5.10.16, which is installed, to 6.2.11',
-    'install one after the other: 6.0.8, 6.1.6, 6.2.11; npx zx playbooks/upgrade.mjs does that',
+    'install one after the other: 6.0.8, 6.1.6, 6.2.11; npx caravan upgrade does that',
   ])
   t.deepEqual(await refused('ours 6.4.3', '6.3.7'), [
     'its publisher does not support an upgrade from 6.4.3, which is installed, to 6.3.7',
