@@ -38,6 +38,6 @@ export const withEarlyPackages = (
  */
 export const asApproved = (planned: Planned, { early, approved }: HostRun): Planned => {
   const { changes, kind } = approved.get(planned.identity) ?? {}
-  const isService = planned.resource.type.restarts?.reasons !== undefined
+  const isService = planned.resource.type.name === 'service'
   return early.has(planned.play) && isService && kind === 'firm' && changes ? { ...planned, changes } : planned
 }

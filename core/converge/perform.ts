@@ -13,12 +13,10 @@ import { workOf } from './apply.ts'
 import { applyPlay } from './apply-play.ts'
 import { holdToApproval, type PlayWork } from './approval.ts'
 import { assignOwners, failWithOwner } from './assign-owners.ts'
-import { type Gate, gateKeeper } from './cluster/gate-keeper.ts'
-import { playOrder } from './cluster/play-order.ts'
 import { rollOut, waitAtGate } from './cluster/rollout.ts'
 import type { Entry } from './compile.ts'
 import { asApproved } from './early-packages.ts'
-import { active, eachActive, type HostRun, isOutdated, leaveRun, type RunInput } from './host-run.ts'
+import { active, eachActive, type HostRun, isOutdated, leaveRun, type RunInput, selectedPlays } from './host-run.ts'
 import { lookAhead } from './look-ahead.ts'
 import { observeEntries } from './observe.ts'
 import { type Plan, type Planned, planHost } from './plan.ts'
@@ -26,28 +24,24 @@ import { startPrefetch } from './prefetch.ts'
 
 /** `isVerified`: all plays were observed to be up to date after the last change. */
 export const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: RunInput) => {
-  const gates = gateKeeper()
-  const { order, postponed } = playOrder(hostRuns, input)
-  startPrefetch(hostRuns, plan, order, input)
+  const order = selectedPlays(input)
+  const closedGates = new Set<string>()
+  startPrefetch(hostRuns, plan, input)
   let upToDatePlays: ReadonlySet<number> | undefined
   for (const [position, index] of order.entries()) {
     const play = input.plays[index] as Play
-    await gates.awaitElections(postponed.has(index) ? play.needs : undefined)
-    const closedGate = play.needs.find(gates.isClosed)
+    const closedGate = play.needs.find((role) => closedGates.has(role))
     if (closedGate !== undefined) {
-      gates.record(play.role.name, false)
+      closedGates.add(play.role.name)
       for (const hostRun of hostsIn(index, hostRuns)) leaveRun(hostRun, skipped(play, closedGate), input.emit)
       continue
     }
     upToDatePlays ??= await lookAhead(order.slice(position), hostRuns, plan, input)
-    if (upToDatePlays?.has(index)) {
-      gates.record(play.role.name, await waitAtGate(play, hostRuns, input))
-    } else {
-      gates.record(play.role.name, await runPlay(index, hostRuns, plan, input))
-      upToDatePlays = undefined
-    }
+    const isUpToDate = upToDatePlays?.has(index)
+    const isOpen = isUpToDate ? await waitAtGate(play, hostRuns, input) : await runPlay(index, hostRuns, plan, input)
+    if (!isOpen) closedGates.add(play.role.name)
+    if (!isUpToDate) upToDatePlays = undefined
   }
-  await gates.awaitElections()
   return { isVerified: upToDatePlays?.size === input.selected.size }
 }
 
@@ -57,7 +51,8 @@ const skipped = ({ role }: Play, closedGate: string): CaravanError =>
 const hostsIn = (play: number, hostRuns: readonly HostRun[]): readonly HostRun[] =>
   active(hostRuns).filter(({ entries }) => entries.some((entry) => entry.play === play))
 
-const runPlay = async (play: number, hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<Gate> => {
+/** Returns whether the play's gate is open. */
+const runPlay = async (play: number, hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<boolean> => {
   const justObserved = await assignOwnersAgain(play, hostRuns, input)
   const hostsInPlay = hostsIn(play, hostRuns)
   if (hostsInPlay.length === 0) return true
@@ -69,27 +64,27 @@ const runPlay = async (play: number, hostRuns: readonly HostRun[], plan: Plan, i
     work.set(hostRun, ofPlay(planned ?? [], play))
   })
   await holdToApproval(work, hostRuns, input)
-  const { gate, done } = await applyWork(play, work, hostRuns, input)
+  const { isOpen, done } = await applyWork(play, work, hostRuns, input)
   for (const owner of hostsInPlay.filter(({ failures }) => failures.length > 0)) {
     const planned = work.get(owner)
     const due = planned === undefined ? ofPlay(owner.entries, play) : workOf(play, owner.entries, planned)
     const unfinished = due.filter(({ resource }) => !done.has(resource))
     failWithOwner(owner, unfinished, hostRuns, input)
   }
-  return gate
+  return isOpen
 }
 
-/** Returns the play's gate, and the resources that were finished. */
+/** Returns whether the play's gate is open, and the resources that were finished. */
 const applyWork = async (index: number, work: PlayWork, hostRuns: readonly HostRun[], input: RunInput) => {
   const play = input.plays[index] as Play
   const plannedOn = (hostRun: HostRun) => work.get(hostRun) ?? []
   const busy = active(hostRuns).filter((hostRun) => plannedOn(hostRun).length > 0)
   const done = new Set<Resource>()
-  if (busy.length === 0) return { gate: await waitAtGate(play, hostRuns, input), done }
+  if (busy.length === 0) return { isOpen: await waitAtGate(play, hostRuns, input), done }
   input.emit({ event: 'play', play: play.role.name, hosts: busy.map(({ host }) => host.name) })
   const apply = (hostRun: HostRun) => applyPlay(hostRun, index, plannedOn(hostRun), input, done)
   const disrupts = (hostRun: HostRun) => plannedOn(hostRun).some(isDisruptive)
-  return { gate: await rollOut(play, { busy, apply, disrupts }, hostRuns, input), done }
+  return { isOpen: await rollOut(play, { busy, apply, disrupts }, hostRuns, input), done }
 }
 
 // A provisional change may turn out to be disruptive.

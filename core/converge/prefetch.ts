@@ -12,16 +12,10 @@ const LOW_PRIORITY = '{ renice -n 19 -p $$; echo 19 >/proc/self/autogroup; } >/d
  * Starts an approved plan's downloads in the background, one at a time per host. Failures are ignored: the apply
  * fetches anything that is missing, and reports the error.
  */
-export const startPrefetch = (
-  hostRuns: readonly HostRun[],
-  plan: Plan,
-  order: readonly number[],
-  { forks, stop }: RunInput,
-): void => {
+export const startPrefetch = (hostRuns: readonly HostRun[], plan: Plan, { forks, stop }: RunInput): void => {
   const limit = limiter(forks)
   const fetchAll = async (hostRun: HostRun): Promise<void> => {
-    const byPlay = Map.groupBy(plan.get(hostRun.host.name)?.planned ?? [], ({ play }) => play)
-    for (const { kind, play, resource, changes } of order.flatMap((index) => byPlay.get(index) ?? [])) {
+    for (const { kind, play, resource, changes } of plan.get(hostRun.host.name)?.planned ?? []) {
       const script = kind === 'firm' ? resource.type.batches?.prefetch?.({ ...resource, changes }) : undefined
       if (script === undefined) continue
       await limit(async () => {

@@ -7,8 +7,7 @@
  * 3. ask:     `approve` shows the plan to a person. `--check` ends here.
  * 4. lease:   leases.ts keeps other runs away.
  * 5. apply:   perform.ts runs play by play. cluster/quorum.ts and dead-man.ts keep clusters and connections alive.
- *             cluster/play-order.ts and early-packages.ts move work to where a first run has time for it.
- *             prefetch.ts downloads for later plays.
+ *             early-packages.ts saves a run of apt, and prefetch.ts downloads for later plays.
  * 6. verify:  everything that was touched is observed again, and must not differ.
  */
 import { ForeignError } from '../errors.ts'

@@ -27,10 +27,7 @@ export type Play = Readonly<{
   guards: boolean
   /** Roles whose gates must be open before this play starts. */
   needs: readonly string[]
-  /**
-   * At the first boot of this role's cluster, the play runs after that role's next play, without waiting for the gate.
-   * It passes only plays of the cluster's role. If another role's play is in between, it keeps its place.
-   */
+  /** Accepted and ignored. Plays always run in the order of the playbook. */
   atFirstBootAfter?: Role
   /**
    * If the play begins with new packages, a host installs them together with those of this earlier role. That saves a

@@ -1,10 +1,10 @@
-import { hostsOfPlay, type Play } from '../../declare/play.ts'
+import type { Play } from '../../declare/play.ts'
 import type { PlannedEvent } from '../../events/schema.ts'
 import { poll } from '../../local/poll.ts'
 import { active, type HostRun, type RunInput, selectedPlays } from '../host-run.ts'
 import { type ClusterRun, clusterRunOf, lastSeen, observeCluster } from './observe.ts'
 import { gate } from './quorum.ts'
-import { healthIdentity, isEstablished, type ObservedServer } from './server-health.ts'
+import { healthIdentity, type ObservedServer } from './server-health.ts'
 
 /** Why the gate is closed, from the last probes. Undefined: it is open, or some servers were not probed. */
 export const closedGate = (run: ClusterRun): string | undefined => {
@@ -17,10 +17,6 @@ export const closedGate = (run: ClusterRun): string | undefined => {
 /** The servers that lack the mark, if the gate is open. */
 export const unmarked = (run: ClusterRun): readonly HostRun[] =>
   lastSeen(run) === undefined || closedGate(run) !== undefined ? [] : serversThat(run, ({ marked }) => !marked)
-
-/** Whether the last probes found all servers without the mark and without a leader. */
-export const isFirstBoot = (run: ClusterRun): boolean =>
-  serversThat(run, (server) => !isEstablished(server)).length === hostsOfPlay(run.play, run.input.inventory).length
 
 const serversThat = (run: ClusterRun, are: (server: ObservedServer) => boolean): readonly HostRun[] =>
   active(run.hostRuns).filter(({ haves }) => {

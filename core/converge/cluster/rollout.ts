@@ -3,7 +3,6 @@ import { noProviders } from '../../declare/providers.ts'
 import { ApplyError, CaravanError, WaitError } from '../../errors.ts'
 import { revealed } from '../../secrets/secret.ts'
 import { active, eachActive, type HostRun, leaveRun, type RunInput } from '../host-run.ts'
-import type { Gate } from './gate-keeper.ts'
 import { closedGate, unmarked } from './gates.ts'
 import { writeMark } from './marks.ts'
 import { type AskedCluster, type ClusterRun, clusterRunOf, observeCluster, waitUntil } from './observe.ts'
@@ -16,8 +15,13 @@ export type Work = Readonly<{
   disrupts: (hostRun: HostRun) => boolean
 }>
 
-/** Applies a play in parallel, serially, or as its cluster allows. */
-export const rollOut = async (play: Play, work: Work, hostRuns: readonly HostRun[], input: RunInput): Promise<Gate> => {
+/** Applies a play in parallel, serially, or as its cluster allows. Returns whether its gate is open. */
+export const rollOut = async (
+  play: Play,
+  work: Work,
+  hostRuns: readonly HostRun[],
+  input: RunInput,
+): Promise<boolean> => {
   const run = clusterRunOf(play, hostRuns, input)
   if (run !== undefined) return rollOutCluster(run, work)
   if (play.serial) await sequentially(stepsOf(work), input, work.apply)
@@ -48,7 +52,7 @@ export const sequentially = async (
   }
 }
 
-const rollOutCluster = async (run: ClusterRun, work: Work): Promise<Gate> => {
+const rollOutCluster = async (run: ClusterRun, work: Work): Promise<boolean> => {
   const { established, health } = await observeCluster(run)
   if (established) {
     await oneByOne(run, work, health)
@@ -57,7 +61,7 @@ const rollOutCluster = async (run: ClusterRun, work: Work): Promise<Gate> => {
   if (!hasAllServers(run, work.busy, health)) return false
   // The servers wait for each other, so all must start at once.
   await eachActive(work.busy, { ...run.input, forks: work.busy.length }, work.apply)
-  return allStarted(run, work.busy) && (() => passGate(run, work.busy))
+  return allStarted(run, work.busy) && passGate(run, work.busy)
 }
 
 const passGate = async (run: ClusterRun, busy: readonly HostRun[]): Promise<boolean> => {
