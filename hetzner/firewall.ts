@@ -1,5 +1,5 @@
 import { isWithin, networkOf } from '../core/declare/networks.ts'
-import { type OptionsOf, optional, required } from '../core/declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../core/declare/options.ts'
 import { apiType, type Change, declare, type Reach, type Resource } from '../core/declare/resource.ts'
 import { ApplyError, CaravanError } from '../core/errors.ts'
 import { ruleChange } from '../core/resources/common/rule-change.ts'
@@ -193,4 +193,11 @@ const guard = async (
  * A Hetzner Cloud firewall with exactly these rules. A change that cuts off a host is rolled back.
  * Source: docs.hetzner.cloud
  */
-export const hetznerFirewall = (name: string, want: Want): Resource<Want> => declare(type, name, want)
+export const hetznerFirewall = (name: string, want: Want): Resource<Want> => {
+  const resource = `hetznerFirewall ${name}`
+  // projects without a type check may leave out the label and the descriptions
+  checkOptions(resource, want, { ...HETZNER_FIREWALL_OPTIONS, cluster: optional('text') })
+  for (const [index, rule] of want.rules.entries())
+    checkOptions(`${resource}, rule ${index + 1}`, rule, { ...CLOUD_RULE, what: optional('text') })
+  return declare(type, name, want)
+}

@@ -1,4 +1,4 @@
-import { type OptionsOf, required } from '../../core/declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../core/declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../core/declare/resource.ts'
 import { ForeignError } from '../../core/errors.ts'
 import { quote, words } from '../../core/remote/shell.ts'
@@ -59,10 +59,12 @@ export const agentType: ResourceType<AgentWant, AgentHave> = {
 }
 
 /** Requires that an agent belongs to our cluster, unless the user adopts it. @throws DeclarationError */
-export const agent = (name: string, { key, ...options }: AgentOptions): Resource<AgentWant> => {
+export const agent = (name: string, options: AgentOptions): Resource<AgentWant> => {
+  // projects without a type check may leave out these two
+  checkOptions(`agent ${name}`, options, { ...AGENT_OPTIONS, adopt: optional('flag'), wipe: optional('text') })
   if (!/^[a-z]+$/.test(name)) throw declarationError(`agent ${name}`, 'its name is that of a program')
   for (const path of [options.sign, options.data]) checkPath('agent', path)
-  return declare(agentType, name, { ...options, name, key: sha256Of(Buffer.from(key.reveal())) })
+  return declare(agentType, name, { ...options, name, key: sha256Of(Buffer.from(options.key.reveal())) })
 }
 
 const look = ({ id, want: { sign, data, state, keyring, apis } }: Resource<AgentWant>): string =>

@@ -1,5 +1,5 @@
 import { markPath } from '../../core/declare/mark.ts'
-import { type OptionsOf, required } from '../../core/declare/options.ts'
+import { checkOptions, type OptionsOf, required } from '../../core/declare/options.ts'
 import { declare, type Resource, type ResourceType } from '../../core/declare/resource.ts'
 import { ForeignError } from '../../core/errors.ts'
 import { requestsOf } from '../../core/remote/requests.ts'
@@ -68,6 +68,7 @@ done`,
  * @throws DeclarationError
  */
 export const named = (agent: string, options: NamedOptions): Resource<NamedWant> => {
+  checkOptions(`name of agent ${agent}`, options, NAMED_OPTIONS)
   if (!/^[a-z]+$/.test(agent)) throw declarationError(`name of agent ${agent}`, 'its name is that of a program')
   return declare(namedType, agent, { ...options, agent })
 }

@@ -1,4 +1,4 @@
-import { type OptionsOf, optional, required } from '../../core/declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../core/declare/options.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import type { HttpAccess, HttpRequest } from '../../core/resources/http/access.ts'
 import { type HttpHave, http } from '../../core/resources/http/http.ts'
@@ -25,7 +25,10 @@ const CONSUL_POLICY_OPTIONS = {
 type ConsulPolicyOptions = OptionsOf<typeof CONSUL_POLICY_OPTIONS>
 
 /** A Consul policy, identified by its name. Source: consul's API, "ACL Policies" */
-export const consulPolicy = (name: string, { api, description, rules }: ConsulPolicyOptions): Resource => {
+export const consulPolicy = (name: string, options: ConsulPolicyOptions): Resource => {
+  // projects without a type check may leave out the description
+  checkOptions(`consulPolicy ${name}`, options, { ...CONSUL_POLICY_OPTIONS, description: optional('text') })
+  const { api, description, rules } = options
   const policy = { Name: name, Description: description, Rules: rules }
   return http(`consul policy ${name}`, {
     ...api,
@@ -58,6 +61,7 @@ const withSecret = (all: unknown, secret: Secret): Listed | undefined => {
 
 /** A Consul token. The API lists all tokens in one response, without paging. Source: consul's API, "ACL Tokens" */
 export const consulToken = (description: string, options: ConsulTokenOptions): Resource => {
+  checkOptions(`consulToken ${description}`, options, CONSUL_TOKEN_OPTIONS)
   const { api, secret, policies = [], node } = options
   // the public accessor ID is derived from the secret and reveals nothing about it
   const AccessorID = derivedUuid(secret, 'accessor').reveal()
@@ -91,7 +95,10 @@ const CONSUL_TOKENS_OPTIONS = {
 type ConsulTokensOptions = OptionsOf<typeof CONSUL_TOKENS_OPTIONS>
 
 /** A token, plus a second token with the other value while its secret is being rotated. */
-export const consulTokens = (description: string, { other, ...options }: ConsulTokensOptions): readonly Resource[] => {
+export const consulTokens = (description: string, given: ConsulTokensOptions): readonly Resource[] => {
+  // `other` is undefined outside of a rotation
+  checkOptions(`consulTokens ${description}`, given, { ...CONSUL_TOKENS_OPTIONS, other: optional('any') })
+  const { other, ...options } = given
   const own = consulToken(description, options)
   if (other === undefined) return [own]
   const { secret, ended } = other

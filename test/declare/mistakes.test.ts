@@ -19,6 +19,10 @@ const mistakes: readonly (readonly [message: string | RegExp, mistake: () => unk
   ['unknown option "ower" (did you mean "owner"?)', () => file('/a', { content: '', ower: 'app' })],
   ['its options must be an object, as in { … }', () => file('/a', 'text')],
   ['the option "groups" must be a list', () => user('app', { groups: 'sudo' })],
+  [
+    'unknown option "ports" (did you mean "port"?)',
+    () => others.hetznerFirewall('a', { hosts, rules: [{ ports: '22' }] }),
+  ],
   ['it takes a list', () => packages('nginx')],
   [/^unknown option "state"/, () => packages([{ name: 'nginx', state: 'latest' }])],
   [/^unknown option "hosts"/, () => play(defineRole('web', None, Array), { hosts: 'web' })],
@@ -39,7 +43,8 @@ for (const [message, mistake] of mistakes)
 
 const FACTORIES =
   `absent aptRepository archive artifact block certificate command directory file git group http json leftovers line mount
-netplan nftTable noOthersIn nomadJob permissions precondition ready service swap timer tree user`.split(/\s/)
+netplan nftTable noOthersIn nomadJob permissions precondition ready service swap timer tree user
+agent consulPolicy consulToken consulTokens haproxyConfig hetznerFirewall named`.split(/\s/)
 
 test('every factory rejects an unknown option', (t) => {
   const calls = [

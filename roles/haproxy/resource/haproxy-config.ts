@@ -1,4 +1,4 @@
-import { type OptionsOf, optional, required } from '../../../core/declare/options.ts'
+import { checkOptions, type OptionsOf, optional, required } from '../../../core/declare/options.ts'
 import {
   type Change,
   declare,
@@ -131,6 +131,7 @@ ${await replaceFile({ owner: want.owner, group: want.group, mode: '0600', conten
 /** HAProxy's configuration, merged with foreign changes, such as the Data Plane API. @throws DeclarationError */
 export const haproxyConfig = (path: string, options: HaproxyConfigOptions): Resource<HaproxyConfigWant> => {
   const resource = `haproxyConfig ${path}`
+  checkOptions(resource, options, HAPROXY_CONFIG_OPTIONS)
   const { content, foreign = 'keep', own = [], formerly = {}, state = '/var/lib/caravan/haproxy' } = options
   checkFilePath('haproxyConfig', path)
   checkPath('haproxyConfig', state)
