@@ -99,13 +99,14 @@ const ALWAYS: readonly Task[] = [
 const notReplaced = (provided: readonly string[], plays: readonly Play[], input: Input): readonly Task[] => {
   const { hosts, hetzner } = input.inventory
   const [secrets, status, backup] = ['secrets', 'status', 'backup'].map((name) => commandOf(name, input.options))
-  const publishes = hosts.some((host) => Object.keys(varsIn(host, 'haproxy').publish ?? {}).length > 0)
+  const published = hosts.flatMap((host) => Object.keys(varsIn(host, 'haproxy').publish ?? {}))
+  const hasDomains = published.some((key) => !key.startsWith('tcp/'))
   const when = (applies: boolean, ...task: Task): readonly Task[] => (applies ? [task] : [])
   return [
     ...when(provided.length > 0, `${provided.join(', ')} did not change`, `get new values, then ${secrets} edit`),
     ...when(hetzner !== undefined, "Hetzner's API token did not change", 'replace it, and check members and SSH keys'),
-    ...when(publishes, 'published domains get new keys within minutes', `check them with ${status}`),
-    ...when(publishes, 'their old certificates stay valid until they expire', 'revoke them at the CA'),
+    ...when(hasDomains, 'published domains get new keys within minutes', `check them with ${status}`),
+    ...when(hasDomains, 'their old certificates stay valid until they expire', 'revoke them at the CA'),
     ...when(hasBackups(hosts), 'earlier backups still open with the old keys', `take a new one with ${backup} now`),
     ...OF_ROLES.flatMap(([name, ...task]) => (plays.some(({ role }) => role.name === name) ? [task] : [])),
     ...ALWAYS,

@@ -73,4 +73,6 @@ const nothing = (): readonly Resource[] => [
 /** @internal */
 export { guarded } from './guarded.ts'
 /** @internal */
+export { sshPortsOf } from './rules.ts'
+/** @internal */
 export { FirewallVars } from './vars.ts'

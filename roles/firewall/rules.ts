@@ -1,6 +1,7 @@
 import {
   type Finding,
   type Host,
+  type HostWithFacts,
   isNetwork,
   type Port,
   privateIpOf,
@@ -53,8 +54,7 @@ const publicRules = ({ host, hosts, cluster, vars, portsOf }: Input) => {
     )
   const { management = [], firewall } = cluster
   const everybody = [
-    // the port of the inventory differs from that of sshd if the host redirects it
-    ...[22, host.facts.sshPort, host.ssh.port, comingSshPort(host)].flatMap((port) => (port ? `${port}` : [])),
+    ...sshPortsOf(host).map(String),
     ...declared('everybody'),
     ...(management.length === 0 && firewall === 'external' ? declared('management') : []),
     ...vars.publicPorts.map(String),
@@ -68,6 +68,10 @@ const publicRules = ({ host, hosts, cluster, vars, portsOf }: Input) => {
     limited: [...from(management, declared('management')), ...from([...new Set(addresses)], among)],
   }
 }
+
+/** The port of the inventory differs from that of sshd if the host redirects it. */
+export const sshPortsOf = (host: HostWithFacts): readonly number[] =>
+  [22, host.facts.sshPort, host.ssh.port, comingSshPort(host)].flatMap((port) => port || [])
 
 /** The role `ssh` runs later, and may move sshd. A project may have its own role of that name. */
 const comingSshPort = ({ vars }: Host): number | undefined =>

@@ -6,6 +6,7 @@ import { HTTPS_CERTIFICATE, httpsBinds } from './https.ts'
 import { aliveAs, endpointOf, listeningOf, STATS_PORT } from './listen.ts'
 import { publishSections } from './publish/config.ts'
 import { publishBinds } from './publish/ports.ts'
+import { tcpSections } from './publish/tcp.ts'
 import { haproxyConfig } from './resource/haproxy-config.ts'
 import { TRUST_HEADERS } from './trust-headers.ts'
 import type { HaproxyVars } from './vars.ts'
@@ -37,8 +38,9 @@ export const configText = (input: Input): ConfigText => {
     obsolete: `${USED_AFTER_LEAVING - 3}s`,
     hash: asked ? passwordHash(secrets.value(PASSWORD), secrets.value(SALT)) : undefined,
   }
+  const published = [publishSections(input), tcpSections(vars)]
   const rendered = (revision: string): string | Secret =>
-    withExtra(joined(template('haproxy/haproxy.cfg.ejs', { ...data, revision }), publishSections(input)), vars.extra)
+    withExtra(published.reduce(joined, template('haproxy/haproxy.cfg.ejs', { ...data, revision })), vars.extra)
   const text = rendered('none')
   // without the address, all hosts get the same revision and their plans are shown together
   const revision = createHash('sha256')

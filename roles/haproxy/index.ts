@@ -23,6 +23,7 @@ import { beforeConfig, certificates } from './publish/certificates.ts'
 import { CERTIFICATES_KEY, DNS_TOKEN, LOGIN, LOGIN_SALT, nomadCa, OWN_CERTIFICATES } from './publish/config.ts'
 import { ownCertificates } from './publish/own.ts'
 import { portsAreFree } from './publish/ports.ts'
+import { tcpPortsAreFree } from './publish/tcp.ts'
 import { HaproxyVars } from './vars.ts'
 
 const DROP_INS = '/etc/systemd/system/haproxy.service.d'
@@ -46,6 +47,7 @@ const haproxy = defineRole(
       ...guarded('haproxy', { ...input, ports: haproxyPorts(input) }),
       readsOurFile,
       ...portsAreFree(vars),
+      ...tcpPortsAreFree(vars),
       ...repository(vars.aptSource),
       ...installed,
       // haproxy.cfg contains password hashes, and other programs rewrite it with their own mode
@@ -135,8 +137,8 @@ const repository = (source: HaproxyVars['aptSource']): readonly Resource[] => {
 /** @internal */
 export { HTTPS_CERTIFICATE } from './https.ts'
 /** @internal */
-export { backendOf } from './publish/backends.ts'
+export { publishedServices } from './publish/backends.ts'
 /** @internal */
 export { SERVED } from './publish/config.ts'
 /** @internal */
-export { domainsOf, idOf, type Publish, sitesOf } from './publish/vars.ts'
+export { domainsOf, type Publish, sitesOf } from './publish/vars.ts'

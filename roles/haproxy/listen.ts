@@ -2,7 +2,8 @@ import { type Cluster, type Finding, type Host, type Port, type RoleInput, varsO
 import { type CrateSettings, CrateVars, HTTPS } from '../crate/index.ts'
 import { publicBinds } from './extra-binds.ts'
 import { httpsBinds, httpsWithoutTls } from './https.ts'
-import { publishBinds, publishPorts } from './publish/ports.ts'
+import { PUBLISHED_TCP, publishBinds, publishPorts } from './publish/ports.ts'
+import { tcpConflicts } from './publish/tcp.ts'
 import { sitesOf } from './publish/vars.ts'
 import type { HaproxyVars } from './vars.ts'
 
@@ -61,7 +62,8 @@ export const haproxyPorts = (input: Input): readonly Port[] => {
     ...served(HTTPS.what, vars.httpsBind ?? [], true),
     ...served('PostgreSQL of CrateDB, by HAProxy', pg, vars.pgBind !== undefined),
     ...(cluster.expose === 'management' ? pages : []),
-    ...publishPorts(vars),
+    // the plan rejects this conflict for the host, but Hetzner's firewall would still open SSH to everybody
+    ...publishPorts(vars).filter(({ port, what }) => what !== PUBLISHED_TCP || port !== host.ssh.port),
     ...publicBinds(vars.extra),
   ]
 }
@@ -73,6 +75,7 @@ const MANAGED = ['network', 'management'] as const
 export const findings = (input: RoleInput<HaproxyVars>): readonly Finding[] => [
   ...httpsWithoutTls(input),
   ...clashes(input),
+  ...tcpConflicts(input),
   ...tooFewSlots(input),
   ...pagesForNobody(input),
   ...(input.cluster.expose === 'management' && input.host.facts.ipv6Only ? [notByIpv6] : []),

@@ -1,4 +1,5 @@
 import { dnsLabel, keptFiles, versionSchema, z } from '../../core/index.ts'
+import { reservedPortProblems } from './publish/reserved-ports.ts'
 import { acme, publish } from './publish/vars.ts'
 
 const duration = z.string().regex(/^[1-9]\d{0,5}(ms|s|m|h)$/, 'must be a duration such as 60s')
@@ -21,7 +22,7 @@ const aptSource = z.strictObject({
   fingerprint: z.union([z.string().min(40), z.array(z.string().min(40)).min(1)]),
 })
 
-export const HaproxyVars = z.strictObject({
+const schema = z.strictObject({
   publish,
   acme,
   aptSource: aptSource.optional().meta({
@@ -77,6 +78,11 @@ export const HaproxyVars = z.strictObject({
     .regex(/^[A-Za-z0-9._-]+$/, 'must be letters, digits, ".", "_" and "-"')
     .default('admin')
     .meta({ description: 'User name for the Data Plane API and for remote access to the statistics' }),
+})
+
+export const HaproxyVars = schema.superRefine((vars, { addIssue }) => {
+  for (const { key, message } of reservedPortProblems(vars))
+    addIssue({ code: 'custom', path: ['publish', key], message })
 })
 
 export type HaproxyVars = z.infer<typeof HaproxyVars>

@@ -1,14 +1,12 @@
 import type { Host } from '../../core/index.ts'
-import { backendOf, idOf, type Publish, sitesOf } from '../haproxy/index.ts'
+import { type Publish, publishedServices } from '../haproxy/index.ts'
 
 export const publishedOn = ({ vars }: Host): Publish => (vars.haproxy?.publish ?? {}) as Publish
 
-/** The sites of these hosts that lead to a service, each once. `proxy` is HAProxy's backend. */
+/** The sites and TCP ports of these hosts that lead to a service, each once. `proxy` is HAProxy's backend. */
 export const sitesWithService = (hosts: readonly Host[]) => {
-  const all = hosts
-    .flatMap((host) => sitesOf(publishedOn(host)))
-    .flatMap((one) =>
-      one.service === undefined ? [] : [{ site: idOf(one), service: one.service, proxy: backendOf(one) }],
-    )
-  return [...new Map(all.map((one) => [`${one.site} ${one.proxy}`, one])).values()]
+  const sites = hosts
+    .flatMap((host) => publishedServices(publishedOn(host)))
+    .map(({ id, service, backend }) => ({ site: id, service, proxy: backend }))
+  return [...new Map(sites.map((labels) => [`${labels.site} ${labels.proxy}`, labels])).values()]
 }

@@ -11,7 +11,11 @@ import { sh } from '../resources/sh.ts'
 import { facts, releasesOf, secretsOf, textOf } from './fixtures.ts'
 
 const roles = plays.map(({ role }) => role)
-const publish = { 'shop.example.com': { service: 'shop' }, '*.example.com': { service: 'shop', certificate: 'dns' } }
+const publish = {
+  'shop.example.com': { service: 'shop' },
+  '*.example.com': { service: 'shop', certificate: 'dns' },
+  'tcp/2222': { service: 'gitea-ssh' },
+}
 const inventory = parseInventory(
   JSON.stringify({
     vars: {
@@ -57,6 +61,7 @@ certificates`)
 
 const up = (job: string, host: string) => `up{job="${job}",instance="${host}"}`
 const ACTIVE = 'haproxy_backend_active_servers{proxy="publish_shop",instance="b"}'
+const ACTIVE_AT_PORT = ACTIVE.replace('shop', 'tcp_2222')
 const LEADERS = ['consul', 'nomad'].map((program) => `caravan_has_leader{program="${program}"}`)
 const TAKEN = 'caravan_backup_taken_timestamp_seconds'
 const JOBS = ['node', 'consul', 'nomad', 'haproxy']
@@ -64,6 +69,7 @@ const HEALTHY = [
   ...['a', 'b'].flatMap((host) => JOBS.map((job) => up(job, host))),
   ...LEADERS,
   ACTIVE,
+  ACTIVE_AT_PORT,
   TAKEN,
   'caravan_crate_nodes',
 ]
@@ -71,6 +77,7 @@ const HEALTHY = [
 /** The series that differ from a healthy cluster, where each is 1, and the alerts that fire. Null: the series is gone. */
 const CASES: readonly (readonly [Readonly<Record<string, number | null>>, readonly string[]])[] = [
   [{}, []],
+  [{ [ACTIVE_AT_PORT]: 0 }, ['SiteDown']],
   [{ [ACTIVE]: 0 }, ['SiteDown']],
   [{ [ACTIVE.replace('"b"', '"c"')]: 0 }, ['SiteDown']],
   [{ [ACTIVE]: null, [up('haproxy', 'b')]: 0 }, ['SiteDown', 'ProgramDown']],

@@ -20,6 +20,7 @@ const inventory = inventoryOf(
 )
 const managed = { ...inventory.cluster, expose: 'management', management: ['203.0.113.4', '2001:db8::/32'] } as const
 const own = inventory.hosts[0] as Host
+const PUBLISHES_TCP = { publish: { 'tcp/2222': { service: 'gitea-ssh' } } }
 
 const rules = (vars = {}, cluster: More['cluster'] = inventory.cluster, known = facts.debian12): string =>
   textOf(
@@ -84,6 +85,11 @@ test('at Hetzner: opens SSH and exposed web UIs to management addresses, and pub
     `icmp from ${everybody}`,
   ])
   t.true(opened({ ...managed, expose: 'private' }, { httpBind: ['*:443'] }).includes(`443 from ${everybody}`))
+  t.deepEqual(opened({ ...managed, expose: 'private' }, PUBLISHES_TCP), [
+    `22 from ${management.join(' ')}`,
+    `2222 from ${everybody}`,
+    `icmp from ${everybody}`,
+  ])
 })
 
 test('removes everything when disabled, and rejects unguarded public web UIs', (t) => {
@@ -224,5 +230,35 @@ timeout 60 '${process.execPath}' -e "${SERVER}" 80 8500 >/dev/null 2>&1 &`)
       run(`ip netns exec others timeout 600 '${process.execPath}' -e "${CLIENT}" 198.51.100.2 ${from} 80 8500`)
     t.is(await reached('198.51.100.4'), '80,8500')
     t.is(await reached('198.51.100.9'), '80')
+  },
+)
+
+needs('private-host', 'nft')(
+  'opens a published TCP port on a closed public interface, until it is dropped',
+  async (t) => {
+    const world = await privateHost(t)
+    const run = async (script: string) => {
+      const { code, stdout, stderr } = await fragment(script, world.options)
+      t.is(code, 0, stderr)
+      return stdout.trim()
+    }
+    const server = await run(`
+ip link set lo up
+ip netns add others
+ip link add eth0 type veth peer name eth0 netns others
+ip address add 198.51.100.2/24 dev eth0
+ip -n others address add 198.51.100.9/24 dev eth0
+ip link set eth0 up; ip -n others link set eth0 up
+timeout 600 '${process.execPath}' -e "${SERVER}" 80 2222 >/dev/null 2>&1 & echo $!`)
+    t.teardown(() => void process.kill(Number(server)))
+    const reachedWith = (vars: object) => {
+      const host = { ...own, vars: { ...own.vars, haproxy: haproxy.vars.parse(vars) } }
+      const ports = declaredIn(plays, { ...inventory, hosts: [host] })
+      return run(`/usr/sbin/nft -f - <<'END'
+${textOf(declared(firewall, host, facts.debian12, { public: true }, ports), RULES)}END
+ip netns exec others timeout 600 '${process.execPath}' -e "${CLIENT}" 198.51.100.2 198.51.100.9 80 2222`)
+    }
+    t.is(await reachedWith(PUBLISHES_TCP), '2222')
+    t.is(await reachedWith({}), '')
   },
 )

@@ -35,6 +35,8 @@ type Options = Readonly<{
   dns?: number
   /** Without Consul: the port of each service's only instance. */
   instances?: Readonly<Record<string, number>>
+  /** Keeps the IPv6 binds, on `::1` and with their own ports. */
+  ipv6?: boolean
 }>
 
 /**
@@ -45,7 +47,9 @@ export const realHaproxy = async (t: ExecutionContext, vars: Record<string, unkn
   const directory = sandbox(t)
   const cluster = { name: 'caravan', datacenter: 'dc1', network: '10.33.0.0/16', management: ['203.0.113.4'] }
   const more = { cluster: { ...cluster, expose: 'private' as const }, secrets, releases: releasesOf('2.9.27') }
-  const all = declared(haproxy, { ...hosts[0], vars: { haproxy: vars } }, facts.debian12, vars, more)
+  const resourcesWith = (given: typeof vars) =>
+    declared(haproxy, { ...hosts[0], vars: { haproxy: given } }, facts.debian12, given, more)
+  const all = resourcesWith(vars)
   const ports = { 80: 0, 443: 0, 4200: 0, 4443: 0, 5432: 0, 8404: 0, 8600: 0 }
   for (const port of Object.keys(ports)) Object.assign(ports, { [port]: await freePort() })
   ports[8600] = options.dns ?? ports[8600]
@@ -58,14 +62,17 @@ export const realHaproxy = async (t: ExecutionContext, vars: Record<string, unkn
         `${directory}/`,
       )
       .replaceAll('/usr/sbin/haproxy', 'haproxy')
+      .replaceAll('bind [::]', (bind) => (options.ipv6 ? 'bind [::1]' : bind))
       .replaceAll(/^ *(bind \[::\]|chroot |(user|group) haproxy$).*/gm, '')
-      .replaceAll(/bind \S+:/g, 'bind 127.0.0.1:')
+      .replaceAll(/bind (?!\[::1\])\S+:/g, 'bind 127.0.0.1:')
       .replaceAll(/(?<=127\.0\.0\.1:|-p )\d+/g, (port) => `${ports[Number(port) as keyof typeof ports] ?? port}`)
       .replaceAll(/server-template \S+ \S+ _([^.]+)\..*/g, (line, name) =>
         options.instances?.[name] ? `server one 127.0.0.1:${options.instances[name]}` : line,
       )
   const config = join(directory, 'haproxy.cfg')
-  writeFileSync(config, local(renderConfig(parseConfig(textOf(all, '/etc/haproxy/haproxy.cfg')))))
+  const writeConfig = (resources: typeof all): void =>
+    writeFileSync(config, local(renderConfig(parseConfig(textOf(resources, '/etc/haproxy/haproxy.cfg')))))
+  writeConfig(all)
   for (const { id, type } of all)
     if (type.name === 'file' && /haproxy-save-servers$|nomad-ca.pem$/.test(id))
       writeFileSync(local(id), local(textOf(all, id)), { mode: 0o755 })
@@ -99,6 +106,8 @@ export const realHaproxy = async (t: ExecutionContext, vars: Record<string, unkn
   return {
     ports,
     local,
+    /** Writes haproxy.cfg for other vars. The next reload reads it. */
+    configure: (changed: typeof vars): void => writeConfig(resourcesWith(changed)),
     /** The instances of a backend that are in use, as `NAME STATUS`. */
     servers: async (backend: string) =>
       (await stats(';csv'))

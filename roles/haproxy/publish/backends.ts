@@ -1,4 +1,4 @@
-import { idOf, type Site } from './vars.ts'
+import { idOf, type Publish, type Site, sitesOf, type TcpPort, tcpPortsOf } from './vars.ts'
 
 export type Backend = Readonly<{
   name: string
@@ -14,13 +14,37 @@ export const backendOf = ({ service, tag, http2 }: Site): string =>
 
 export const backendsOf = (sites: readonly Site[]): readonly Backend[] => {
   const served = sites.filter(({ service }) => service !== undefined)
-  return [...new Map(served.map((site) => [backendOf(site), site]))].map(([name, { service, tag = 'tcp', http2 }]) => ({
+  return [...new Map(served.map((site) => [backendOf(site), site]))].map(([name, { service, tag, http2 }]) => ({
     name,
-    record: `_${service}._${tag}.service.consul`,
+    record: recordOf({ service, tag }),
     http2,
     timeouts: served.filter((site) => backendOf(site) === name).flatMap(timeoutsOf),
   }))
 }
+
+/** Each port has its own backend, because its timeout and PROXY header are settings of the backend. */
+export const tcpBackendOf = (published: TcpPort): Pick<Backend, 'name' | 'record'> => ({
+  name: `publish_tcp_${published.port}`,
+  record: recordOf(published),
+})
+
+const recordOf = ({ service, tag = 'tcp' }: Pick<Site, 'service' | 'tag'>): string =>
+  `_${service}._${tag}.service.consul`
+
+/** `key` is the entry in the inventory, and `id` is where clients reach the service. They differ for a redirect. */
+type PublishedService = Readonly<{ key: string; id: string; service: string; tag: string | undefined; backend: string }>
+
+/** The sites and TCP ports that lead to a service. */
+export const publishedServices = (publish: Publish): readonly PublishedService[] => [
+  ...sitesOf(publish).flatMap((site) => {
+    const { key, service, tag } = site
+    return service === undefined ? [] : [{ key, id: idOf(site), service, tag, backend: backendOf(site) }]
+  }),
+  ...tcpPortsOf(publish).map((published) => {
+    const { key, service, tag } = published
+    return { key, id: key, service, tag, backend: tcpBackendOf(published).name }
+  }),
+]
 
 const secondsOf = (time: string): number => Number.parseInt(time, 10) * 60 ** 'smh'.indexOf(time.slice(-1))
 

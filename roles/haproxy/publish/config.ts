@@ -52,7 +52,7 @@ const PAGES = {
   crate: { backend: 'crate_http', server: [] },
 } as const
 
-/** The haproxy.cfg sections for `publish`. Empty if nothing is published. */
+/** The haproxy.cfg sections for published domains. Empty if there are none. */
 export const publishSections = ({
   cluster,
   vars,

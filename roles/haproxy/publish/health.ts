@@ -1,13 +1,16 @@
 import type { HealthCheck } from '../../../core/index.ts'
 import { STATS_PORT } from '../listen.ts'
 import type { HaproxyVars } from '../vars.ts'
-import { type Backend, backendsOf } from './backends.ts'
+import { type Backend, backendsOf, tcpBackendOf } from './backends.ts'
 import { PROGRAM } from './certificates.ts'
-import { domainsOf, sitesOf } from './vars.ts'
+import { domainsOf, sitesOf, tcpPortsOf } from './vars.ts'
 
 export const publishHealth = ({ publish, slots }: Pick<HaproxyVars, 'publish' | 'slots'>): readonly HealthCheck[] => [
   ...[...domainsOf(publish).keys()].map(certificateOf),
-  ...backendsOf(sitesOf(publish)).map((backend) => instancesOf(backend, slots)),
+  ...backendsOf(sitesOf(publish)).map((backend) => instancesOf(backend.name.replace('publish_', ''), backend, slots)),
+  ...tcpPortsOf(publish).map((published) =>
+    instancesOf(`${published.service} at ${published.key}`, tcpBackendOf(published), slots),
+  ),
 ]
 
 const certificateOf = (domain: string): HealthCheck => ({
@@ -18,8 +21,12 @@ const certificateOf = (domain: string): HealthCheck => ({
 })
 
 /** Source: HAProxy management guide, "CSV format": 1 pxname, 2 svname, 18 status */
-const instancesOf = ({ name, record }: Backend, slots: number): HealthCheck => ({
-  name: `instances of ${name.replace('publish_', '')}`,
+const instancesOf = (
+  label: string,
+  { name, record }: Pick<Backend, 'name' | 'record'>,
+  slots: number,
+): HealthCheck => ({
+  name: `instances of ${label}`,
   ask: `listed=$(dig +short +tcp +time=3 +tries=1 @127.0.0.1 -p 8600 ${record} SRV | grep -c '^[0-9]')
 [ "$listed" -le ${slots} ] || { echo "Consul lists $listed, but HAProxy uses only ${slots}: raise haproxy.slots"; exit 1; }
 curl -qfsS --noproxy '*' --max-time 8 'http://127.0.0.1:${STATS_PORT}/stats;csv' | awk -F, '$1 == "${name}" && $2 ~ /^instance/ && $18 ~ /^UP/ { up++ } END { print up + 0 }'`,

@@ -1,10 +1,16 @@
-import { dnsLabel, z } from '../../../core/index.ts'
+import { dnsLabel, isNetwork, z } from '../../../core/index.ts'
 
 const LABEL = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?'
 const DOMAIN = `(\\*\\.)?(${LABEL}\\.)+${LABEL}`
 const KEY = new RegExp(`^${DOMAIN}(/[A-Za-z0-9._~-]+)*/?$`)
 
-const site = z.strictObject({
+const TCP = 'tcp/'
+
+const network = z
+  .string()
+  .refine(isNetwork, 'must be an address such as 203.0.113.4, or a network such as 203.0.113.0/24')
+
+const entrySchema = z.strictObject({
   /** The service's name in Consul. */
   service: dnsLabel.optional(),
   /** A cluster web UI instead of a service. Only addresses in `cluster.management` may open it. */
@@ -20,16 +26,23 @@ const site = z.strictObject({
   tag: dnsLabel.optional(),
   /** Speaks HTTP/2 without TLS to the service, as gRPC requires. */
   http2: z.boolean().optional(),
-  /** How long the service may be silent, before or within a response. Default 60s. */
+  /** How long the service may be silent, before or within a response. Default 60s. For a TCP port, 1h. */
   timeout: z
     .string()
     .regex(/^([1-9]\d{0,3}[sm]|[1-9]\d?h)$/, 'must be a duration such as 90s, 10m or 2h')
     .optional(),
   /** The certificate's source: the authority, with an HTTP or DNS challenge, or `secrets.age`. */
   certificate: z.enum(['http', 'dns', 'own']).optional(),
+  /** The addresses and networks that may use a TCP port. Default: everybody. */
+  from: z.array(network).min(1, 'must list an address: without from, everybody may connect').optional(),
+  /** Sends the client's address to the service of a TCP port, in a PROXY protocol v2 header. */
+  proxyProtocol: z.boolean().optional(),
 })
 
-type Entry = z.infer<typeof site>
+const ONLY_FOR_DOMAINS = ['page', 'redirectTo', 'login', 'http2', 'certificate'] as const
+const ONLY_FOR_PORTS = ['from', 'proxyProtocol'] as const
+
+type Entry = z.infer<typeof entrySchema>
 export type Publish = Readonly<Record<string, Entry>>
 
 export type Site = Readonly<{
@@ -47,6 +60,26 @@ export type Site = Readonly<{
   /** The site's key in the inventory. */
   key: string
 }>
+
+export type TcpPort = Readonly<{
+  port: number
+  service: string
+  tag: string | undefined
+  timeout: string
+  from: readonly string[] | undefined
+  proxyProtocol: boolean
+  /** The port's key in the inventory, such as `tcp/2222`. */
+  key: string
+}>
+
+export const tcpPortsOf = (publish: Publish): readonly TcpPort[] =>
+  Object.entries(publish)
+    .flatMap(([key, { service, tag, timeout = '1h', from, proxyProtocol = false }]) =>
+      key.startsWith(TCP) && service !== undefined
+        ? [{ port: Number(key.slice(TCP.length)), service, tag, timeout, from, proxyProtocol, key }]
+        : [],
+    )
+    .sort((first, second) => first.port - second.port)
 
 /** The site's name in haproxy.cfg. */
 export const idOf = ({ domain, path }: Site): string => `${domain}${path}`
@@ -76,7 +109,7 @@ const siteOf = (
 export const sitesOf = (publish: Publish): readonly Site[] => {
   const rank = ({ domain, path }: Site) => (domain.startsWith('*') ? 0 : 1e6) + domain.length * 1e3 + path.length
   return Object.entries(publish)
-    .flatMap(([key, entry]) => siteOf(key, entry))
+    .flatMap(([key, entry]) => (key.startsWith(TCP) ? [] : siteOf(key, entry)))
     .sort((one, other) => rank(other) - rank(one) || (one.domain < other.domain ? -1 : 1))
 }
 
@@ -84,9 +117,33 @@ export const sitesOf = (publish: Publish): readonly Site[] => {
 export const domainsOf = (publish: Publish): ReadonlyMap<string, Site['certificate']> =>
   new Map(sitesOf(publish).map(({ domain, certificate }) => [domain, certificate]))
 
-type Problem = Readonly<{ key: string; message: string }>
+export type Problem = Readonly<{ key: string; message: string }>
 
 const problemsOf = (publish: Publish): readonly Problem[] => {
+  const { ports = [], domains = [] } = Object.groupBy(Object.entries(publish), ([key]) =>
+    looksLikePort(key) ? 'ports' : 'domains',
+  )
+  return [
+    ...ports.flatMap(([key, entry]) => problemsOfPort(key, entry).map((message) => ({ key, message }))),
+    ...problemsOfDomains(Object.fromEntries(domains)),
+  ]
+}
+
+/** Includes wrong spellings, such as `2222`, `2222/tcp` and `git.example.com:2222`. */
+const looksLikePort = (key: string): boolean => /^(tcp|udp)[/:]|(^|:)\d+(\/(tcp|udp))?$/i.test(key)
+
+const problemsOfPort = (key: string, entry: Entry): readonly string[] => {
+  if (!/^tcp\/[1-9]\d*$/.test(key) || Number(key.slice(TCP.length)) > 65_535)
+    return ['must be one TCP port up to 65535, written as tcp/2222, or a domain without a port']
+  return [
+    ...(entry.service === undefined ? ['needs the name of a service in Consul, as in { service: gitea-ssh }'] : []),
+    ...ONLY_FOR_DOMAINS.filter((option) => entry[option] !== undefined).map(
+      (option) => `${option} applies only to a domain: remove it`,
+    ),
+  ]
+}
+
+const problemsOfDomains = (publish: Publish): readonly Problem[] => {
   const wrong = Object.keys(publish).filter((key) => !KEY.test(key))
   if (wrong.length > 0)
     return wrong.map((key) => ({
@@ -107,6 +164,12 @@ const problemsOf = (publish: Publish): readonly Problem[] => {
         .filter((option) => entry.service === undefined && entry[option] !== undefined)
         .map((option) => ({ key, message: `${option} applies only to a service: remove it` })),
     ),
+    ...Object.entries(publish).flatMap(([key, entry]) =>
+      ONLY_FOR_PORTS.filter((option) => entry[option] !== undefined).map((option) => ({
+        key,
+        message: `${option} applies only to a TCP port: remove it`,
+      })),
+    ),
     ...sites.flatMap(({ domain, path, redirectTo, certificate, key }, index): readonly Problem[] => {
       const before = sites.slice(0, index).filter((one) => one.domain === domain)
       const same = before.find((one) => one.path === path)
@@ -126,13 +189,14 @@ const problemsOf = (publish: Publish): readonly Problem[] => {
 }
 
 export const publish = z
-  .record(z.string(), site)
+  .record(z.string(), entrySchema)
   .default({})
   .superRefine((all, { addIssue }) => {
     for (const { key, message } of problemsOf(all)) addIssue({ code: 'custom', path: [key], message })
   })
   .meta({
-    description: 'Public domains, optionally with a path, and their services ([how](../publish.md))',
+    description:
+      'Public domains, optionally with a path, or TCP ports such as tcp/2222, and their services ([how](../publish.md))',
   })
 
 export const acme = z
