@@ -54,7 +54,7 @@ export const refuseResizes = async (project: Hetzner, resized: readonly Existing
   const types = resized.length === 0 ? [] : await project.list('server_types')
   for (const { server, want } of resized) {
     const { name, architecture, disk } = offered(types, { ...want, location: server.location.name })
-    const hint = 'choose another type, or replace the machine with replace.mjs'
+    const hint = 'choose another type, or replace the machine with npx caravan replace'
     if (architecture !== server.server_type.architecture)
       throw new CaravanError(`${server.name} is ${server.server_type.architecture}, and ${name} is ${architecture}`, {
         hint,

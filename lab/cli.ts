@@ -17,7 +17,7 @@ import { DEFAULT_SYSTEM, SYSTEMS } from './systems.ts'
 const HELP = `\
 lab: machines on this computer that look like Hetzner's, for tests and to try things out.
 
-usage: npx zx playbooks/lab.mjs COMMAND [flags]
+usage: npx caravan lab COMMAND [flags]
 
 commands:
   up                       boot the lab; nothing happens when it is up
@@ -41,11 +41,11 @@ flags:
   --help                   show this
 
 examples:
-  npx zx playbooks/lab.mjs up --nodes 5
-  npx zx playbooks/lab.mjs reset node-3 --system trixie
-  npx zx playbooks/lab.mjs up --nodes 1 --lived-in
-  npx zx playbooks/lab.mjs ssh node-1 -- systemctl --failed
-  npx zx playbooks/site.mjs --lab
+  npx caravan lab up --nodes 5
+  npx caravan lab reset node-3 --system trixie
+  npx caravan lab up --nodes 1 --lived-in
+  npx caravan lab ssh node-1 -- systemctl --failed
+  npx caravan site --lab
 
 exit status: 0 done; 1 failed, and for status: not all machines are up; for ssh: the command's
 `

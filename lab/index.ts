@@ -53,7 +53,7 @@ const up = async ({ nodes, system, programs, livedIn, leaveOff = false, log }: L
   const chosen = systemNamed(system)
   if ((system || livedIn) && existing().length >= wanted.length)
     throw new LabError('lab: every machine has its disk already, with the system that is on it', {
-      hint: `npx zx playbooks/lab.mjs reset${system ? ` --system ${system}` : ''}${livedIn ? ' --lived-in' : ''}`,
+      hint: `npx caravan lab reset${system ? ` --system ${system}` : ''}${livedIn ? ' --lived-in' : ''}`,
     })
   if (!programs && (await isHealthy(wanted, leaveOff))) return describe(wanted)
   return bringUp(wanted, [], { system: chosen, programs, livedIn, log })
@@ -152,7 +152,7 @@ export const nodeNamed = (name: string): Node => {
   throw names.length > 0 ? new LabError(`lab: no machine "${name}"${didYouMean(name, names)}`) : isDown()
 }
 
-const isDown = (): LabError => new LabError('lab: it is down', { hint: 'npx zx playbooks/lab.mjs up' })
+const isDown = (): LabError => new LabError('lab: it is down', { hint: 'npx caravan lab up' })
 
 /** Starts no process, because every test and every --lab run calls it. */
 const isHealthy = async (nodes: readonly Node[], leaveOff: boolean): Promise<boolean> => {

@@ -23,7 +23,7 @@ export const turnOn = async (node: Node, rootfs: string, keys: readonly string[]
   const below = await rootfsOf(node)
   if (!existsSync(below)) {
     throw new LabError(`lab: ${node.name}: the base image of its disk is gone: ${below}`, {
-      hint: `npx zx playbooks/lab.mjs reset ${node.name}`,
+      hint: `npx caravan lab reset ${node.name}`,
     })
   }
   await startDaemon(supervisor(node), ['sh', script, 'run'], await settings(node))
@@ -56,7 +56,7 @@ export const scrap = async (node: Node): Promise<void> => {
 export const reboot = async (node: Node): Promise<void> => {
   const pid = daemonPid(supervisor(node))
   if (!pid) {
-    throw new LabError(`lab: ${node.name} is off`, { hint: `npx zx playbooks/lab.mjs start ${node.name}` })
+    throw new LabError(`lab: ${node.name} is off`, { hint: `npx caravan lab start ${node.name}` })
   }
   const before = await boots(node)
   process.kill(pid, 'SIGHUP')

@@ -36,7 +36,7 @@ export const catalogOf = async ({ call }: Keeper, { name, about, content }: Arch
   if (about.tables === '')
     throw new CaravanError(`${name} has no tables`, {
       detail: about.missing?.join('\n'),
-      hint: 'name another backup; backup.mjs list marks the partial ones',
+      hint: 'name another backup; npx caravan backup list marks the partial ones',
     })
   return catalogIn(await call('contents', content))
 }

@@ -38,7 +38,7 @@ export const moveOf = (backup: Catalog, archive: string, wanted: string, as: str
   const names = backup.tables.map((one) => one.name)
   if (table === undefined)
     throw new UsageError(`${archive} has no table ${safeLine(name)}${didYouMean(name, names)}`, {
-      hint: `backup.mjs tables ${archive} lists its tables`,
+      hint: `npx caravan backup tables ${archive} lists its tables`,
     })
   if (table.isSubscribed)
     throw new CaravanError(`${table.name} belongs to a subscription, so CrateDB cannot put a copy in its place`, {

@@ -75,7 +75,7 @@ const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
       if (lines.at(-1)?.startsWith('run | '))
         throw new UnsupportedVerb(`its backup program does not support "${verb}"`, {
           host: host.name,
-          hint: 'npx zx playbooks/site.mjs --roles backup installs the one of this Caravan',
+          hint: 'npx caravan site --roles backup installs the one of this Caravan',
         })
       throw new CaravanError(lines.at(-1) || `${PROGRAM} ${verb} failed (exit ${code})`, {
         host: host.name,

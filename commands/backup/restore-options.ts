@@ -8,7 +8,7 @@ export const usage = {
   positionals: '[NAME]',
   examples: [
     '                               the newest one, into a cluster that `site` has just made',
-    'prod-20261217-061700           another one; `backup.mjs list` names them',
+    'prod-20261217-061700           another one; `npx caravan backup list` names them',
     'prod-20261217-061700 --tables  only the CrateDB database of that backup',
     '--table shop.orders            one table of the newest backup',
     '--volume postgres,uploads      these volumes, while their jobs are stopped',

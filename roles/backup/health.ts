@@ -85,14 +85,14 @@ const newest = (program: string, { every }: BackupVars): HealthCheck =>
 
 /**
  * A restore needs the inventory and `secrets.age`, and the controller may be lost together with the hosts.
- * `backup.mjs now` stores both beside the backups.
+ * `npx caravan backup now` stores both beside the backups.
  */
 const files = (program: string): HealthCheck =>
   ageCheck({
     name: 'inventory and secrets beside the backups',
     ask: `${program} files-age`,
     hours: 90 * 24,
-    none: 'backup.mjs now puts them there',
+    none: 'npx caravan backup now puts them there',
     remedy: 'now',
   })
 
@@ -124,6 +124,6 @@ const proved = (program: string, drill: Drill): HealthCheck =>
     name: 'last backup proved by a restore',
     ask: `${program} proof`,
     hours: 2 * DRILL_HOURS[drill],
-    none: 'the timer restores the first one, or backup.mjs verify',
+    none: 'the timer restores the first one, or npx caravan backup verify',
     remedy: 'verify',
   })

@@ -65,7 +65,7 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
   const { secrets, vars } = input
   if (secrets.recipients.length === 0)
     throw new CaravanError('backups are encrypted to the recipients of secrets.age, and it has a passphrase instead', {
-      hint: 'npx zx playbooks/secrets.mjs rekey',
+      hint: 'npx caravan secrets rekey',
     })
   if (vars.directory !== undefined && varsOf(input.host, CrateVars).backups === undefined)
     throw new CaravanError(`CrateDB cannot write to ${vars.directory}: its nodes have no volume there`, {

@@ -12,7 +12,7 @@ now=$(ip -o -4 address show to ${privateIp}/32 | awk '{ print $2; exit }')
 known=$(sed -n 's/^Description=.* //p' ${CLAMP})
 [ "$now" = "$known" ] || { echo "it is $now, and the host was set up with \${known:-none}"; exit 1; }
 echo "$now"`,
-  expect: 'the name with which the host was set up; else: npx zx playbooks/site.mjs',
+  expect: 'the name with which the host was set up; else: npx caravan site',
   problem: (answer) => `the private interface is not as it was set up: ${answer}`,
   judge: (answer, status) => status === 0 && answer !== '',
 })

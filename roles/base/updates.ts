@@ -25,7 +25,7 @@ export const baseHealth: readonly HealthCheck[] = [
   {
     name: 'fixes of held packages',
     ask: FIXES,
-    expect: 'none; else: npx zx playbooks/upgrade.mjs --packages',
+    expect: 'none; else: npx caravan upgrade --packages',
     problem: (answer) => `security fixes of held packages are missing: ${answer.replaceAll('\n', ', ')}`,
     remedy: ['upgrade', '--packages'],
     judge: (answer, status) => status === 0 && answer === 'none',
@@ -33,7 +33,7 @@ export const baseHealth: readonly HealthCheck[] = [
   {
     name: 'needs a reboot',
     ask: '[ -e /run/reboot-required ] || { echo no; exit; }; echo yes; sort -u /run/reboot-required.pkgs',
-    expect: 'no; else: npx zx playbooks/reboot.mjs',
+    expect: 'no; else: npx caravan reboot',
     problem: 'updates wait for a reboot',
     remedy: ['reboot', 'HOSTS'],
     judge: (answer) => answer === 'no',

@@ -19,7 +19,7 @@ export const crateCanLose = ({ name, slot }: Host): Role =>
     if (slot === undefined || slot >= nodes) return []
     const fewer = slot === nodes - 1 ? `; or, with fewer nodes: crate.nodes: ${slot} and a run of the site first` : ''
     throw new CaravanError(`${name} has slot ${slot}, and with it the data of one of CrateDB's ${nodes} nodes`, {
-      hint: `a new machine in its place: playbooks/replace.mjs${fewer}`,
+      hint: `a new machine in its place: npx caravan replace${fewer}`,
     })
   })
 

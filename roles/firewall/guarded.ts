@@ -26,7 +26,7 @@ export const guarded = (role: string, input: Input): readonly Resource[] => {
   return [
     precondition(`the firewall guards the public ports of ${role}`, {
       check,
-      hint: `npx zx playbooks/site.mjs --roles firewall,${role}`,
+      hint: `npx caravan site --roles firewall,${role}`,
       mendable: /./,
     }),
   ]

@@ -47,7 +47,7 @@ export const refusesStrangers = ({
     {
       name: 'filters the private network',
       ask: tried(host.privateIp),
-      expect: 'yes; else: npx zx playbooks/site.mjs --roles firewall',
+      expect: 'yes; else: npx caravan site --roles firewall',
       problem: (answer) => `the firewall does not filter the private network: ${answer.replace(/^no: /, '')}`,
       judge: (answer) => answer === 'yes',
     },
@@ -61,7 +61,7 @@ export const closesPublic = ({ vars }: Pick<HealthInput<FirewallVars>, 'vars'>):
         {
           name: 'filters the public interface',
           ask: `/usr/sbin/nft -s list table ${TABLE} 2>/dev/null | grep -q 'goto public' && echo yes || echo no`,
-          expect: 'yes; else: npx zx playbooks/site.mjs --roles firewall',
+          expect: 'yes; else: npx caravan site --roles firewall',
           problem: 'the firewall does not filter the public interface',
           judge: (answer) => answer === 'yes',
         },
@@ -80,7 +80,7 @@ export const guardsPorts = ({
     {
       name: 'guards public ports',
       ask,
-      expect: 'nothing; else: npx zx playbooks/site.mjs --roles firewall',
+      expect: 'nothing; else: npx caravan site --roles firewall',
       problem: (answer) => `the firewall leaves ports open: ${answer.split('\n').join('; ')}`,
       judge: (answer, status) => status === 0 && answer === '',
     },

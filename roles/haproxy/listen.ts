@@ -85,7 +85,7 @@ export const findings = (input: RoleInput<HaproxyVars>): readonly Finding[] => [
 const notByIpv6: Finding = {
   level: 'warning',
   message: 'the web UIs and PostgreSQL do not listen on the public IPv6 address, because * binds only IPv4',
-  hint: "npx zx playbooks/tunnel.mjs opens the web UIs. haproxy.pgBind: ['[::]:5432'] binds PostgreSQL to all addresses",
+  hint: "npx caravan tunnel opens the web UIs. haproxy.pgBind: ['[::]:5432'] binds PostgreSQL to all addresses",
 }
 
 const pagesForNobody = ({ cluster, vars }: Input): readonly Finding[] =>

@@ -78,10 +78,10 @@ const schema = z.strictObject({
   keep: keptFiles,
   checkImage: image
     .default('busybox:1.36')
-    .meta({ description: 'An image with sh and nslookup, for status.mjs --deep' }),
+    .meta({ description: 'An image with sh and nslookup, for npx caravan status --deep' }),
   publicName: name
     .default('example.com')
-    .meta({ description: 'A public name that status.mjs --deep resolves in a container' }),
+    .meta({ description: 'A public name that npx caravan status --deep resolves in a container' }),
 })
 
 /** The title lets other roles read these vars. */

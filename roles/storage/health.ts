@@ -52,4 +52,4 @@ echo $#`,
 
 const larger = ({ name, fsType, place }: NonNullable<Stored['device']>): string => `
 ( ${fillsDevice(name, fsType, place).unless}
-) || { echo 'the device is larger than its file system: npx zx playbooks/site.mjs --roles storage'; exit 1; }`
+) || { echo 'the device is larger than its file system: npx caravan site --roles storage'; exit 1; }`

@@ -128,7 +128,7 @@ def tables_of_snapshot:
 # The objects that no backup can have, one a line.
 def unsaved:
   (.blobs[] | "the blob table \(.), because CrateDB has no snapshots of blob tables"),
-  (.tables[] | select(.isCopy) | "\(.name), a copy from an interrupted restore.mjs --table: run that command again");
+  (.tables[] | select(.isCopy) | "\(.name), a copy from an interrupted restore --table: run that command again");
 
 # Why a snapshot of single tables cannot have this table. Source: Operation.java of crate/crate
 def obstacle:

@@ -39,7 +39,7 @@ lookup() { dig +short +time=2 +tries=2 @127.0.0.1 -p 8600 "$@" | head -n 1; }
 send() {
   connect
   ask "$via" /_sql --data-binary "@$work/request"
-  [ "$code" != 401 ] || fail 'CrateDB rejects the password of its admin user: npx zx playbooks/site.mjs --roles crate,backup sets it'
+  [ "$code" != 401 ] || fail 'CrateDB rejects the password of its admin user: npx caravan site --roles crate,backup sets it'
   [ "$code" = 200 ]
 }
 

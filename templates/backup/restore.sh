@@ -5,7 +5,7 @@
 read_restoring() {
   get "$cluster-restoring"
   read -r restoring phase flags <"$work/answer"
-  finish="npx zx playbooks/restore.mjs $restoring ${flags:+$flags }--over $cluster"
+  finish="npx caravan restore $restoring ${flags:+$flags }--over $cluster"
 }
 
 # Runs a batch from stdin: { snapshot, steps, cleanup, resetsAdmin }. The batch continues if the connection ends, and
@@ -135,7 +135,7 @@ await_crate() {
   elif ! has_crate || { must nomad /v1/job/crate && [ "$(field .Stop)" = true ]; }; then
     echo 'the backup has no running job crate'
   else
-    within 900 crate_runs || fail 'CrateDB did not come back within 15 minutes: npx zx playbooks/status.mjs shows the reason'
+    within 900 crate_runs || fail 'CrateDB did not come back within 15 minutes: npx caravan status shows the reason'
   fi
 }
 

@@ -2,7 +2,7 @@
 
 verb=${1:-}
 consul=http://127.0.0.1:8500 nomad=https://127.0.0.1:4646 keystore=/opt/nomad/data/server/keystore
-accept='npx zx playbooks/backup.mjs now --accept' units=/etc/systemd/system
+accept='npx caravan backup now --accept' units=/etc/systemd/system
 # on this host, because the location may be the cause
 last_failure=/var/lib/caravan/backup-failed
 via='' tables='' taking='' unfinished='' drilling='' has_drill_node=''

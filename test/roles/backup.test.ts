@@ -128,8 +128,8 @@ test('status passes before the first backup is due', (t) => {
     checks.map((check) => check.read?.('none 720')),
     [
       '12 min without one: the timer takes the first one',
-      '12 min without one: the timer restores the first one, or backup.mjs verify',
-      '12 min without one: backup.mjs now puts them there',
+      '12 min without one: the timer restores the first one, or npx caravan backup verify',
+      '12 min without one: npx caravan backup now puts them there',
     ],
   )
   for (const check of checks) t.true(check.judge(check.read?.('none 720') ?? '', 0))

@@ -58,5 +58,5 @@ const chainOf = (certificate: X509Certificate, all: readonly X509Certificate[]):
 
 const wrong = (what: string): CaravanError =>
   new CaravanError(`the secret ${OWN_CERTIFICATES}: ${what}`, {
-    hint: `npx zx playbooks/secrets.mjs edit, and under secrets ${OWN_CERTIFICATES}: | with the PEM of key, certificate and chain below it`,
+    hint: `npx caravan secrets edit, and under secrets ${OWN_CERTIFICATES}: | with the PEM of key, certificate and chain below it`,
   })
