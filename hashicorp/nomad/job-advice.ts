@@ -1,7 +1,6 @@
 /** The warnings and refusals of a job's plan. */
 import type { Change, PlanSoFar, Warning } from '../../core/declare/resource.ts'
 import { ProbeError } from '../../core/errors.ts'
-import { NONE } from './nomad-diff.ts'
 import type { PlannedJob } from './observe-jobs.ts'
 import type { ParsedJob } from './parsed-job.ts'
 
@@ -44,8 +43,8 @@ export const warningsAbout = (have: PlannedJob, advise: Advise | undefined): rea
  * A client stores identities only when an allocation starts, and trusts them at a restart until they expire.
  * Source: hashicorp/nomad 1.11.3, client/widmgr/widmgr.go, restoreStoredIdentities
  */
-const unsigned = ({ property, to }: Change): readonly Warning[] =>
-  property.endsWith('.Service.Identity.ServiceName') && to !== NONE
+const unsigned = ({ property, to, removes }: Change): readonly Warning[] =>
+  property.endsWith('.Service.Identity.ServiceName') && !removes
     ? [
         {
           message: `running allocations get the service ${to}, and can fail if Nomad restarts within the next hour`,

@@ -16,7 +16,7 @@ export type JobDiff = PartDiff & Readonly<{ TaskGroups?: readonly PartDiff[] | n
 
 const LONGEST = 200
 /** The value of a field that is not set. */
-export const NONE = '(none)'
+const NONE = '(none)'
 
 /** One change per field, such as `crate.update.MaxParallel: 1 → 2`. */
 export const jobChanges = (diff: JobDiff): readonly Change[] => {
@@ -34,6 +34,7 @@ const partChanges = (at: string, part: PartDiff, named = at !== ''): readonly Ch
       property: `${here}${Name}`,
       from: show(Old),
       to: show(New),
+      ...(New === '' && { removes: true as const }),
     })),
     ...(part.Objects ?? []).flatMap((inner) => partChanges(here, inner, true)),
     ...(part.Tasks ?? []).flatMap((inner) => partChanges(here, inner, true)),

@@ -1,4 +1,4 @@
-import { declare, type Resource, type ResourceType } from '../../../core/declare/resource.ts'
+import { declare, type Resource, type ResourceType, Unknown } from '../../../core/declare/resource.ts'
 import { ForeignError } from '../../../core/errors.ts'
 import { quote, words } from '../../../core/remote/shell.ts'
 import { unexpectedOutput } from '../../../core/resources/common/observe.ts'
@@ -20,7 +20,6 @@ type Account = Readonly<{
 /** Source: crontab(1) of Debian, "FILES" */
 const CRONTABS = '/var/spool/cron/crontabs'
 
-const DELETED = 'deleted'
 const ABSENT = 'no account'
 const CLOSED = `${ABSENT}; only root can read its home`
 
@@ -99,7 +98,7 @@ for name in $(echo "$names" | tr , ' '); do [ ! -e "${CRONTABS}/$name" ] || echo
             from: 'account',
             to: home === `/home/${name}` ? CLOSED : `${ABSENT}; its home ${home} stays as it is`,
           },
-          ...(hasCrontab ? [{ property: `crontab of ${name}`, from: `${CRONTABS}/${name}`, to: DELETED }] : []),
+          ...(hasCrontab ? [{ property: `crontab of ${name}`, from: `${CRONTABS}/${name}`, to: 'deleted' }] : []),
         ]),
       ...names.flatMap((property) => {
         const account = have.find(({ name }) => name === property)
@@ -109,15 +108,15 @@ for name in $(echo "$names" | tr , ' '); do [ ! -e "${CRONTABS}/$name" ] || echo
       }),
     ]
   },
-  apply: ({ changes }) =>
-    [
-      FUNCTIONS,
-      ...changes
-        .filter(({ to }) => to !== DELETED)
-        .map(({ property, to }) =>
-          to === 'account' ? `add ${quote(property)}` : `remove ${words([property, to === CLOSED ? 'close' : 'keep'])}`,
-        ),
-    ].join('\n'),
+  apply: ({ want: names, have, changes }) => {
+    const steps = changes.flatMap(({ property: name }) => {
+      if (names.includes(name)) return `add ${quote(name)}`
+      // the change of a crontab names no account, and `remove` deletes it
+      const account = have instanceof Unknown ? undefined : have.find((found) => found.name === name)
+      return account === undefined ? [] : `remove ${words([name, account.home === `/home/${name}` ? 'close' : 'keep'])}`
+    })
+    return [FUNCTIONS, ...steps].join('\n')
+  },
 }
 
 /** Exactly these people have an account. Source: useradd(8), userdel(8) */
