@@ -1,9 +1,17 @@
 import { quote } from '../../core/remote/shell.ts'
 import type { HttpAccess } from '../../core/resources/http/access.ts'
 import { ASK, accessOf } from '../../core/resources/http/client.ts'
+import { askImage, type JobImage, quoteWithImage } from './released-image.ts'
 
 /** A declared job. `id` is its name, or `NAMESPACE/NAME`. `variables` is the text of a variable file. */
-export type JobText = Readonly<{ id: string; access: HttpAccess; hcl: string; variables?: string | undefined }>
+export type JobText = Readonly<{
+  id: string
+  access: HttpAccess
+  hcl: string
+  variables?: string | undefined
+  /** Set if `variables` has `IMAGE` in place of the image. */
+  image?: JobImage
+}>
 
 /** `staging/api` → `api` */
 export const nameIn = (id: string): string => id.slice(id.indexOf('/') + 1)
@@ -24,13 +32,17 @@ ask_job() {
 
 /** Sets `$answer` to the job as JSON. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Parse Job" */
 export const parseJob = ({ hcl, variables }: JobText): string =>
-  `ask /v1/jobs/parse POST ${quote(JSON.stringify({ JobHCL: hcl, Variables: variables, Canonicalize: true }))}`
+  `ask /v1/jobs/parse POST ${quoteWithImage(JSON.stringify({ JobHCL: hcl, Variables: variables, Canonicalize: true }))}`
 
-/** Sets the API and the namespace for later calls. Nomad reads the namespace, because it may come from a variable. */
+/** Sets the API and `$image` for later calls. */
+export const accessWithImage = ({ access, image }: JobText): string =>
+  `${accessOf(access)}${image === undefined ? '' : askImage(image)}`
+
+/** Also sets the namespace for later calls. Nomad reads the namespace, because it may come from a variable. */
 export const accessTo = (job: JobText): string => {
-  const { id, access, hcl } = job
-  if (id.includes('/')) return `${accessOf(access)}namespace=${quote(id.slice(0, id.indexOf('/')))}\n`
-  return `${accessOf(access)}namespace=\n${/\bnamespace"?\s*[=:]/.test(hcl) ? `${parseJob(job)}\n${NAMESPACE}\n` : ''}`
+  const { id, hcl } = job
+  if (id.includes('/')) return `${accessWithImage(job)}namespace=${quote(id.slice(0, id.indexOf('/')))}\n`
+  return `${accessWithImage(job)}namespace=\n${/\bnamespace"?\s*[=:]/.test(hcl) ? `${parseJob(job)}\n${NAMESPACE}\n` : ''}`
 }
 
 // a `consul` block has a Namespace too, but never before the job's own

@@ -23,6 +23,7 @@ import { checkNomadName, NOMAD_ACCESS, type NomadAccess, nomadAccess } from './n
 import { nomadDeployment } from './nomad-deployment.ts'
 import { askJobs, jobsIn, type NomadJobHave, type PlannedJob } from './observe-jobs.ts'
 import { registerJob } from './register-job.ts'
+import type { JobImage } from './released-image.ts'
 
 export type { SubmittedJob }
 
@@ -69,6 +70,7 @@ export type NomadJobWant = Readonly<{
   access: HttpAccess
   /** The text of a variable file. */
   variables?: string
+  image?: JobImage
   kept?: KeptJob
   advise?: Advise
   /** True: `advise` also gets the running jobs that are not declared. */
@@ -78,7 +80,7 @@ export type NomadJobWant = Readonly<{
 
 const OUTAGE = { property: 'outage', from: 'running', to: 'stopped on all hosts, then started again' }
 const FRESH_START = { ...OUTAGE, from: 'running, but never healthy' }
-const RETRY = { property: 'attempt', from: 'failed', to: 'submitted again' }
+export const RETRY = { property: 'attempt', from: 'failed', to: 'submitted again' }
 const ROLL = { property: 'secrets', from: 'earlier values', to: 'current values, in new tasks' }
 
 export const nomadJobType: ResourceType<NomadJobWant, NomadJobHave> = {

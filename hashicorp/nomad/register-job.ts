@@ -3,12 +3,13 @@ import { revealed, type Secret } from '../../core/secrets/secret.ts'
 import { planJob, WORKED } from './job-plan.ts'
 import { askStamps, type KeptJob } from './kept-job.ts'
 import { ASK_JOB, accessTo, type JobText, nameIn } from './namespace.ts'
+import { quoteWithImage } from './released-image.ts'
 
 type Submission = JobText & Readonly<{ mayReplace?: string | Secret; kept?: KeptJob }>
 
 type Planned = Readonly<{
-  /** The job's modify index at plan time. */
-  index?: number
+  /** The job's modify index at plan time, or the shell variable that holds it. */
+  index?: number | `$${string}`
   /** Old and new allocations cannot run together. */
   mustStop?: boolean | undefined
   /** The plan shows that the job is stopped first, because it has never worked. */
@@ -74,7 +75,7 @@ ${planJob(job)}
   tries=$((tries - 1))
   sleep "\${CARAVAN_PAUSE:-2}"
 done
-submission=${quote(JSON.stringify({ Source: hcl, Format: 'hcl2', Variables: variables }))}
+submission=${quoteWithImage(JSON.stringify({ Source: hcl, Format: 'hcl2', Variables: variables }))}
 ask_job /v1/jobs POST "{\\"Job\\":$job,\\"Submission\\":$submission\${index:+,\\"EnforceIndex\\":true,\\"JobModifyIndex\\":$index}}"
 case $code:$answer in
   200:*) ;;

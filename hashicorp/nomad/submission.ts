@@ -1,6 +1,7 @@
 /** What a version of a job was submitted as. Source: Nomad's jobs API, "Read Job Submission", since 1.6 */
 import { quote } from '../../core/remote/shell.ts'
 import { type JobText, nameIn } from './namespace.ts'
+import { quoteWithImage } from './released-image.ts'
 
 /**
  * Defines the shell function `is_declared`, which succeeds if `$answer` is a submission of this text and these
@@ -8,7 +9,7 @@ import { type JobText, nameIn } from './namespace.ts'
  */
 export const isDeclared = ({ hcl, variables = '' }: JobText): string => `is_declared() {
   case $code:$answer in *'"VariableFlags":{"'*) return 1 ;; 200:*${quote(`"Source":${JSON.stringify(hcl)}`)}*) ;; *) return 1 ;; esac
-  case $answer in *${quote(`"Variables":${JSON.stringify(variables)}`)}*) ;; *'"Variables":"'*) return 1 ;; esac
+  case $answer in *${quoteWithImage(`"Variables":${JSON.stringify(variables)}`)}*) ;; *'"Variables":"'*) return 1 ;; esac
 }`
 
 /**

@@ -1,10 +1,16 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type SecretKind, secretName, z } from '../../core/index.ts'
+import { bareKey, type SecretKind, secretName, z } from '../../core/index.ts'
+import { isImage, problemOfKey } from './resource/deploy-key.ts'
 
 const source = z.union(
   [z.enum(['generated', 'given']), z.strictObject({ generated: secretName }), z.strictObject({ given: secretName })],
   'must be generated or given; or, for a secret that jobs share, { generated: NAME } or { given: NAME }',
 )
+
+const deployKey = z.string().superRefine((text, context) => {
+  const problem = problemOfKey(text)
+  if (problem !== undefined) context.addIssue(problem)
+})
 
 const job = z.strictObject({
   file: z.string().min(1).meta({ description: 'The job in HCL, relative to the project' }),
@@ -31,6 +37,9 @@ const job = z.strictObject({
     .meta({ description: 'How long a run waits for the job' }),
   retry: z.boolean().default(false).meta({
     description: 'Submits a failed job again, although it is unchanged. Set it for one run, with `--vars`',
+  }),
+  deployKeys: z.array(deployKey).optional().meta({
+    description: 'Public SSH keys that may release another tag of `vars.image`, and nothing else',
   }),
 })
 
@@ -70,6 +79,7 @@ const problemsOf = (jobs: Jobs): readonly Problem[] => {
         ),
       ),
       ...when(earlierThan(id, jobs).has(id), `${id} would wait for itself`, id, 'after'),
+      ...problemsOfKeys(id, one, jobs).map((message) => ({ path: [id, 'deployKeys'], message })),
       ...['DB_USER', 'DB_PASSWORD'].flatMap((item) =>
         when(one.database !== undefined && item in one.secrets, 'is set by database', id, 'secrets', item),
       ),
@@ -79,6 +89,20 @@ const problemsOf = (jobs: Jobs): readonly Problem[] => {
     ),
   ]
 }
+
+const problemsOfKeys = (id: string, { deployKeys = [], vars }: Job, jobs: Jobs): readonly string[] => {
+  if (deployKeys.length === 0) return []
+  if (!isImage(vars.image)) return ['requires an image in vars.image, such as registry.example.com/shop:1']
+  const lacksKey = (name: string) =>
+    deployKeys.some((key) => !jobs[name]?.deployKeys?.map(bareKey).includes(bareKey(key)))
+  return sharingImage(id, jobs)
+    .filter(lacksKey)
+    .map((name) => `${name} is released with ${id}, because it has the same image: give it these keys too`)
+}
+
+/** The prerequisites that have the job's image, such as its migration. A release includes them. */
+export const sharingImage = (id: string, jobs: Jobs): readonly string[] =>
+  [...earlierThan(id, jobs)].filter((name) => jobs[name]?.vars.image === jobs[id]?.vars.image)
 
 /** All jobs that must succeed before this one, directly or through others. */
 export const earlierThan = (id: string, jobs: Jobs): ReadonlySet<string> => {

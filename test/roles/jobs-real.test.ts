@@ -1,15 +1,17 @@
 // Jobs of the inventory on a real Nomad.
+import { hash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Work } from '../../core/converge/apply.ts'
 import type { Resource } from '../../core/declare/resource.ts'
 import { poll } from '../../core/local/poll.ts'
 import { Secret } from '../../core/secrets/secret.ts'
+import { inventoryJob } from '../../roles/jobs/resource/inventory-job.ts'
 import { orphanedJobs } from '../../roles/jobs/resource/orphans.ts'
 import { fileNeeds } from '../programs/needs.ts'
 import { sandbox, unobserved } from '../resources/law.ts'
 import { fragment } from '../resources/sh.ts'
-import { api, BATCH, converge, jobOf, nomad, plan, RUNS, startNomad, TEXT } from './real-jobs.ts'
+import { api, BATCH, converge, jobOf, nomad, plan, RUNS, sourceOf, startNomad, TEXT } from './real-jobs.ts'
 
 const test = fileNeeds('nomad', 'curl')
 
@@ -61,6 +63,17 @@ test('runs a batch job once, even after Nomad forgot it, and retries only on req
   await api('job/once?purge=true', 'DELETE')
   t.deepEqual([await converge(declared(true)), readFileSync(path, 'utf8')], [[], 'run\n'])
   t.is((await fragment(await unobserved(declared()[2] as Resource))).code, 0, 'a wait after another change passes')
+})
+
+test('does not run a job with an image again that an earlier Caravan recorded', async (t) => {
+  const source = sourceOf(t, 'earlier', '', { ...BATCH, vars: { script: "echo '%s ü'", image: 'shop:1' } })
+  const hcl = `variable "image" {}\n${readFileSync(source.file, 'utf8')}`
+  writeFileSync(source.file, hcl)
+  const digest = hash('sha256', `${hcl}\0image = "shop:1"\n\0script = "echo '%s ü'"\n`)
+  await api('var/caravan/done/earlier', 'PUT', { Items: { digest } })
+  await api('var/caravan/jobs/earlier', 'PUT', { Items: { secrets: '' } })
+  const { released, submitted, judged } = inventoryJob('earlier', source)
+  t.deepEqual((await plan([...released, ...submitted, ...judged])).lines, [])
 })
 
 test('does not submit a rolled-back release again, and still applies other changes', async (t) => {

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
@@ -5,6 +6,7 @@ import { secretsWith } from '../../core/declare/role.ts'
 import { parseInventory } from '../../core/inventory/read.ts'
 import { type Grant, grantChanges, grantStatements } from '../../roles/crate/resource/grants.ts'
 import jobs from '../../roles/jobs/index.ts'
+import { needs } from '../programs/needs.ts'
 import { sandbox } from '../resources/law.ts'
 import { show } from '../resources/tables.ts'
 import { byId, declared, facts, found, hosts, names, secretsOf } from './fixtures.ts'
@@ -52,6 +54,9 @@ test('names the secrets of a job, and keeps them out of the job', (t) => {
   ])
 })
 
+const KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'A'.repeat(43)}`
+const RELEASED = { vars: { image: 'shop:1' }, deployKeys: [KEY] }
+
 for (const [vars, message] of [
   [{ a: { file: '/nonexistent' } }, /jobs.a.file: there is no \/nonexistent/],
   [{ a: { vars: { tag: 2, imgae: 'x' } } }, /has no variable "imgae".*image/],
@@ -62,9 +67,17 @@ for (const [vars, message] of [
   [{ a: { secrets: { B_C: 'given' } }, 'a-b': { secrets: { C: 'given' } } }, /named job-a-b-c too/],
   [{ a: { secrets: { KEY: 'hunter2' } } }, /must be generated or given/],
   [{ 'a.b': { secrets: { KEY: 'given' } } }, /no variable for a job with a dot/],
+  [{ a: { deployKeys: [KEY] } }, /requires an image in vars.image/],
+  [{ a: { ...RELEASED, deployKeys: [`port-forwarding ${KEY}`] } }, /may have only the options/],
+  [{ a: { ...RELEASED, after: 'b' }, b: { vars: RELEASED.vars } }, /b is released with a/],
   [{ crate: {} }, /runs CrateDB/],
 ] as const)
   test(`rejects a job: ${message.source}`, (t) => void t.throws(() => resourcesOf(t, vars), { message }))
+
+needs('shellcheck')('the scripts for deploy keys pass shellcheck', (t) => {
+  const scripts = ['templates/jobs/deploy.sh', 'templates/jobs/sshd-accepts.sh']
+  t.notThrows(() => execFileSync('shellcheck', scripts, { stdio: ['ignore', 2, 2] }))
+})
 
 test('--vars sets one variable of a job, and keeps the rest', (t) => {
   const text = `cluster: { name: a, network: 10.33.0.0/16 }

@@ -56,6 +56,8 @@ test('keeps the order and the options of the plays', (t) => {
     'nomad#6 on all, except servers, needs nomad',
     'backup#2 on all, except servers',
     'base#2 on all',
-    'jobs on servers, needs nomad',
+    'jobs#1 on all, except servers',
+    'jobs#2 on servers',
+    'jobs#3 on servers, needs nomad',
   ])
 })

@@ -36,7 +36,7 @@ test('a part of the site does not require the groups of other parts', (t) => {
   const [own] = inventoryOf(roles, 4).hosts.slice(3)
   const alone = { ...inventory, hosts: own === undefined ? [] : [own], groups: {} }
   const selected = selectPlays(plays, ['base'], alone)
-  t.deepEqual([...selected], [0, plays.length - 2])
+  t.deepEqual([...selected], [0, plays.findLastIndex(({ role }) => role.name === 'base')])
   const providers = { ...noProviders, secrets: unopened.secrets, releases: () => releasesOf('1.15.4') }
   for (const host of alone.hosts)
     t.true(compile(plays, selected, { ...host, facts: facts.debian12 }, alone, providers).length > 10)

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { HealthCheck } from '../../../core/declare/health.ts'
@@ -7,15 +7,18 @@ import { CaravanError } from '../../../core/errors.ts'
 import { projectRoot } from '../../../core/local/project.ts'
 import { checkText } from '../../../core/resources/common/declared.ts'
 import type { HttpAccess } from '../../../core/resources/http/access.ts'
-import { http } from '../../../core/resources/http/http.ts'
 import { didYouMean } from '../../../core/text/nearest.ts'
 import { codeOf, expressionOf, foundIn, isFile, labelsIn, withFiles } from '../../../hashicorp/nomad/hcl.ts'
+import { isImage } from '../../../hashicorp/nomad/image.ts'
 import type { Advise } from '../../../hashicorp/nomad/job-advice.ts'
 import { jobHealth } from '../../../hashicorp/nomad/job-health.ts'
 import { inPath } from '../../../hashicorp/nomad/kept-job.ts'
 import { type JobText, nameIn } from '../../../hashicorp/nomad/namespace.ts'
 import { nomadDeployment } from '../../../hashicorp/nomad/nomad-deployment.ts'
 import { nomadJobType } from '../../../hashicorp/nomad/nomad-job.ts'
+import { IMAGE } from '../../../hashicorp/nomad/released-image.ts'
+import { hasRun } from './has-run.ts'
+import { jobRelease } from './release.ts'
 import { type Items, jobVariables } from './variables.ts'
 
 export type { Advice, Advise, Situation } from '../../../hashicorp/nomad/job-advice.ts'
@@ -31,35 +34,48 @@ export {
   writableVolumesOf,
 } from '../../../hashicorp/nomad/parsed-job.ts'
 
-type Source = Readonly<{
+export type Source = Readonly<{
   access: HttpAccess
   /** Relative to the project. */
   file: string
   vars: Readonly<Record<string, unknown>>
+  /** The image to release in place of `vars.image`. */
+  requested?: string | undefined
 }>
 
-type Options = Source &
+export type JobOptions = Source &
   Readonly<{
     items: Items
     /** Seconds. */
     within: number
     retry: boolean
+    /** The fingerprints of its deploy keys. */
+    keys?: readonly string[]
     advise: Advise
     /** True: `advise` also gets the running jobs that are not declared. */
     seesUndeclared?: boolean
   }>
 
-/** `submitted`: the resources up to the submission. `judged`: those from the wait on. */
-export type InventoryJob = Readonly<{ text: JobText; submitted: readonly Resource[]; judged: readonly Resource[] }>
+export type InventoryJob = Readonly<{
+  text: JobText
+  job: Resource
+  /** The record of its release, if it has an image. */
+  released: readonly Resource[]
+  /** The resources from there up to the submission. */
+  submitted: readonly Resource[]
+  /** The resources from the wait on. */
+  judged: readonly Resource[]
+}>
 
 // No resource asks an application, so its release does not make the plans of later jobs provisional.
 const applicationType: typeof nomadJobType = { ...nomadJobType, order: { asksProgram: true } }
 
 /** A job of the inventory. `id` is its name, or `NAMESPACE/NAME`. @throws CaravanError if its file does not fit */
-export const inventoryJob = (id: string, options: Options): InventoryJob => {
+export const inventoryJob = (id: string, options: JobOptions): InventoryJob => {
   const { access, items, within, retry, advise, seesUndeclared = false } = options
-  const { want, isBatch, done, tasks } = describeJob(id, options)
-  const variables = jobVariables({ id, ...want }, items)
+  const { want, isBatch, done, tasks, digest } = describeJob(id, options)
+  const text = { id, ...want }
+  const variables = jobVariables(text, items, keysDigestOf(digest, options))
   const secrets = Object.keys(items).length > 0 ? variables : undefined
   // a batch job reads its secrets at its next start
   const kept = { retry, secrets, rolls: secrets !== undefined && !isBatch, done }
@@ -67,46 +83,54 @@ export const inventoryJob = (id: string, options: Options): InventoryJob => {
   const retrying = id.includes('.') ? `'jobs."${id}".retry=true'` : `jobs.${id}.retry=true`
   const wait = nomadDeployment({ access, job, tasks, within, again: `run with --vars ${retrying}` })
   return {
-    text: { id, ...want },
+    text,
+    job,
+    released: want.image === undefined ? [] : [jobRelease(id, access, want.image)],
     submitted: [variables, job],
-    judged: [wait, ...(done === undefined ? [] : [succeeded(id, access, done.path, done.digest)])],
+    judged: [wait, ...(done === undefined ? [] : [hasRun(text, done)])],
   }
+}
+
+/** Identifies who may deploy what. A server refuses deploy keys unless the job's mark has the server's digest. */
+export const keysDigestOf = (digest: string, { keys = [], vars, items }: JobOptions): string | undefined =>
+  keys.length === 0
+    ? undefined
+    : hash('sha256', JSON.stringify([digest, vars.image, keys, Object.keys(items)])).slice(0, 16)
+
+/** @throws CaravanError if the job's file does not fit */
+export const healthOf = (id: string, source: Source): HealthCheck => {
+  const { want, done, tasks } = describeJob(id, source)
+  // a dispatched run may fail because of its input
+  const warns = /\bparameterized\s*\{/.test(codeOf(want.hcl))
+  return { ...jobHealth({ id, ...want, done, tasks }), warns }
 }
 
 /** The check of a job. There is none if its file does not fit, because the plan reports that. */
 export const inventoryJobHealth = (id: string, source: Source): readonly HealthCheck[] => {
   try {
-    const { want, done, tasks } = describeJob(id, source)
-    // a dispatched run may fail because of its input
-    const warns = /\bparameterized\s*\{/.test(codeOf(want.hcl))
-    return [{ ...jobHealth({ id, ...want, done, tasks }), warns }]
+    return [healthOf(id, source)]
   } catch (error) {
     if (error instanceof CaravanError) return []
     throw error
   }
 }
 
-const describeJob = (id: string, source: Source) => {
+/** `digest` identifies the job's file and its vars, without the image. */
+export const describeJob = (id: string, source: Source) => {
   const hcl = read(id, source)
-  const lines = Object.entries(source.vars).map(([name, value]) => `${name} = ${expressionOf(value)}\n`)
-  const want = { access: source.access, hcl, ...(lines.length > 0 && { variables: lines.sort().join('') }) }
+  const { access, vars, requested } = source
+  const record = `/v1/var/caravan/releases/${inPath(id)}`
+  const image = isImage(vars.image) ? { record, declared: vars.image, requested } : undefined
+  const lines = Object.entries({ ...vars, ...(image && { image: IMAGE }) })
+    .map(([name, value]) => `${name} = ${expressionOf(value)}\n`)
+    .sort()
+  const want = { access, hcl, ...(image && { image }), ...(lines.length > 0 && { variables: lines.join('') }) }
   const isBatch = foundIn(hcl, /\btype\s*=\s*"([^"]*)"/).some((type) => /^(sys)?batch$/.test(type))
-  const digest = createHash('sha256')
-    .update([hcl, ...lines].join('\0'))
-    .digest('hex')
+  const texts = [hcl, ...lines]
   const runsOnce = isBatch && !/\b(periodic|parameterized)\s*\{/.test(codeOf(hcl))
-  const done = runsOnce ? { path: `/v1/var/caravan/done/${inPath(id)}`, digest } : undefined
-  return { want, isBatch, done, tasks: labelsIn(hcl, 'task').filter((name) => /^[\w.-]+$/.test(name)) }
-}
-
-const succeeded = (id: string, access: HttpAccess, path: string, digest: string): Resource => {
-  const body = { Items: { digest } }
-  return http(`record that ${id} has run`, {
-    ...access,
-    observe: path,
-    want: body,
-    apply: { method: 'PUT', path, body },
-  })
+  const done = runsOnce ? { path: `/v1/var/caravan/done/${inPath(id)}`, texts } : undefined
+  const tasks = labelsIn(hcl, 'task').filter((name) => /^[\w.-]+$/.test(name))
+  return { want, isBatch, done, tasks, digest: hash('sha256', texts.join('\0')) }
 }
 
 /** Nomad's API ignores a value for an unknown variable, so that is checked here. */

@@ -17,14 +17,23 @@ export type Items = Readonly<Record<string, string | Secret>>
  */
 export const MARKS = 'caravan/jobs/'
 
-type Want = Readonly<{ job: JobText; items: Items }>
+type Want = Readonly<{ job: JobText; items: Items; keys: string | undefined }>
 
 /** `ours`: the names in the mark. Undefined: there is no mark. `index` is 0 without a variable. */
-type Have = Readonly<{ ours: readonly string[] | undefined; items: Readonly<Record<string, string>>; index: number }>
+type Have = Readonly<{
+  ours: readonly string[] | undefined
+  items: Readonly<Record<string, string>>
+  index: number
+  keys: string | undefined
+}>
 
-const pathsOf = ({ id }: JobText) => [`/v1/var/${MARKS}${inPath(nameIn(id))}`, variableOf(nameIn(id))] as const
+export const markOf = (id: string): string => `/v1/var/${MARKS}${inPath(nameIn(id))}`
+
+const pathsOf = ({ id }: JobText) => [markOf(id), variableOf(nameIn(id))] as const
 
 const namesOf = ({ items }: Want): string => Object.keys(items).sort().join(' ')
+
+const KEYS = 'digest for deploy keys'
 
 const jobVariablesType: ResourceType<Want, Have> = {
   name: 'jobVariables',
@@ -44,6 +53,7 @@ const jobVariablesType: ResourceType<Want, Have> = {
     const [from, to] = [have.ours?.join(' '), namesOf(want)].map((names) => (names === '' ? 'no secrets' : names))
     return [
       ...(from === to ? [] : [{ property: 'mark', from: from ?? 'absent', to: `${to}` }]),
+      ...(have.keys === want.keys ? [] : [{ property: KEYS, from: have.keys ?? 'none', to: want.keys ?? 'none' }]),
       ...changesOf(want, have),
     ]
   },
@@ -55,10 +65,10 @@ const jobVariablesType: ResourceType<Want, Have> = {
     const request = Object.keys(Items).length === 0 ? 'DELETE' : `PUT ${quote(JSON.stringify({ Items }))}`
     return `${ASK_JOB}${accessTo(want.job)}${MUST}
 ${changesOf(want, have).length === 0 ? '' : `ask_job ${quote(`${variable}?cas=${have.index}`)} ${request}\nmust`}
-ask_job ${quote(mark)} PUT ${quote(JSON.stringify({ Items: { secrets: namesOf(want) } }))}
+ask_job ${quote(mark)} PUT ${quote(JSON.stringify({ Items: { secrets: namesOf(want), keys: want.keys } }))}
 must`
   },
-  restarts: { ignores: ['mark'], nonDisruptive: () => true },
+  restarts: { ignores: ['mark', KEYS], nonDisruptive: () => true },
   order: { asksProgram: true },
   batches: { requests: (id, { job }) => (id.includes('/') ? [] : requestsTo(job.access, pathsOf(job))) },
 }
@@ -73,8 +83,9 @@ const MUST = `must() {
   exit 1
 }`
 
-/** The items of a job's variable, and the job's mark. Items that others wrote stay. */
-export const jobVariables = (job: JobText, items: Items): Resource => declare(jobVariablesType, job.id, { job, items })
+/** The items of a job's variable, and the job's mark. Items that others wrote stay. `keys`: see `keysDigestOf`. */
+export const jobVariables = (job: JobText, items: Items, keys?: string): Resource =>
+  declare(jobVariablesType, job.id, { job, items, keys })
 
 const changesOf = ({ items }: Want, have: Have): readonly Change[] =>
   [...new Set([...Object.keys(items), ...(have.ours ?? [])])].flatMap((name) => {
@@ -89,7 +100,7 @@ const haveOf = (answers: readonly Answer[]): Have | Unknown => {
   try {
     const [mark, variable] = answers.map(({ status, text }) => (status === 200 ? JSON.parse(text) : undefined))
     const ours = mark && (String(mark.Items.secrets).match(/\w+/g) ?? [])
-    return { ours, items: variable?.Items ?? {}, index: Number(variable?.ModifyIndex ?? 0) }
+    return { ours, keys: mark?.Items.keys, items: variable?.Items ?? {}, index: Number(variable?.ModifyIndex ?? 0) }
   } catch {
     // the text contains secrets and must not be shown
     return unexpectedOutput('jobVariables', 'not a variable')
