@@ -4,6 +4,7 @@ import { join } from 'node:path'
 // the longest first, so that no core is idle at the end
 const LONGEST = [
   'laws/types',
+  'commands/job',
   'certificates-pebble',
   'nomad/nomad-job',
   'artifact/artifact',

@@ -2,12 +2,13 @@ import { existsSync, globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { UsageError } from '../../core/errors.ts'
-import { projectRoot } from '../../core/local/project.ts'
+import { caravanRoot, projectRoot } from '../../core/local/project.ts'
 import { surviveClosedPipe } from '../../core/terminal/closed-pipe.ts'
 import { printError } from '../../core/terminal/errors.ts'
 import { described } from '../../core/text/layout.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { COMPLETE, versionLine } from '../shared/runner.ts'
+import { kindOf } from '../shared/starter.ts'
 import { completion } from './completion.ts'
 import { docs } from './docs.ts'
 import { doctor } from './doctor.ts'
@@ -35,14 +36,14 @@ export const caravan = async (): Promise<void> => {
   if (name === COMPLETE) return complete(known, rest)
   if (name === '--version') return print(versionLine())
   if (name === '--help' || name === '-h' || name === 'help') return print(helpText())
-  const playbook = join(projectRoot, 'playbooks', `${name}.mjs`)
+  const playbook = pathOf(`playbooks/${name}.mjs`)
   // a project may have had its own playbook `vars` before the command existed
   if (Object.hasOwn(OWN, name) && !(name === 'vars' && existsSync(playbook))) {
     process.argv = [program, own, ...rest]
     return OWN[name]?.run()
   }
   if (known.includes(name)) {
-    process.argv = [program, playbook, ...rest]
+    process.argv = [program, join(projectRoot, 'playbooks', `${name}.mjs`), ...rest]
     // the globals that zx scripts expect
     await import('zx/globals')
     return import(pathToFileURL(playbook).href)
@@ -60,12 +61,19 @@ const unknown = (name: string, known: readonly string[]): UsageError =>
       })
     : new UsageError(`${projectRoot} has no playbooks`, { hint: 'npx caravan init begins a project here' })
 
+/** A cluster's project that was begun before this playbook existed runs Caravan's copy. */
+const JOB = 'playbooks/job.mjs'
+const lacksJob = (): boolean => !existsSync(join(projectRoot, JOB)) && kindOf(projectRoot) === 'cluster'
+
+const pathOf = (playbook: string): string => join(playbook === JOB && lacksJob() ? caravanRoot : projectRoot, playbook)
+
 /** Lists the project's playbooks, without the modules beside them. A comment at the top is the summary. */
 const playbooks = (): readonly Readonly<{ name: string; summary: string }>[] =>
   globSync('playbooks/*.mjs', { cwd: projectRoot })
+    .concat(lacksJob() ? [JOB] : [])
     .sort()
     .flatMap((path) => {
-      const text = readFileSync(join(projectRoot, path), 'utf8').trimStart()
+      const text = readFileSync(pathOf(path), 'utf8').trimStart()
       const [, summary = ''] = /^(?:#!.*\s+)?\/\/ ?(.*)/.exec(text) ?? []
       return /^#!|['"]caravan\/start['"]/.test(text) ? [{ name: basename(path, '.mjs'), summary }] : []
     })

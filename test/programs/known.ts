@@ -62,6 +62,7 @@ const TABLE = {
   skopeo: { apt: ['skopeo'] },
   ssh: { apt: ['openssh-client'], also: SSH },
   sshd: { apt: ['openssh-server'], also: ['ssh', ...SSH] },
+  sudo: { apt: ['sudo'], also: ['visudo'] },
   'syslog-ng': { apt: ['syslog-ng-core', 'syslog-ng-mod-http'], also: ['syslog-ng-ctl'] },
   systemctl: { apt: ['systemd'] },
   'systemd-analyze': { apt: ['systemd'] },

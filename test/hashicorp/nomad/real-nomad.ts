@@ -13,17 +13,18 @@ const OPTIONS = {
   'fingerprint.allowlist': 'arch,cgroup,cpu,host,memory,network,nomad,signal,storage',
 }
 
+/** The settings of an agent that contacts nothing. */
+export const ON_LOOPBACK = {
+  disable_update_check: true,
+  consul: { auto_advertise: false, server_auto_join: false, client_auto_join: false },
+  client: { cpu_total_compute: 4000, options: OPTIONS },
+}
+
 /** A real Nomad with the namespace `staging`. It is server and client on loopback, and runs tasks without isolation. */
-export const realNomad = async (client: object = {}) => {
+export const realNomad = async () => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-nomad-'))
   const ports = { http: await freePort(), rpc: await freePort(), serf: await freePort() }
-  const settings = {
-    ports,
-    disable_update_check: true,
-    consul: { auto_advertise: false, server_auto_join: false, client_auto_join: false },
-    client: { cpu_total_compute: 4000, options: OPTIONS, ...client },
-  }
-  writeFileSync(join(directory, 'a.json'), JSON.stringify(settings))
+  writeFileSync(join(directory, 'a.json'), JSON.stringify({ ...ON_LOOPBACK, ports }))
   // it ends with this process, also where that is killed, and -dev ends its tasks with it. Source: setpriv(1)
   const words = ['--pdeathsig', 'INT', locate('nomad') ?? 'nomad', 'agent', '-dev', `-config=${directory}`]
   const agent = spawn('setpriv', words, { stdio: 'ignore', env: { ...process.env, TMPDIR: directory } })
