@@ -141,4 +141,4 @@ export { publishedServices } from './publish/backends.ts'
 /** @internal */
 export { SERVED } from './publish/config.ts'
 /** @internal */
-export { domainsOf, type Publish, sitesOf } from './publish/vars.ts'
+export { domainsOf, type Publish } from './publish/vars.ts'

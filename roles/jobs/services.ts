@@ -69,10 +69,11 @@ const unreachable = (
   const services = (job.TaskGroups ?? []).flatMap((group) => servicesOf(job, group))
   const isInNomad = services.some((service) => !isInConsul(service) && service.Name === site.service)
   if (!isInNomad || others.some((other) => serves(other, site))) return []
+  const effect = site.key.startsWith('tcp/') ? 'closes every connection' : 'answers with 503'
   return [
     {
       name: `${id}-provider`,
-      message: `job ${id} registers ${site.service} in Nomad, so ${site.key} answers with 503: HAProxy finds services in Consul`,
+      message: `job ${id} registers ${site.service} in Nomad, so ${site.key} ${effect}: HAProxy finds services in Consul`,
       hint: `in the service "${site.service}" of ${file}, set provider = "consul"`,
       refuses: willChange,
     },

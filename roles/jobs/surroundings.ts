@@ -1,8 +1,8 @@
 import type { Cluster, Host } from '../../core/index.ts'
-import { type Publish, sitesOf } from '../haproxy/index.ts'
+import { type Publish, publishedServices } from '../haproxy/index.ts'
 import type { NomadVars } from '../nomad/index.ts'
 
-export type Site = ReturnType<typeof sitesOf>[number]
+export type Site = ReturnType<typeof publishedServices>[number]
 
 /** A host that runs jobs. `volumes`: the names of its writable host volumes without a slot. */
 type Client = Readonly<{ name: string; volumes: readonly string[]; closesPublicPorts: boolean }>
@@ -18,7 +18,7 @@ export type Surroundings = Readonly<{
 
 // A project may lack any of these roles, so their vars may be missing.
 export const surroundingsOf = (host: Host, hosts: readonly Host[], cluster: Cluster): Surroundings => ({
-  sites: [host, ...hosts].flatMap(({ vars }) => sitesOf((vars.haproxy?.publish ?? {}) as Publish)),
+  sites: [host, ...hosts].flatMap(({ vars }) => publishedServices((vars.haproxy?.publish ?? {}) as Publish)),
   slots: (host.vars.haproxy?.slots as number | undefined) ?? Number.POSITIVE_INFINITY,
   clients: hosts.flatMap(({ name, vars: { nomad, firewall } }) => {
     const { client = true, hostVolumes = {} } = (nomad ?? {}) as Partial<NomadVars>

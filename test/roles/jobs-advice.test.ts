@@ -1,7 +1,7 @@
 // The plan's warnings and refusals, about jobs as a real Nomad parses and places them.
 import type { ExecutionContext } from 'ava'
 import type { Resource } from '../../core/declare/resource.ts'
-import { sitesOf } from '../../roles/haproxy/index.ts'
+import { publishedServices } from '../../roles/haproxy/index.ts'
 import { adviceFor } from '../../roles/jobs/advice.ts'
 import type { Surroundings } from '../../roles/jobs/surroundings.ts'
 import { fileNeeds } from '../programs/needs.ts'
@@ -13,7 +13,7 @@ test.before(startNomad)
 test.after.always(() => nomad.stop())
 
 const around = (service = 'shop', more: Partial<Surroundings> = {}): Surroundings => ({
-  sites: sitesOf({ 'shop.example.com': { service } }),
+  sites: publishedServices({ 'shop.example.com': { service } }),
   slots: 10,
   clients: ['a', 'b'].map((name) => ({ name, volumes: ['everywhere', name], closesPublicPorts: false })),
   accepted: [],
@@ -78,7 +78,7 @@ test('refuses a job that would take the published service of another namespace',
 })
 
 test('accepts two jobs with one service if the site selects one by its tag', async (t) => {
-  const sites = sitesOf({ 'shop.example.com': { service: 'tagged', tag: 'default' } })
+  const sites = publishedServices({ 'shop.example.com': { service: 'tagged', tag: 'default' } })
   const group = service('tagged', `tags = ["\${NOMAD_NAMESPACE}"]`)
   const jobs = ['tagged', 'staging/tagged'].map((id) => advised(t, id, { group }, around('tagged', { sites })))
   t.deepEqual(await refusals(...jobs), [])

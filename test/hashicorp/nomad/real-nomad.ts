@@ -21,10 +21,13 @@ export const ON_LOOPBACK = {
 }
 
 /** A real Nomad with the namespace `staging`. It is server and client on loopback, and runs tasks without isolation. */
-export const realNomad = async () => {
+export const realNomad = async (client: object = {}) => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-nomad-'))
   const ports = { http: await freePort(), rpc: await freePort(), serf: await freePort() }
-  writeFileSync(join(directory, 'a.json'), JSON.stringify({ ...ON_LOOPBACK, ports }))
+  writeFileSync(
+    join(directory, 'a.json'),
+    JSON.stringify({ ...ON_LOOPBACK, ports, client: { ...ON_LOOPBACK.client, ...client } }),
+  )
   // it ends with this process, also where that is killed, and -dev ends its tasks with it. Source: setpriv(1)
   const words = ['--pdeathsig', 'INT', locate('nomad') ?? 'nomad', 'agent', '-dev', `-config=${directory}`]
   const agent = spawn('setpriv', words, { stdio: 'ignore', env: { ...process.env, TMPDIR: directory } })
