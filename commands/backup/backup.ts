@@ -48,19 +48,18 @@ export const backup = (lab: BootLab): Promise<void> =>
     const onlyVolumes = named.length > 0
     if (onlyVolumes && command === 'tables') throw new UsageError('a volume has no tables: leave out --volume')
     const volumes = onlyVolumes ? volumesNamed(named, input) : savedVolumes(input)
-    const newName = nameForNow(input)
+
+    // a failed part must not keep the others from their backup
+    const errors: unknown[] = []
+    const record = (error: unknown) => void errors.push(...(error instanceof AggregateError ? error.errors : [error]))
+    const onCluster = async () => work(input, await findKeeper(input), name)
+    const taken = onlyVolumes ? undefined : await onCluster().catch(record)
+    const newName = typeof taken === 'string' ? taken : nameForNow(input)
     const onVolume = {
       now: (volume: Volume) => saveVolume(volume, newName, accept && onlyVolumes),
       list: listVolume,
       verify: (volume: Volume) => verifyVolume(volume, name, onlyVolumes || name === undefined),
     }[command ?? '']
-    // a failed part must not keep the others from their backup
-    const errors: unknown[] = []
-    const record = (error: unknown) => errors.push(...(error instanceof AggregateError ? error.errors : [error]))
-    if (!onlyVolumes)
-      await findKeeper(input)
-        .then((keeper) => work(input, keeper, name))
-        .catch(record)
     if (onVolume !== undefined) {
       for (const volume of volumes) await onVolume(volume).then((lines) => input.ui.print(...lines), record)
       if (!onlyVolumes) warnOfUnsaved(input)
@@ -78,7 +77,8 @@ const warnOfUnsaved = ({ hosts, ui }: Input): void => {
     ui.emit({ event: 'warning', message: `not saved: the volume ${name}`, hint: 'docs/day-2/volumes.md' })
 }
 
-const now = async (input: Input, keeper: Keeper): Promise<void> => {
+/** Returns the backup's name. */
+const now = async (input: Input, keeper: Keeper): Promise<string> => {
   const { ui, options } = input
   const { call } = keeper
   const began = performance.now()
@@ -91,6 +91,7 @@ const now = async (input: Input, keeper: Keeper): Promise<void> => {
   await keepBeside(input, keeper)
   const unsaved = (await call('unsaved').catch(ignoreUnsupported))?.toString() ?? ''
   for (const what of unsaved.split('\n').filter(Boolean)) ui.emit({ event: 'warning', message: `not saved: ${what}` })
+  return name.toString().trim()
 }
 
 /** Saves the inventory, `secrets.age` and `versions.lock` beside the backups, because a restore needs them first. */

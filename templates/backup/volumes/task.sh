@@ -25,6 +25,9 @@ find_task() {
   task=$(echo "$task_json" | jq -r .Id)
 }
 
+# A task that Nomad restarts again and again also runs for a moment.
+has_steady_task() { find_task 30 && sleep 5 && [ -n "$(docker ps -q --filter "id=$task")" ]; }
+
 # The wait covers a release or a restart.
 require_task() { find_task 60 || fail "no task $(setting '(.task // empty) + " "')runs on it, so its dump and load commands cannot run"; }
 

@@ -68,7 +68,7 @@ case $verb in
     take_lock
     restore_path "$3" "$4"
     ;;
-  has-task) truth find_task 30 ;;
+  has-task) truth has_steady_task ;;
   stage)
     take_lock
     stage "$3"
