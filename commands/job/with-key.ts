@@ -55,7 +55,7 @@ const onServer = (resource: Resource, target: readonly [job: string, image: stri
     if (code === 0) return
     const reason = type.waits && (await explain().catch(() => undefined))
     const work = { play: 0, role: 'jobs', identity: '', kind: 'firm', resource, changes, have } as const
-    throw failure({ text: '', works: [work] }, code, reason ?? stderr)
+    throw failure([work], code, reason ?? stderr)
   }
   // with `explain`, the engine would run the probe on this computer to report a long wait
   return { ...resource, type: { ...type, api: { observe, change }, ...(type.waits && { waits: {} }) } }
