@@ -183,6 +183,7 @@ slow('finishes a restore that was killed while the jobs were stopped, and keeps 
 })
 
 slow('fails the backup and the status when the dump fails, and restores a database that cannot start', async (t) => {
+  await caravan('backup', 'now', '--volume', 'postgres,uploads')
   const saved = await liveDump()
   await on('node-1', `${POSTGRES} dropdb --force gallery`)
   const reason = /its dump command failed \(exit 1\): .*"gallery" does not exist/
@@ -191,7 +192,10 @@ slow('fails the backup and the status when the dump fails, and restores a databa
   await on('node-1', 'rm -r /var/lib/nomad-volumes/postgres/global; docker kill $(docker ps -qf name=^postgres-)')
   await caravan('restore', '--volume', 'postgres', '--over', 'lab')
   t.is(await liveDump(), saved)
-  t.notRegex(await exiting(1, 'status', '--roles', 'backup'), /the volume/)
+  // beside the stand-in for CrateDB, the cluster's own backup has failed
+  const { stdout } = await start('status', '--roles', 'backup').catch((error) => error)
+  t.regex(stdout, /node-1/)
+  t.notRegex(stdout, /the volume/)
 })
 
 slow('continues after a killed backup, and sends under 50 MB when 10 MB of 1 GB have changed', async (t) => {
