@@ -115,7 +115,7 @@ withRestic("expires old backups across a rotation, and rejects another slot's pa
   await run(`head -c 1M /dev/urandom >${UPLOADS}/file; volumes now uploads first`)
   await install({ slot: 1 })
   await run('ln -s uploads.0 /mnt/backups/volumes-caravan/uploads.1')
-  t.regex(await run('volumes state uploads'), /^failed: .*wrong password/)
+  t.regex(await run('volumes state uploads'), /^failed: \S+: Fatal: wrong password/)
 
   const identities = [derivedIdentity(SECRETS.value('backup-encryption-key'), 'backups')]
   const secrets = { ...SECRETS, identities, value: (name: string) => Secret.of(name, 'a new key') }

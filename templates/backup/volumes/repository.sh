@@ -27,8 +27,11 @@ plain_restic() {
 # Fails with restic's own reason.
 restic() { plain_restic "$@" 2>"$work/restic" || restic_failed; }
 
+# From restic 0.18 on, --json also applies to errors.
 restic_failed() {
-  fail "${repository#s3:}: $(grep -m 1 -i -e fatal -e error "$work/restic" || tail -n 1 "$work/restic" | grep . || echo 'no answer')"
+  local lines
+  lines=$(jq -rR '(fromjson? | .message?) // .' "$work/restic")
+  fail "${repository#s3:}: $(grep -m 1 -i -e fatal -e error <<<"$lines" || tail -n 1 <<<"${lines:-no answer}")"
 }
 
 reach_location() {
