@@ -1,4 +1,5 @@
 import {
+  absent,
   bareKey,
   command,
   defineRole,
@@ -37,12 +38,12 @@ const keysOf = (vars: Jobs): readonly string[] =>
 export const deployKeys = defineRole(
   'jobs',
   JobsVars,
-  ({ vars }) => (keysOf(vars).length > 0 ? account(vars) : [withoutKeys()]),
+  ({ vars }) => (keysOf(vars).length > 0 ? account(vars) : withoutKeys()),
   { preflight: (input) => keysOfPeople(input), yieldsName: true, isOff: ({ vars }) => keysOf(vars).length === 0 },
 )
 
 /** Revokes the deploy keys of a former server. */
-export const withoutDeployKeys = defineRole('jobs', JobsVars, () => [withoutKeys()], {
+export const withoutDeployKeys = defineRole('jobs', JobsVars, () => withoutKeys(), {
   yieldsName: true,
   isOff: () => true,
 })
@@ -84,8 +85,10 @@ const noOtherSteps = (ids: readonly string[]): Resource => {
   })
 }
 
-const withoutKeys = (): Resource =>
-  leftovers('of deploy keys', { marker: PROGRAM, files: [KEYS, SUDOERS], after: `rm -rf ${STEPS}` })
+const withoutKeys = (): readonly Resource[] => [
+  leftovers('of deploy keys', { marker: PROGRAM, files: [KEYS, SUDOERS] }),
+  absent(STEPS, { recursive: true }),
+]
 
 /** Installs a job's steps on a server. They belong to the job's play, so that they change together with the job. */
 export const installedSteps = (id: string, options: JobOptions): readonly Resource[] =>
