@@ -23,7 +23,7 @@ export { plays as updates } from './updates/index.ts'
 
 export const consul = consulPlays.cluster
 export const nomad = { servers: nomadPlays.servers, nodes: nomadPlays.nodes }
-export const backup = [...backupPlays.volumes, ...backupPlays.servers]
+export const backup = [...backupPlays.servers, ...backupPlays.volumes]
 export const dns: readonly Play[] = [...coredns, ...resolved, ...netplan]
 
 /** Takes the cluster's secrets off hosts that left the group `servers`. */
