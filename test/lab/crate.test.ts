@@ -12,7 +12,7 @@ import { saySkipped, slow } from './full.ts'
 import { changedNothing, converged, labInventory, NODES, on, planOf, site } from './machines.ts'
 
 // Reboots and volumes take minutes.
-saySkipped('images that cannot be pulled, reboots of CrateDB, and its volumes on devices')
+saySkipped('images that cannot be pulled, reboots and rollouts of CrateDB, and its volumes on devices')
 
 /** What the node of CrateDB on a machine says once it is in its cluster: its index, its id, and its heap. */
 const nodeOn = (name: string, seconds = 180): Promise<string> =>
@@ -86,7 +86,7 @@ const rolledInTurn = async (t: ExecutionContext): Promise<void> => {
   }
 }
 
-test('rolls out a heap change node by node, with no lost data, RED status or failed request', async (t) => {
+slow('rolls out a heap change node by node, with no lost data, RED status or failed request', async (t) => {
   await converged(t)
   const before = await nodes()
   await sql('CREATE TABLE used (id INTEGER PRIMARY KEY) WITH (number_of_replicas = 1)')
