@@ -4,6 +4,7 @@ import { exitsWith, hostSite, hostsConverged, invocationOf, NODES, on, planOf, t
 const NODE = 'node-1'
 const DAEMON = '/etc/docker/daemon.json'
 const CLAMP = '/etc/systemd/system/caravan-mss-clamp.service'
+const NOMAD_OFF = '/run/systemd/system/nomad.service.d/off.conf'
 
 /** What was done by hand, what `--check` must say then, and which units the run must restart: these and no others. */
 type Case = Readonly<{
@@ -108,9 +109,8 @@ const rounds: readonly (readonly Case[])[] = [
   [
     {
       title: 'a unit stopped by hand',
-      // Nomad starts with Docker, and its loggers outlive it. A request of either would start Docker through the socket
-      byHand: `systemctl stop nomad 2>/dev/null || :
-pkill -KILL -f '^/usr/local/bin/nomad docker_logger' || :
+      // Nomad's loggers outlive it, and would start Docker through the socket
+      byHand: `pkill -KILL -f '^/usr/local/bin/nomad docker_logger' || :
 systemctl stop docker.service`,
       plan: ['firm service docker.service: running', 'wait ready docker answers: ready'],
       restarts: ['docker'],
@@ -203,8 +203,13 @@ const container = () => on(NODE, "docker inspect -f '{{.State.Running}} {{.State
 
 test.before('sets up a converged lab with a running container', async (t) => {
   await hostsConverged(t)
-  // Nomad asks Docker again and again, and by its socket would start what a test stops
-  await on(NODE, 'systemctl stop nomad 2>/dev/null || :')
+  // Nomad would undo drift: its requests start Docker, and CNI turns forwarding on. Each start of Docker starts it too
+  await on(
+    NODE,
+    `printf '[Unit]\\nConditionPathExists=!/\\n' | install -D -m 644 /dev/stdin ${NOMAD_OFF}
+systemctl daemon-reload
+systemctl stop nomad 2>/dev/null || :`,
+  )
   // an image out of the machine itself, since there is no registry in the lab
   await on(
     NODE,
@@ -215,6 +220,7 @@ docker run -d --name survivor --network none tiny sleep infinity`,
 })
 
 test.after.always('as it was', async () => {
+  await on(NODE, `rm -f ${NOMAD_OFF}; systemctl daemon-reload`)
   await on(NODE, "docker rm -f survivor; sed -i '/ mine$/d' /etc/hosts; systemctl start nomad 2>/dev/null || :")
   await Promise.all(NODES.map((name) => on(name, `${sed('/max-concurrent-downloads/d', DAEMON)}`)))
 })
