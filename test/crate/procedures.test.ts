@@ -1,17 +1,20 @@
 // The procedures of docs/day-2/ that change hosts, in order. A client writes to CrateDB meanwhile, and a volume holds an upload.
 import { execFileSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { parse, stringify } from 'yaml'
+import { makeIdentity } from '../../core/secrets/identity.ts'
 import { labPath, PUBLIC_NAME } from '../../lab/config.ts'
 import { labReset, labUp } from '../../lab/index.ts'
 import { brought } from '../../lab/mirror/brought.ts'
+import { ensureMirror } from '../../lab/mirror/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { holdTimers, PLACE, provideKey } from '../lab/backups.ts'
-import { patiently, votersOf } from '../lab/cluster.ts'
-import { labInventory, NODES, on } from '../lab/machines.ts'
+import { agePackages, patiently, votersOf } from '../lab/cluster.ts'
+import { invocationOf, labInventory, NODES, on } from '../lab/machines.ts'
 import { type OwnInventory, ownInventory } from '../lab/own-inventory.ts'
+import { can, keyOf, room as keys } from '../lab/persons.ts'
 import { sandbox } from '../resources/law.ts'
 import { startBucket } from './bucket.ts'
 import { query, realLab } from './database.ts'
@@ -22,6 +25,8 @@ const UPLOAD = '/var/lib/nomad-volumes/uploads/picture'
 
 /** The releases of CrateDB that `lab.mjs up --programs` has brought, the oldest first. */
 const RELEASES = brought().images.flatMap((image) => /^crate:(.*)/.exec(image)?.[1] ?? [])
+
+const NOMAD = { former: '1.9.7', next: '1.11.3' }
 
 let bucket: Awaited<ReturnType<typeof startBucket>>
 let inventory: string
@@ -66,6 +71,7 @@ const procedure = test.macro(async (t, follow: (t: ExecutionContext) => Promise<
 
 test.before('sets up three machines with a bucket, a database and an upload', async (t) => {
   await realLab(t, NODES.length)
+  await ensureMirror(t.log, { all: 'nomad' })
   bucket = await startBucket()
   await provideKey(t)
   await labReset({ nodes: NODES.length, log: t.log })
@@ -73,7 +79,9 @@ test.before('sets up three machines with a bucket, a database and an upload', as
   inventory = await ownInventory(({ versions = {}, vars, hosts }) => {
     vars.backup = parse(PLACE.replace('backup.s3=', 's3: '))
     vars.crate = { ...vars.crate, nodes: NODES.length, minHealthyTime: 5 }
-    Object.assign(hosts['node-1'] as object, { vars: { storage: { volumes: { 'crate-data': {}, uploads: {} } } } })
+    const volumes = { 'crate-data': {}, uploads: { backup: true } }
+    Object.assign(hosts['node-1'] as object, { vars: { storage: { volumes } } })
+    versions.nomad = NOMAD.former
     if (RELEASES.length < 2) return
     vars.crate.image = `${REGISTRY}/crate`
     versions.crate = RELEASES[0]
@@ -91,7 +99,46 @@ test.before('sets up three machines with a bucket, a database and an upload', as
 
 test.after.always(async (t) => {
   await bucket?.end()
+  rmSync(keys, { recursive: true })
   if (!process.env.CARAVAN_LAB_KEEP) await labReset({ nodes: NODES.length, log: t.log })
+})
+
+test('upgrades Nomad', procedure, async (t) => {
+  const versions = () => Promise.all(NODES.map((name) => on(name, "nomad version | sed -n 's/^Nomad v//p'")))
+  t.deepEqual(new Set(await versions()), new Set([NOMAD.former]))
+  caravan('upgrade', 'nomad', NOMAD.next, '--yes')
+  t.deepEqual(new Set(await versions()), new Set([NOMAD.next]))
+})
+
+test('restores a damaged volume from a backup of the whole cluster', procedure, async () => {
+  const [name = ''] = caravan('backup', 'now').split(' ')
+  await on('node-1', `echo damaged >${UPLOAD}`)
+  caravan('restore', name, '--volume', 'uploads', '--over', 'lab')
+})
+
+test('removes an admin, and rotates all secrets', procedure, async (t) => {
+  const anna = { access: 'admin', keys: [keyOf('anna')], age: await makeIdentity(join(sandbox(t), 'anna.age')) }
+  edit((parsed) => Object.assign(parsed, { people: { anna } }))
+  caravan('site', '--yes')
+  t.true(can('anna', 'anna'))
+  const token = () => on('node-1', 'sha256sum /etc/nomad.d/cli-token')
+  const formerToken = await token()
+  edit((parsed) => Object.assign(parsed, { people: {} }))
+  caravan('site', '--yes')
+  caravan('secrets', 'rotate', '--all', '--yes')
+  t.false(can('anna', 'anna'))
+  t.not(await token(), formerToken)
+})
+
+test('upgrades the packages of a host, and reboots it', procedure, async (t) => {
+  const packages = () => on('node-3', 'dpkg-query -W docker.io containerd haproxy')
+  const [newest, boot] = [await packages(), await invocationOf('node-3', 'dbus.service')]
+  await agePackages('node-3')
+  t.not(await packages(), newest)
+  caravan('upgrade', '--packages', '--yes')
+  t.is(await packages(), newest)
+  caravan('reboot', 'node-3', '--yes')
+  t.not(await invocationOf('node-3', 'dbus.service'), boot)
 })
 
 test('verifies a backup with only the files that are beside it', procedure, async (t) => {
@@ -106,7 +153,10 @@ test('verifies a backup with only the files that are beside it', procedure, asyn
     inventory = original
   })
   inventory = join(room, 'own.yaml')
-  t.regex(caravan('backup', 'verify'), /can be restored\n.*tables in CrateDB: 2/s)
+  t.regex(
+    caravan('backup', 'verify'),
+    /can be restored\n.*tables in CrateDB: 2.*uploads\[0] on node-1 can be restored/s,
+  )
 })
 
 const withTwoReleases = RELEASES.length < 2 ? test.skip : test

@@ -101,3 +101,9 @@ export const votersOf = async (name: string) => {
       .join(' '),
   )
 }
+
+/** Gives Docker and HAProxy an older revision in dpkg's records, so that apt upgrades them. */
+export const agePackages = async (name: string): Promise<void> => {
+  const aged = '/^Package: \\(docker.io\\|containerd\\|haproxy\\)$/,/^$/s/^\\(Version: .*\\)-.*/\\1-0/'
+  await on(name, `sed -i '${aged}' /var/lib/dpkg/status`)
+}

@@ -11,7 +11,7 @@ import { ensureMirror } from '../../lab/mirror/index.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { between, randomOf, seed } from '../faults/random.ts'
 import { clientsAreKnown, content, fill, holdTimers, PLACE, provideKey, startStore, takeBackup } from './backups.ts'
-import { askNomad, bodyOf, eventually, outputOf, playbook, secret } from './cluster.ts'
+import { agePackages, askNomad, bodyOf, eventually, outputOf, playbook, secret } from './cluster.ts'
 import { HOUR, KILLS, saySkipped, slow } from './full.ts'
 import { purge, submit } from './jobs.ts'
 import { converged, exitsWith, inventoryText, invocationOf, labInventory, NODES, on, planOf, site } from './machines.ts'
@@ -176,9 +176,7 @@ for (const vars of ['docker.logMaxFiles=4', 'nomad.logLevel=WARN', 'consul.raftM
 slow('upgrades the Docker and HAProxy packages without downtime', async (t) => {
   const packages = (name: string) => on(name, 'dpkg-query -W docker.io containerd haproxy')
   const newest = await packages('node-1')
-  // to dpkg they have an older revision: apt renews them as it does any other
-  const aged = '/^Package: \\(docker.io\\|containerd\\|haproxy\\)$/,/^$/s/^\\(Version: .*\\)-.*/\\1-0/'
-  for (const name of NODES) await on(name, `sed -i '${aged}' /var/lib/dpkg/status`)
+  for (const name of NODES) await agePackages(name)
   t.is((await packages('node-1')).match(/-0$/gm)?.length, 3)
   const { tallies } = await underTraffic('node-1', () => playbook('upgrade', '--packages', '--yes'))
   unnoticed(t, tallies)
