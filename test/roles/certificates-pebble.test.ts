@@ -73,7 +73,7 @@ test.serial('leaves a first certificate to the program that knows of restores, f
   t.regex(await stateOf(alone), /it was requested$/)
   alone.converge({ server: { publish: {} } })
   t.regex(await stateOf(alone), /it was requested$/)
-  t.regex(await stateOf(host({ backup: BACKUP })), /waiting for site.mjs to install the backup program$/)
+  t.regex(await stateOf(host({ backup: BACKUP })), /waiting for npx caravan site to install the backup program$/)
   const worker = host({ backup: BACKUP, server: { acme, publish: SHOP } })
   t.regex(await stateOf(worker), /waiting for a server to request it$/)
   utimesSync(join(worker.root, 'settings/domains'), 0, 0)

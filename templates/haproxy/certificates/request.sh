@@ -7,7 +7,7 @@
 deferral() {
   [ ! -e "$(file_of "$1")" ] && [ -n "$(find "$own/domains" -mmin -15)" ] || return 0
   case " $left_to_servers " in *" $1 "*) echo 'waiting for a server to request it' ;; esac
-  [ -z "$backup" ] || [ -x "$backup" ] || echo 'waiting for site.mjs to install the backup program'
+  [ -z "$backup" ] || [ -x "$backup" ] || echo 'waiting for npx caravan site to install the backup program'
 }
 
 # awaits_restore DOMAIN: `whole` also fails if the backups cannot be read, and that must not cost a certificate.
