@@ -3,6 +3,12 @@ import { AS_USER, SHELL_OF_8 } from '../remote/as-user.ts'
 
 export const WHY = 'root writes only where nobody else can put a link'
 
+const OWNED = 'belongs to'
+const OPEN = 'can be changed by'
+
+/** The component that a reason of `others` is about. */
+export const componentOf = (reason: string): string => reason.replace(new RegExp(` (${OWNED}|${OPEN}) [^/]*$`), '')
+
 /**
  * `others DIRECTORY…` prints one line per directory. It checks every component, also through links. The line is `-` if
  * only root can change it. Otherwise it is a kind, and the component that others can change:
@@ -55,11 +61,11 @@ others() {
       is_users = $2 != "root" && $2 != me
       if (is_users && /^d/ && shared && !linked && $2 != who) who = ""
       if (is_users && /^d/ && !linked) ownerless = ""
-      if (is_users) note($2, place " belongs to " $2)
+      if (is_users) note($2, place " ${OWNED} " $2)
       else if (/^l/ && open && (who == "" || !shared)) note(",", open)
       if (/^l/) { linked = who ownerless != ""; next }
       member = /^d.......w/ ? "," : /^d....w/ ? member_of($3) : ""
-      open = member == "" ? "" : place " can be changed by " (/^d.......w/ ? "everybody" : "the group " $3)
+      open = member == "" ? "" : place " ${OPEN} " (/^d.......w/ ? "everybody" : "the group " $3)
       if (!open || /^d........[tT]/) next
       if (/^d.......w/) { note(",", open); next }
       shared = 1

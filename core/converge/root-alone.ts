@@ -2,7 +2,7 @@ import { ANY_USER, describe, type Resource, Unknown, type Written, writtenBy } f
 import { ConflictError, ProbeError } from '../errors.ts'
 import { AS_USER, SHELL_OF_8 } from '../remote/as-user.ts'
 import { heredoc, quote, words } from '../remote/shell.ts'
-import { OTHERS, WHY } from './path-users.ts'
+import { componentOf, OTHERS, WHY } from './path-users.ts'
 
 /** The directory in which a path is written. */
 const directoryOf = ({ path }: Written): string => parentOf(path) || '/'
@@ -173,5 +173,5 @@ const refusalOf = (written: Written, answer: string): Unknown | undefined => {
     user === undefined
       ? !isShared && written.user !== undefined
       : written.user === user || (written.user === ANY_USER && !isHiddenFrom(user, written))
-  return isAllowed ? undefined : new Unknown(why, why.replace(/ (belongs to|can be changed by) [^/]*$/, ''))
+  return isAllowed ? undefined : new Unknown(why, componentOf(why))
 }
