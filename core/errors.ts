@@ -81,6 +81,11 @@ export const asCaravanError = (thrown: unknown): CaravanError => {
   return new CaravanError(message, { hint: 'this is a bug in Caravan: please report it', at })
 }
 
+/** Throws the errors as one, if there are any. */
+export const throwAll = (errors: readonly unknown[]): void => {
+  if (errors.length > 0) throw errors.length === 1 ? errors[0] : new AggregateError(errors)
+}
+
 /** Formats an error as `node-1 › docker › file /etc/docker/daemon.json: message`, then place, hint and detail. */
 export const formatError = (error: CaravanError): string => {
   const { host, role, resource, at, hint, detail } = error.details

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { promisify } from 'node:util'
-import { CaravanError, UsageError } from '../../core/errors.ts'
+import { CaravanError, throwAll, UsageError } from '../../core/errors.ts'
 import type { Options } from '../../core/terminal/cli.ts'
 import { unknownCommand } from '../../core/terminal/unknown-command.ts'
 import { aligned, count, duration } from '../../core/text/layout.ts'
@@ -64,7 +64,7 @@ export const backup = (lab: BootLab): Promise<void> =>
       for (const volume of volumes) await onVolume(volume).then((lines) => input.ui.print(...lines), record)
       if (!onlyVolumes) warnOfUnsaved(input)
     }
-    if (errors.length > 0) throw errors.length === 1 ? errors[0] : new AggregateError(errors)
+    throwAll(errors)
     return 0
   })
 

@@ -1,5 +1,5 @@
 import type { Host } from '../../core/declare/host.ts'
-import { asCaravanError, CaravanError } from '../../core/errors.ts'
+import { asCaravanError, CaravanError, throwAll } from '../../core/errors.ts'
 import { editHosts } from '../../core/inventory/edit.ts'
 import { type Machine, type MachinesFile, readMachines } from '../../core/inventory/machines.ts'
 import { pathIn } from '../../core/inventory/read.ts'
@@ -61,7 +61,7 @@ const logIn = async (
   } finally {
     await fleet.close()
   }
-  if (errors.length > 0) throw errors.length === 1 ? errors[0] : new AggregateError(errors)
+  throwAll(errors)
 }
 
 const placeOf = (

@@ -4,15 +4,11 @@ import { ApplyError } from '../../core/errors.ts'
 import { unseenShell } from '../../core/remote/shell.ts'
 import type { Fleet } from '../../core/remote/ssh.ts'
 import { withApi } from '../../core/resources/http/client.ts'
-import { CLIS } from '../../hashicorp/index.ts'
-
-const { url, ca, tokenFile } = CLIS.nomad
-/** Only servers keep this token. */
-const ACCESS = { url, ca, tokenFile, tokenHeader: 'X-Nomad-Token' }
+import { AS_SERVER } from '../../hashicorp/agent/cli.ts'
 
 /** Runs a script for `withApi` on the first server among the hosts where it succeeds. @throws ApplyError */
 export const onNomadServer = async (hosts: readonly Host[], fleet: Fleet, script: string): Promise<string> => {
-  const text = unseenShell(withApi('a request to Nomad', ACCESS, script).reveal())
+  const text = unseenShell(withApi('a request to Nomad', AS_SERVER, script).reveal())
   let reason = 'the inventory has no server'
   for (const server of serversOf(hosts)) {
     const { code, stdout, stderr } = await fleet

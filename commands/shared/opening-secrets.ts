@@ -2,7 +2,7 @@ import { dirname } from 'node:path'
 import { keepSecrets, listMarks, type Marks, parseMarks } from '../../core/converge/cluster/marks.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { hostsOfPlay, type Play, secretsOfPlays } from '../../core/declare/play.ts'
-import { asCaravanError, type CaravanError, ConnectError, ProbeError } from '../../core/errors.ts'
+import { asCaravanError, type CaravanError, ConnectError, ProbeError, throwAll } from '../../core/errors.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import type { SecretsFile } from '../../core/secrets/file.ts'
 import { identityPath } from '../../core/secrets/identity.ts'
@@ -63,10 +63,6 @@ export const saveSecrets = async (file: SecretsFile, plays: readonly Play[], inp
     (host) => succeed(host, keepSecrets(file.keptInstead('') ?? ''), input),
   )
   throwAll(errors)
-}
-
-const throwAll = (errors: readonly unknown[]): void => {
-  if (errors.length > 0) throw errors.length === 1 ? errors[0] : new AggregateError(errors)
 }
 
 const clusteredHosts = (plays: readonly Play[], { inventory }: Input): readonly Host[] => [

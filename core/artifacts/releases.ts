@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Program } from '../declare/products.ts'
 import type { Pins, Providers, Release } from '../declare/providers.ts'
 import { atLeast } from '../declare/version.ts'
-import { CaravanError, DeclarationError } from '../errors.ts'
+import { CaravanError, DeclarationError, throwAll } from '../errors.ts'
 import { laterLineOf, PROGRAMS, pinOf, undecidedIn } from '../inventory/products.ts'
 import type { Inventory } from '../inventory/read.ts'
 import { didYouMean } from '../text/nearest.ts'
@@ -177,7 +177,7 @@ const withVerified = async (lock: Lock, offers: readonly Offer[]): Promise<Lock>
   const { verify } = await import('./verify.ts')
   const results = await Promise.allSettled(offers.map(verify))
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))
-  if (errors.length > 0) throw errors.length === 1 ? errors[0] : new AggregateError(errors)
+  throwAll(errors)
   return offers.reduce((whole, { product, version }, index) => {
     const result = results[index]
     return result?.status === 'fulfilled' ? withLocked(whole, product, version, result.value) : whole

@@ -23,6 +23,11 @@ export const CLIS = {
   },
 } as const
 
+const { url, ca, tokenFile } = CLIS.nomad
+
+/** Root's access to Nomad on a server. Scripts read the token when they run, so they hold no secret. */
+export const AS_SERVER = { url, ca, tokenFile, tokenHeader: 'X-Nomad-Token' }
+
 export type Cli = keyof typeof CLIS
 
 export { TOKEN_PREFIX } from '../../core/declare/people.ts'

@@ -3,7 +3,7 @@ import { declare, type Resource, Unknown } from '../../../core/declare/resource.
 import { quote } from '../../../core/remote/shell.ts'
 import { file, fileType } from '../../../core/resources/files/file.ts'
 import { revealed } from '../../../core/secrets/secret.ts'
-import { CLIS } from '../../../hashicorp/agent/cli.ts'
+import { AS_SERVER } from '../../../hashicorp/agent/cli.ts'
 import { awaitJob } from '../../../hashicorp/nomad/await-job.ts'
 import { type Question, stepOf } from '../../../hashicorp/nomad/deploy-request.ts'
 import { repositoryOf, TAG_AND_DIGEST } from '../../../hashicorp/nomad/image.ts'
@@ -15,10 +15,7 @@ import { describeJob, healthOf, inventoryJob, type JobOptions, keysDigestOf, typ
 import { recordRelease } from './release.ts'
 import { markOf } from './variables.ts'
 
-const { url, ca, tokenFile } = CLIS.nomad
-
-/** The token that root has on a server. Scripts read it when they run, so they hold no secret. */
-export const AS_SERVER = { url, ca, tokenFile, tokenHeader: 'X-Nomad-Token' }
+export { AS_SERVER }
 
 /** The scripts that only read a job. */
 export const questionsOf = (id: string, source: Source): Readonly<Record<Question, string>> => {
