@@ -1,4 +1,4 @@
-/** Takes users' jobs off a host before it goes down. */
+/** Takes jobs off a host before it goes down. */
 import { WaitError } from '../../core/errors.ts'
 import { poll } from '../../core/local/poll.ts'
 import { quote } from '../../core/remote/shell.ts'
@@ -71,7 +71,7 @@ const liveAllocations = async (
 ): Promise<readonly ListedAllocation[]> =>
   JSON.parse(await onServer(`api '${allocationsWhere(filter)}&namespace=*'`)) ?? []
 
-/** Batch jobs run on until the host stops, and CrateDB hands over by itself. */
+/** Batch jobs run on until the host stops. */
 const instancesOn = async (host: string, evacuation: Evacuation): Promise<readonly Instance[]> => {
   const filter = `NodeName == "${host}" and ClientStatus == "running" and DesiredStatus == "run"`
   const instances: Instance[] = []
@@ -80,7 +80,7 @@ const instancesOn = async (host: string, evacuation: Evacuation): Promise<readon
     const path = `/v1/job/${encodeURIComponent(JobID)}?namespace=${Namespace}`
     const job: ParsedJob = JSON.parse(await evacuation.onServer(`api ${quote(path)}`))
     const group = job.TaskGroups?.find(({ Name }) => Name === TaskGroup)
-    if (group && !job.Type.endsWith('batch') && keyOf(job) !== 'crate') instances.push({ allocation, job, group })
+    if (group && !job.Type.endsWith('batch')) instances.push({ allocation, job, group })
   }
   return instances
 }

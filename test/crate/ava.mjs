@@ -1,7 +1,7 @@
 // What needs the real CrateDB in the lab. It records the statements that CrateDB accepted in test/crate/accepted.json.
 
 // These restart nodes under a client, so a busy computer fails them first. The whole run takes over an hour.
-const FIRST = ['procedures', 'tls']
+const FIRST = ['tls', 'procedures']
 const place = (/** @type {string} */ file) => FIRST.toReversed().findIndex((name) => file.endsWith(`/${name}.test.ts`))
 
 export default {

@@ -61,7 +61,7 @@ const procedure = test.macro(async (t, follow: (t: ExecutionContext) => Promise<
   t.teardown(async () => void (await stopWriter()))
   await follow(t)
   const { written, failed } = await stopWriter()
-  t.log(`${written.length} inserts, ${failed.length} failed requests`)
+  t.log(`${written.length} inserts, ${failed.length} failed requests`, ...failed.slice(0, 3))
   const [, rows = []] = await query(['REFRESH TABLE live.events', 'SELECT id FROM live.events LIMIT 100000'])
   const kept = new Set(rows.flat())
   t.deepEqual({ lost: written.filter((id) => !kept.has(id)), failed }, { lost: [], failed: [] })
