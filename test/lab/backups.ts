@@ -152,7 +152,7 @@ export const trigger = (unit: 'caravan-backup' | 'caravan-backup-drill'): Promis
 /** Puts the key of the store into the lab's secrets. */
 export const provideKey = async (t: ExecutionContext): Promise<void> => {
   await playbook('secrets', 'show').catch(() => converged(t))
-  process.env.VISUAL = `sed -i -e '/backup-secret-key/d' -e 's/^secrets:$/&\\n  backup-secret-key: ${KEY}/'`
+  process.env.VISUAL = `sed -i -e '/^secrets:$/,/^[a-z]/{/backup-secret-key/d}' -e 's/^secrets:$/&\\n  backup-secret-key: ${KEY}/'`
   await playbook('secrets', 'edit')
 }
 
