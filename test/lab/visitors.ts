@@ -11,8 +11,10 @@ import { labNodes } from '../../lab/config.ts'
 const SITE = { host: labNodes(1)[0]?.address, servername: 'shop.lab', rejectUnauthorized: false }
 // a context for each connection would cost more than the requests
 const secureContext = createSecureContext()
-const quick = new Agent({ keepAlive: true, maxSockets: 50, scheduling: 'fifo', secureContext })
-const slow = new Agent({ keepAlive: true, secureContext })
+// HAProxy closes a connection after 10 idle seconds, and a request in that moment is lost. So the client closes it first.
+const POOL = { keepAlive: true, timeout: 8000, secureContext }
+const quick = new Agent({ ...POOL, maxSockets: 50, scheduling: 'fifo' })
+const slow = new Agent(POOL)
 
 const open = (path: string, { headers, ...more }: RequestOptions = {}) =>
   request({ ...SITE, path, agent: path === '/' ? quick : slow, headers: { host: 'shop.lab', ...headers }, ...more })
