@@ -6,19 +6,19 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
-import { nodeNamed } from '../../lab/index.ts'
+import { labReset, nodeNamed } from '../../lab/index.ts'
 import { sshOptions } from '../../lab/ssh.ts'
 import { eventually, outputOf, patiently, playbook, secret } from '../lab/cluster.ts'
 import { CONTAINER, healthy, sql, using } from '../lab/crate-clients.ts'
 import { purge, submit } from '../lab/jobs.ts'
-import { changedNothing, converged, labInventory, on, planOf, site } from '../lab/machines.ts'
+import { changedNothing, converged, labInventory, NODES, on, planOf, site } from '../lab/machines.ts'
 import { freePort } from '../remote/sshd.ts'
 
 // explicit, because the lab's secrets may be older than the default
 const ON = ['--vars', 'crate.tls=true'] as const
 const OFF = ['--vars', 'crate.tls=false'] as const
 
-test.after.always('leaves the lab as its inventory declares it', async (t) => void (await converged(t)))
+test.after.always(async (t) => void (await labReset({ nodes: NODES.length, log: t.log })))
 
 const startOther = (): Promise<void> => {
   const { image } = parse(readFileSync(labInventory(), 'utf8')).vars.crate
