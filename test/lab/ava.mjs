@@ -3,13 +3,28 @@ import { basename } from 'node:path'
 // The lab is one set of machines: its tests run one after the other, and each leaves the machines as it found them.
 // CARAVAN_LAB_FULL=1 (npm run test:lab:full) adds what takes many minutes, which says by itself that it was skipped.
 
-// Most files need a converged cluster, and some make machines anew: first the file that converges new ones, last those that
-// leave others behind. Each converge takes minutes.
-const FIRST = ['site']
-const LAST = ['hetzner', 'lived-in', 'setup', 'example', 'lab', 'day-two', 'sshd', 'laws', 'netplan']
+// Setting up a cluster takes minutes, and a running one slows every test. So files are grouped by the machines that they need.
+const WITHOUT_CLUSTER = [
+  'bad-input',
+  'check',
+  'drift',
+  'escape',
+  'faults',
+  'mirror',
+  'peers',
+  'rollout',
+  'ssh',
+  'stand-ins',
+  'users-links',
+  'setup',
+]
+const LEAVING_OTHER_MACHINES = ['hetzner', 'lived-in', 'example', 'lab', 'day-two', 'sshd', 'laws', 'netplan']
+// `site` sets up the cluster for the files that are not listed
+const ORDER = [...WITHOUT_CLUSTER, 'site', '*', ...LEAVING_OTHER_MACHINES]
+
 const place = (/** @type {string} */ file) => {
   const name = basename(file, '.test.ts')
-  return FIRST.includes(name) ? -1 : LAST.indexOf(name) + 1
+  return ORDER.indexOf(ORDER.includes(name) ? name : '*')
 }
 
 export default {
