@@ -1,31 +1,38 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 
-// the longest first, so that no core is idle at the end
-const LONGEST = [
+// `npm test` leaves these files to `npm run test:long`. The longest is first, so that no core is idle at the end.
+const LONG = [
   'laws/types',
+  'roles/certificates-pebble',
   'commands/job',
-  'certificates-pebble',
-  'nomad/nomad-job',
-  'artifact/artifact',
   'packaging/package',
-  'roles/certificates',
-  'apt/packages',
-  'http/http',
-  'obstacles',
+  'resources/artifact/artifact',
+  'resources/apt/packages',
+  'hashicorp/nomad/nomad-job',
   'resources/links',
-  'nomad/outcome',
-  'setup/terminal',
-  'rollout',
-]
+  'converge/cluster/rollout',
+  'roles/alertmanager',
+  'hashicorp/nomad/outcome',
+  'roles/certificates',
+  'roles/jobs-real',
+  'laws/judge',
+  'commands/setup/terminal',
+].map((name) => `test/${name}.test.ts`)
 
-const rank = (/** @type {string} */ file) => {
-  const index = LONGEST.findIndex((name) => file.endsWith(`${name}.test.ts`))
-  return index < 0 ? LONGEST.length : index
+export const ALL = ['test/**/*.test.ts', '!test/{lab,crate,faults,fuzz,scale}/**']
+const SUITES = new Map([
+  ['quick', [...ALL, ...LONG.map((file) => `!${file}`)]],
+  ['long', LONG],
+])
+
+const rank = (/** @type {string} */ path) => {
+  const index = LONG.findIndex((file) => path.endsWith(file))
+  return index < 0 ? LONG.length : index
 }
 
 export default {
-  files: ['test/**/*.test.ts', '!test/{lab,crate,faults,fuzz,scale}/**'],
+  files: SUITES.get(process.env.CARAVAN_SUITE ?? '') ?? ALL,
   extensions: ['ts'],
   // its imports are resolved faster
   require: ['./core/start.mjs'],

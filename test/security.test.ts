@@ -2,13 +2,13 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join, matchesGlob } from 'node:path'
 import test from 'ava'
-import unit from '../ava.config.mjs'
+import { ALL } from '../ava.config.mjs'
 import { projectRoot } from '../core/local/project.ts'
 import lab from './lab/ava.mjs'
 
-/** The directories that CI runs: those of `npm test`, and the lab's. */
+/** The directories that CI runs: those of `npm test` and `npm run test:long`, and the lab's. */
 const isInCi = (file: string): boolean =>
-  [unit, lab].some(({ files }) => {
+  [ALL, lab.files].some((files) => {
     const fits = (pattern: string) => matchesGlob(`test/${file}`, pattern.replace(/^!/, ''))
     return files.some(fits) && !files.some((pattern) => pattern.startsWith('!') && fits(pattern))
   })
