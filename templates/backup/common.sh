@@ -42,6 +42,18 @@ within() {
   done
 }
 
+# insist SECONDS COMMAND ...: repeats a step until all its lines succeed. After that time, it fails with the last reason.
+insist() {
+  deadline=$(($(date +%s) + $1))
+  shift
+  while :; do
+    attempt "$@"
+    [ -n "$problem" ] || return 0
+    [ "$(date +%s)" -lt "$deadline" ] || fail "$problem"
+    sleep 1
+  done
+}
+
 # json FILTER [OPTION ...] [FILE ...]: jq with the functions of crate.jq. It prints strings without quotes.
 json() {
   filter=$1

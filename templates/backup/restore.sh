@@ -77,17 +77,22 @@ end_former_nomad_tokens() {
   while read -r accessor; do must nomad "/v1/acl/token/$accessor" -X DELETE; done <"$work/former"
 }
 
-# The agents of rebuilt machines have new ids. The restored entries of the old machines would block their names.
+# Servers can lose their leader after they have loaded a snapshot, so the steps after that are repeated. So are Nomad's.
 restore_consul() {
   require_token
   consul_nodes >"$work/living"
   at_leader send_to_consul
   require_token
-  end_former_consul_tokens
+  insist 60 end_former_consul_tokens
+  insist 60 forget_former_consul_nodes
+  within 150 all_registered || fail 'the agents of Consul did not come back'
+}
+
+# The agents of rebuilt machines have new ids. The restored entries of the old machines would block their names.
+forget_former_consul_nodes() {
   consul_nodes >"$work/restored"
   grep -vxFf "$work/living" "$work/restored" | json '{Node: (split(" ")[1:] | join(" "))}' -R >"$work/gone"
   while IFS= read -r node; do must consul /v1/catalog/deregister -X PUT -d "$node"; done <"$work/gone"
-  within 150 all_registered || fail 'the agents of Consul did not come back'
 }
 
 all_registered() {
@@ -116,11 +121,19 @@ restore_nomad() {
   # A client reports an allocation's end only once, so it must forget that. A node that is down cannot answer.
   while read -r node; do attempt must nomad "/v1/client/gc?node_id=$node"; done <"$work/living"
   must nomad /v1/operator/snapshot -T "$work/state/nomad.snap"
-  end_former_nomad_tokens
+  insist 60 end_former_nomad_tokens
+  insist 60 forget_former_nomad_nodes
+  insist 60 replace_ended_allocations
+}
+
+forget_former_nomad_nodes() {
   nomad_nodes '' >"$work/restored"
   grep -vxFf "$work/living" "$work/restored" >"$work/gone" || :
   while read -r node; do must nomad "/v1/node/$node/purge" -X POST; done <"$work/gone"
-  # The restored servers list allocations as running that have ended since. No client starts those again, so replace them.
+}
+
+# The restored servers list allocations as running that have ended since. No client starts those again.
+replace_ended_allocations() {
   live_allocations >"$work/restored"
   grep -vxFf "$work/running" "$work/restored" >"$work/ended" || :
   while read -r allocation; do must nomad "/v1/allocation/$allocation/stop" -X POST; done <"$work/ended"
