@@ -17,6 +17,8 @@ for part in etc var usr $guarded; do
 done
 for part in etc var usr; do mount --move /mnt/merged/$part /$part; done
 mount -t tmpfs -o mode=755 tmpfs /run
+# usermod refuses a user whose id has a process, and it sees those of other private hosts. So each gets its own ids.
+printf 'UID_MIN %s\\nSYS_UID_MAX %s\\n' $((20000 + $$ % 3000 * 10)) $((500 + $$ % 400)) >>/etc/login.defs
 echo ready
 exec sleep 600`
 

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import type { ExecutionContext } from 'ava'
 import { poll } from '../../core/local/poll.ts'
 import { sandbox } from '../resources/law.ts'
@@ -11,7 +12,7 @@ export const startReceiver = async (t: ExecutionContext) => {
   const room = sandbox(t)
   const child = spawn('python3', [join(import.meta.dirname, '../lab/receiver.py'), '127.0.0.1', room, '0'])
   t.teardown(() => void child.kill())
-  const [http, syslog, mail] = String(await once(child.stdout, 'data')).split(/\s/)
+  const [http, syslog, mail] = String(await once(createInterface(child.stdout), 'line')).split(/\s/)
   const received = (kind: string): string =>
     existsSync(join(room, kind)) ? readFileSync(join(room, kind), 'utf8') : ''
   return {
