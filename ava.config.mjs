@@ -1,24 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-
-// `npm test` leaves these files to `npm run test:long`. The longest is first, so that no core is idle at the end.
-const LONG = [
-  'laws/types',
-  'roles/certificates-pebble',
-  'commands/job',
-  'packaging/package',
-  'resources/artifact/artifact',
-  'resources/apt/packages',
-  'hashicorp/nomad/nomad-job',
-  'resources/links',
-  'converge/cluster/rollout',
-  'roles/alertmanager',
-  'hashicorp/nomad/outcome',
-  'roles/certificates',
-  'roles/jobs-real',
-  'laws/judge',
-  'commands/setup/terminal',
-].map((name) => `test/${name}.test.ts`)
+import { LONG } from './test/long.mjs'
 
 export const ALL = ['test/**/*.test.ts', '!test/{lab,crate,faults,fuzz,scale}/**']
 const SUITES = new Map([
