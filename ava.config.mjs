@@ -8,9 +8,12 @@ const SUITES = new Map([
   ['long', LONG],
 ])
 
+// This file is long too, but stays in `npm test` to try the fetched restic as root on a new machine.
+const FIRST = ['test/roles/volume-backups.test.ts', ...LONG]
+
 const rank = (/** @type {string} */ path) => {
-  const index = LONG.findIndex((file) => path.endsWith(file))
-  return index < 0 ? LONG.length : index
+  const index = FIRST.findIndex((file) => path.endsWith(file))
+  return index < 0 ? FIRST.length : index
 }
 
 export default {

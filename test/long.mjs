@@ -1,5 +1,4 @@
 // The files that `npm test` leaves to `npm run test:long`: they use over five seconds of CPU, or wait for long.
-// roles/volume-backups is not listed, because it must try the fetched restic as root on a new machine.
 // The longest are first, so that no core is idle at the end.
 export const LONG = [
   'laws/types',
