@@ -121,7 +121,9 @@ procedure('reports a crash in status and logs, and a release does not wait for t
   }, 120)
   t.regex(report, /panic: PAYMENT_URL is not set/)
   t.is((await printed('logs', jobs, 'files')).match(/panic: PAYMENT_URL is not set/g)?.length, 1)
-  const hotfix = await deploy(t, jobs, '--vars', `jobs.shop.vars.image=${imageOf(3)}`)
+  // a wait is reported only after 30 s
+  const file = jobFile('patient', SHOP.replace('update {', 'update {\nmin_healthy_time = "40s"'))
+  const hotfix = await deploy(t, { ...jobs, shop: { ...JOBS.shop, file, vars: { image: imageOf(3) } } })
   t.true(hotfix.events.some((event) => event.event === 'waiting' && /of 2 healthy/.test(event.reason)))
   await deploy(t, JOBS, '--vars', `jobs.files.vars.image=${imageOf(3)}`)
   await deploy(t, JOBS)
