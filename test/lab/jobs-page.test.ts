@@ -120,7 +120,9 @@ procedure('reports a crash in status and logs, and a release does not wait for t
     return /job files: 0 of 1 running.*/.exec(text)?.[0] ?? Promise.reject(new Error(text))
   }, 120)
   t.regex(report, /panic: PAYMENT_URL is not set/)
-  t.is((await printed('logs', jobs, 'files')).match(/panic: PAYMENT_URL is not set/g)?.length, 1)
+  // the task panics again, elsewhere, each time that Nomad restarts it
+  const firstPanic = /panic: PAYMENT_URL is not set\n.*\n.*\n.*main\.serve/g
+  t.is((await printed('logs', jobs, 'files')).match(firstPanic)?.length, 1)
   // a wait is reported only after 30 s
   const file = jobFile('patient', SHOP.replace('update {', 'update {\nmin_healthy_time = "40s"'))
   const hotfix = await deploy(t, { ...jobs, shop: { ...JOBS.shop, file, vars: { image: imageOf(3) } } })
