@@ -43,6 +43,7 @@ within() {
 }
 
 # insist SECONDS COMMAND ...: repeats a step until all its lines succeed. After that time, it fails with the last reason.
+# `within` runs its command in a condition, where a failed line does not end it.
 insist() {
   deadline=$(($(date +%s) + $1))
   shift

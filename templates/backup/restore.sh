@@ -77,7 +77,7 @@ end_former_nomad_tokens() {
   while read -r accessor; do must nomad "/v1/acl/token/$accessor" -X DELETE; done <"$work/former"
 }
 
-# Servers can lose their leader after they have loaded a snapshot, so the steps after that are repeated. So are Nomad's.
+# A request can fail just after a snapshot was loaded (seen with Nomad 1.11.3). So both restores repeat their later steps.
 restore_consul() {
   require_token
   consul_nodes >"$work/living"

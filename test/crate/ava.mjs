@@ -1,4 +1,5 @@
 // What needs the real CrateDB in the lab. It records the statements that CrateDB accepted in test/crate/accepted.json.
+// The whole run takes over an hour.
 
 // `procedures` runs last, because it leaves the lab's secrets as they are after an admin has left.
 const place = (/** @type {string} */ file) => Number(file.endsWith('/procedures.test.ts'))

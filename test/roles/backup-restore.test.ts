@@ -16,7 +16,7 @@ const listsOf = (id: string): Readonly<Record<string, unknown>> => ({
   '/v1/allocations': [{ ID: id, ...ALLOCATION }],
 })
 
-/** Restores a snapshot of other machines. The first request for `failing` gets the answer of a lost leader. */
+/** Restores a snapshot of other machines. The first request for `failing` gets an error that Nomad 1.11.3 gave. */
 const restore = async (t: ExecutionContext, product: string, failing: string) => {
   const served: string[] = []
   let hasFailed = false
