@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { createServer, request, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -194,9 +195,12 @@ test.serial('kernel modules and sysctls can be set as on a machine', async (t) =
 test.serial('up does nothing when the lab is up', async (t) => {
   const { mtimeMs } = statSync(labPath('inventory.yaml'))
   const said: string[] = []
-  const start = performance.now()
+  let processes = 0
+  const count = () => void processes++
+  subscribe('child_process', count)
+  t.teardown(() => void unsubscribe('child_process', count))
   const lab = await labUp({ log: (line) => said.push(line) })
-  t.true(performance.now() - start < 200)
+  t.is(processes, 0, 'each run with --lab waits for this')
   t.deepEqual(said, [])
   t.is(statSync(labPath('inventory.yaml')).mtimeMs, mtimeMs)
   t.is(lab.inventory, labPath('inventory.yaml'))
