@@ -22,6 +22,14 @@ const LEAVING_OTHER_MACHINES = ['hetzner', 'lived-in', 'example', 'lab', 'day-tw
 // `site` sets up the cluster for the files that are not listed
 const ORDER = [...WITHOUT_CLUSTER, 'site', '*', ...LEAVING_OTHER_MACHINES]
 
+// CI runs these two halves at the same time, each in its own lab.
+const ALL = 'test/lab/**/*.test.ts'
+const HOSTS = [...WITHOUT_CLUSTER, ...LEAVING_OTHER_MACHINES].map((name) => `test/lab/${name}.test.ts`)
+const SUITES = new Map([
+  ['hosts', HOSTS],
+  ['cluster', [ALL, ...HOSTS.map((file) => `!${file}`)]],
+])
+
 const place = (/** @type {string} */ file) => {
   const name = basename(file, '.test.ts')
   return ORDER.indexOf(ORDER.includes(name) ? name : '*')
@@ -30,7 +38,7 @@ const place = (/** @type {string} */ file) => {
 export default {
   sortTestFiles: (/** @type {string} */ one, /** @type {string} */ other) =>
     place(one) - place(other) || one.localeCompare(other),
-  files: ['test/lab/**/*.test.ts'],
+  files: SUITES.get(process.env.CARAVAN_SUITE ?? '') ?? [ALL],
   extensions: ['ts'],
   concurrency: 1,
   serial: true,
