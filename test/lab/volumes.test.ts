@@ -8,7 +8,7 @@ import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import { labNodes } from '../../lab/config.ts'
 import { labReset, labUp, nodeNamed } from '../../lab/index.ts'
@@ -37,8 +37,9 @@ const PAGE = readFileSync('docs/postgres-and-uploads.md', 'utf8')
 let bucket: Awaited<ReturnType<typeof startBucket>>
 let inventory: string
 
-const start = (...words: readonly string[]) =>
-  promisify(execFile)(process.execPath, ['commands/caravan.mjs', ...words, '--inventory', inventory], {
+// `nomad` passes on all flags after its first word
+const start = (...[command = '', ...words]: readonly string[]) =>
+  promisify(execFile)(process.execPath, ['commands/caravan.mjs', command, '--inventory', inventory, ...words], {
     maxBuffer: 1e8,
   })
 
@@ -93,6 +94,13 @@ systemd-run /root/registry/usr/bin/docker-registry serve /root/registry.yaml`,
   for (const command of PAGE.match(/^docker .*/gm) ?? []) await on('node-2', `cd example; ${command}`)
 }
 
+const wipeAndReplace = async (t: ExecutionContext): Promise<void> => {
+  await labReset({ names: ['node-1'], log: t.log })
+  await holdVolumeTimer('node-1')
+  await eventually('node-2', 'dig +short consul.service.consul | wc -l | grep -x 2', 120)
+  t.regex(await caravan('replace', 'node-1', '--yes'), /postgres\[0] is restored .*uploads\[0] is restored/)
+}
+
 if (FULL) {
   test.before('sets up the site of the page', async (t) => {
     await labUp({ nodes: NODES.length, log: t.log })
@@ -145,10 +153,7 @@ slow('brings back the data of a backup under writes, after the machine is wiped 
   )
   const last = await liveDump()
 
-  await labReset({ names: ['node-1'], log: t.log })
-  await holdVolumeTimer('node-1')
-  await eventually('node-2', 'dig +short consul.service.consul | wc -l | grep -x 2', 120)
-  t.regex(await caravan('replace', 'node-1', '--yes'), /postgres\[0] is restored .*uploads\[0] is restored/)
+  await wipeAndReplace(t)
 
   const { dump, files } = await liveData()
   t.deepEqual({ dump, files }, { dump: saved, files: savedFiles.split('\n') })
@@ -164,6 +169,17 @@ slow('brings back the data of a backup under writes, after the machine is wiped 
   )
   await patiently(upload, 60)
   changedNothing(t, await site(['--yes', '--inventory', inventory]))
+})
+
+slow('keeps an upload that no backup had, when a running machine is replaced as members.md says', async (t) => {
+  await upload()
+  const before = await liveData()
+  const page = readFileSync('docs/day-2/members.md', 'utf8').replaceAll('--off node-2', '--off node-1 --yes')
+  const [, commands = ''] = /^## Replace a machine.*?^```sh\n(.*?)\n```/ms.exec(page) ?? []
+  for (const command of commands.split('\n')) await caravan(...command.replace('npx caravan ', '').split(' '))
+  await wipeAndReplace(t)
+  t.deepEqual(await liveData(), before)
+  await patiently(upload, 60)
 })
 
 slow('finishes a restore that was killed while the jobs were stopped, and keeps the newer data aside', async (t) => {
