@@ -1,7 +1,10 @@
 /** The scripts of `git`. They run in bash as the owner, and their lists have names that end with a NUL byte. */
 import { asUser, STRICT } from '../../remote/as-user.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
+import { FLUSH } from '../common/flush.ts'
 import { localFileFunctions } from './git-local-files.ts'
+import { PROTECT_MARKED, RESTORE_MARKS } from './git-marks.ts'
+import { FETCH_SUBMODULES } from './git-submodules.ts'
 import { decodeNames, printNames } from './names.ts'
 import { EXCEPT, noOtherAt, type Owned, REFUSE_UNLISTED, WRITABLE } from './staging.ts'
 
@@ -133,15 +136,8 @@ export const parseGit = (output: string): GitHave => {
   }
 }
 
-// A submodule's new commit shows which of its untracked files are in the way.
-const FETCH_SUBMODULES = `fetch_submodule() {
-  is_cloned "$2" || return 0
-  enter "$2"
-  git cat-file -e "$1^{commit}" 2>/dev/null || remote fetch -q
-  git cat-file -e "$1^{commit}" 2>/dev/null || remote fetch -q origin "$1"
-  each_submodule "$1" fetch_submodule
-}
-each_submodule "$target" fetch_submodule`
+// git would ask the submodules' old URLs
+const FETCH = 'fetch -q --no-recurse-submodules'
 
 /** Only the local changes that the plan listed are discarded. `have` is undefined if the plan could not look. */
 export const checkout = (want: GitWant, have: GitHave | undefined): string => {
@@ -150,26 +146,37 @@ export const checkout = (want: GitWant, have: GitHave | undefined): string => {
 ${EXCEPT}
 ${REFUSE_UNLISTED}
 listed() ${printNames(listed?.localFiles ?? [])}
-[ -e .git ] || { ${NOT_EMPTY}; git init -q; }
+# an empty object or index that a power cut leaves would break the repository. Source: git-config(1), core.fsync
+git() { command git -c core.fsync=all "$@"; }
+[ -e .git ] || { ${NOT_EMPTY}; git init -q; ${FLUSH}; }
 target=${have === undefined ? '$(wanted)' : quote(have.target)}
+former=$(git config remote.origin.url || :)
 git config remote.origin.url "$repo"
 git config --replace-all remote.origin.fetch '+refs/heads/*:refs/remotes/origin/*'
 head=$(commit_of HEAD)
 if [ "$head" = "$target" ]; then
   ${FIND_INCOMPLETE}
-  [ -n "$incomplete" ] || { ask fetch -q --force --tags origin 2>/dev/null || :; exit 0; }
+  if [ -z "$incomplete" ]; then
+    ask ${FETCH} --force --tags origin 2>/dev/null || :
+    ${FETCH_SUBMODULES}
+    exit 0
+  fi
 fi
 commit=$(local_commit)
 [ -z "$commit" ] || [ "$head" = "$target" ] || [ "$commit" = ${quote(listed?.localCommit ?? '')} ] ||
   die "the plan could not list the local commit $commit, so it was not discarded"
-remote fetch -q --force --tags origin
-git cat-file -e "$target^{commit}" 2>/dev/null || remote fetch -q origin "$target"
+remote ${FETCH} --force --tags origin
+git cat-file -e "$target^{commit}" 2>/dev/null || remote ${FETCH} origin "$target"
 ${FETCH_SUBMODULES}
 local_files "$target" | except <(listed) | refuse_unlisted overwritten
 git update-ref ${BEGUN} "$target"
+${PROTECT_MARKED}
+${FLUSH}
 [ ! -e .gitmodules ] || git submodule -q foreach --recursive 'git reset -q --hard'
 git checkout -q --detach --force "$target" --
 [ ! -e .gitmodules ] || remote submodule -q update --force --init --recursive
+${RESTORE_MARKS}
+${FLUSH}
 git update-ref ${OURS} "$target"
 git update-ref -d ${BEGUN}`
 }

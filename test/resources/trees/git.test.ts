@@ -138,6 +138,75 @@ cd ../srv/app; git fetch -q; touch one/notes`)
   t.is(await errors(app({ repo })), 'local changes would be lost: one/notes')
 })
 
+test('keeps edited files that git overlooks until a commit changes them, also in a submodule', async (t) => {
+  const { at, shell, converge, errors, run, app } = await place(t)
+  const repo = `http://${await serveRepositories(t, at)}/repo/.git`
+  const release = (script: string) =>
+    shell(`cd one; ${script}; git add .; ${GIT} commit -qm next; git update-server-info
+cd ../repo; git -C one pull -q; ${script}; git add .; ${GIT} commit -qm next; git update-server-info`)
+  const inBoth = (script: string) => shell(`cd srv/app; ${script}; cd one; ${script}`)
+  const marks = () => inBoth('git ls-files -v assumed skipped')
+  await shell(WITH_SUBMODULES)
+  await release('touch assumed skipped')
+  t.is(await errors(app({ repo })), '')
+  await inBoth(
+    'echo mine | tee assumed skipped; git update-index --assume-unchanged assumed; git update-index --skip-worktree skipped',
+  )
+  const marked = await marks()
+  await release('echo new >code')
+  await converge(app({ repo }))
+  t.is(await inBoth('echo $(cat assumed skipped code)'), 'mine mine new\nmine mine new')
+  t.is(await marks(), marked)
+
+  await release('echo theirs | tee assumed skipped')
+  t.regex(await errors(app({ repo, force: true })), /the plan could not list assumed/)
+  t.is(await errors(app({ repo })), 'local changes would be lost: assumed one/assumed one/skipped skipped')
+  t.is(await inBoth('sort -u assumed skipped'), 'mine\nmine')
+  const forced = await run([app({ repo, force: true })])
+  t.deepEqual([forced.errors, lossesIn(forced).length], [[], 4])
+  t.is(await inBoth('sort -u assumed skipped'), 'theirs\ntheirs')
+  t.is(await marks(), marked)
+})
+
+test('keeps lines that a filter hides from git when the commit does not change their file', async (t) => {
+  const { shell, converge, app } = await place(t)
+  await converge(app())
+  await shell(`cd repo; touch code; git add .; ${GIT} commit -qm code; cd ../srv/app
+git config filter.local.clean 'sed s/own/two/'; echo 'version filter=local' >.git/info/attributes; echo own >version; touch -d 2020-01-01 version`)
+  await converge(app())
+  t.is(await shell('cat srv/app/version'), 'own')
+})
+
+test('follows a submodule to its new URL and back, and keeps a URL that was set on the host', async (t) => {
+  const { at, shell, converge, app } = await place(t)
+  const server = `http://${await serveRepositories(t, at)}`
+  const repo = `${server}/repo/.git`
+  const urls = () => shell('cd srv/app; git -C one config remote.origin.url; git -C two config remote.origin.url')
+  await shell(`${WITH_SUBMODULES}; git tag before; git update-server-info`)
+  await converge(app({ repo }))
+  await shell(`cp -r two mirror; git -C srv/app/two config remote.origin.url ${server}/mirror/.git
+cp -r one fork; cd fork; ${commit('forked')}; git update-server-info; cd ../repo; git -C one pull -q ../../fork
+git config -f .gitmodules submodule.one.url ../../fork/.git; ${commit('four')}; git update-server-info`)
+  await converge(app({ repo }))
+  t.is(await shell('cat srv/app/one/version'), 'forked')
+  t.is(await urls(), `${server}/fork/.git\n${server}/mirror/.git`)
+  await converge(app({ repo, ref: 'before' }))
+  t.is(await urls(), `${server}/one/.git\n${server}/mirror/.git`)
+
+  await shell(`cd two; ${commit('ahead')}; git update-server-info
+cd ../repo; git -C two pull -q; ${commit('five')}; git update-server-info`)
+  await converge(app({ repo }))
+  t.is(await shell('cat srv/app/two/version'), 'ahead', 'the mirror lacks this commit')
+})
+
+test('refills the files that a power cut left empty during a checkout', async (t) => {
+  const { shell, converge, app, version } = await place(t)
+  await converge(app())
+  await shell('cd srv/app; git update-ref refs/caravan/begun HEAD; : >version')
+  await converge(app())
+  t.is(await version(), 'two')
+})
+
 test('keeps a token in the URL out of arguments, errors and files', async (t) => {
   const { at, shell, converge, run, app } = await place(t)
   const server = await serveRepositories(t, at, 'sesame/1:')
