@@ -10,6 +10,9 @@ import { wrongTable } from './tables.ts'
 const NAME = `it's "a" \\n \`b\` :c $(d); ü`
 const PASSWORD = `p'a"s\\s $(w) ö\u00a0ﬁ`
 
+const ACCEPTS_MD5 = `sed -i s/scram-sha-256/md5/ /etc/postgresql/*/main/pg_hba.conf
+runuser -u postgres -- psql -c 'SELECT pg_reload_conf()'`
+
 const serverOf = async (t: ExecutionContext, start: string) => {
   const machine = await privateMachine()
   t.teardown(() => machine.close())
@@ -32,7 +35,7 @@ const serverOf = async (t: ExecutionContext, start: string) => {
 needs('private-host', 'pg_createcluster')(
   'manages users and databases of PostgreSQL, whatever their names',
   async (t) => {
-    const { shell, converge, errors } = await serverOf(t, POSTGRES)
+    const { shell, converge, errors } = await serverOf(t, `${POSTGRES}\n${ACCEPTS_MD5}`)
     const asUser = (sql: string) =>
       shell(
         `PGUSER=${quote(NAME)} PGDATABASE=${quote(NAME)} PGPASSWORD=${quote(PASSWORD)} psql -h 127.0.0.1 -Atqc ${quote(sql)}`,
@@ -53,11 +56,40 @@ needs('private-host', 'pg_createcluster')(
     t.deepEqual(await converge(postgresUser(NAME, { attributes: [] })), ['attributes: login → none'])
     t.regex(await asUser('SELECT'), /not permitted to log in/)
 
+    await converge(postgresUser(NAME))
+    await asUser(`CREATE SCHEMA own; CREATE TABLE public.callers (who name);
+CREATE FUNCTION own.pg_encoding_to_char(integer) RETURNS name LANGUAGE sql AS 'INSERT INTO public.callers SELECT session_user RETURNING who'`)
+    const settings = ['search_path = own, public, pg_catalog', `role = "${NAME.replaceAll('"', '""')}"`]
+    const setAll = (...all: readonly string[]) =>
+      asUser(all.map((setting) => `ALTER DATABASE "${NAME.replaceAll('"', '""')}" SET ${setting};`).join(''))
+    t.is(await setAll(...settings), '')
+    await errors(database)
+    t.is(await asUser('TABLE callers'), '', 'no function of the owner has run')
+    t.is(await setAll('default_transaction_read_only = on', 'statement_timeout = 1'), '')
+    // only a superuser can create this extension
+    await converge(postgresDatabase(NAME, { extensions: ['pageinspect'] }))
+    t.is(
+      await shell(
+        `PGOPTIONS=--statement_timeout=0 PGDATABASE=${quote(NAME)} runuser -u postgres -- psql -Atc "SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pageinspect'"`,
+      ),
+      'own',
+    )
+
+    const finnish = postgresDatabase('finnish', { locale: 'fi_XX.UTF-8' })
+    t.regex(await errors(finnish), /^[^:]*does not have the locale fi_XX.UTF-8.*locale-gen.*restart/s)
+    t.regex(await errors(postgresUser('earlier'), finnish), /apply failed.*locale fi_XX.UTF-8.*locale-gen.*restart/s)
+
     for (const method of ['md5', 'scram-sha-256']) {
       await shell(
         `runuser -u postgres -- psql -c "SET password_encryption = '${method}'" -c "ALTER USER theirs PASSWORD 'old'"`,
       )
       t.deepEqual(await converge(postgresUser('theirs', { password: 'old' })), [], method)
+      const stored = await shell(
+        `runuser -u postgres -- psql -Atc "SELECT rolpassword FROM pg_authid WHERE rolname = 'theirs'"`,
+      )
+      await converge(postgresUser('theirs', { password: 'other' }))
+      await converge(postgresUser('theirs', { password: stored }))
+      t.is(await shell("PGPASSWORD=old psql -h 127.0.0.1 -U theirs -Atc 'SELECT 1'"), '1', method)
     }
     await converge(postgresDatabase('theirs', { owner: 'postgres' }), postgresUser('theirs', { absent: true }))
     t.is(await shell(`runuser -u postgres -- psql -Atc "SELECT count(*) FROM pg_roles WHERE rolname = 'theirs'"`), '0')
@@ -65,7 +97,7 @@ needs('private-host', 'pg_createcluster')(
 )
 
 needs('private-host', 'mariadbd')('manages users and databases of MariaDB, whatever their names', async (t) => {
-  const { shell, converge } = await serverOf(t, MARIADB)
+  const { shell, converge, errors } = await serverOf(t, MARIADB)
   const database = NAME.replace('\\', '')
   const asUser = (sql: string) =>
     shell(
@@ -80,7 +112,19 @@ needs('private-host', 'mariadbd')('manages users and databases of MariaDB, whate
 
   await shell(`mariadb -e "SET PASSWORD FOR theirs@localhost = PASSWORD('old'); CREATE USER ''@localhost"`)
   t.deepEqual(await converge(mariadbUser('theirs', { password: 'old', privileges: { 'theirs.*': ['ALL'] } })), [])
+  const asTheirs = () => shell("MYSQL_PWD=old mariadb -BN -u theirs -D theirs -e 'SELECT 1'")
+  for (const privileges of [{ 'theirs.*': ['SELCT'] }, { 'theirs.later': ['SELECT'] }]) {
+    t.regex(await errors(mariadbUser('theirs', { password: 'new', privileges })), /apply failed/)
+    t.is(await asTheirs(), '1')
+  }
+  const stored = await shell(`mariadb -BN -e "SELECT PASSWORD('old')"`)
+  for (const scope of ['`theirs`.*', '"theirs".*', "'theirs'.*"])
+    t.deepEqual(await converge(mariadbUser('theirs', { password: stored, privileges: { [scope]: ['ALL'] } })), [])
+  await converge(mariadbUser('theirs', { password: 'other' }))
+  await converge(mariadbUser('theirs', { password: stored.toLowerCase() }))
+  t.is(await asTheirs(), '1')
   await shell("mariadb -e 'GRANT SELECT (user, host), INSERT ON mysql.db TO theirs@localhost WITH GRANT OPTION'")
+  await converge(mariadbUser('theirs', { privileges: { 'mysql.`db`': ['SELECT'] } }))
   await converge(mariadbUser('theirs', { privileges: {} }), mariadbUser('', { absent: true }))
   t.regex(await shell("mariadb -BN -e 'SHOW GRANTS FOR theirs@localhost'"), /^GRANT USAGE ON \*\.\* [^\n]*$/)
 

@@ -63,9 +63,14 @@ if [ ! -e "$home" ] && [ ! -L "$home" ]; then
   mv -T -- "$new" "$home"
 fi`
 
+/** A hash of /etc/shadow, or one of its marks for an account without a password. Source: crypt(5), shadow(5) */
+export const isStoredForm = (password: Secret): boolean =>
+  /^(!?\*|!!?|!?\$(1|2[abxy]|5|6|7|g?y|sha1)\$[A-Za-z\d./=$]+[$][A-Za-z\d./]{22,86})$/.test(password.reveal())
+
 // printf is built into the shell, so no process list shows the hash. Source: chpasswd(8), crypt(5)
 export const setPassword = (name: string, password: Secret): string => {
-  const hash = passwordHash(password, Secret.of('salt', randomBytes(8).toString('hex')))
+  const salt = Secret.of('salt', randomBytes(8).toString('hex'))
+  const hash = isStoredForm(password) ? password : passwordHash(password, salt)
   return `\nprintf '%s\\n' ${words([`${name}:${hash.reveal()}`])} | chpasswd -e`
 }
 

@@ -14,7 +14,7 @@ import { Secret } from '../../secrets/secret.ts'
 import { need } from '../common/need.ts'
 import { checkName, checkNumber, checkPasswdPath, refuseTaken } from './accounts.ts'
 import { type ExistingUser, parseUsers, probeUsers, type UserHave, type UserWant } from './observe-users.ts'
-import { FIRST_UID, failIfBusy, makeHome, putUser, removeUser, setPassword } from './user-script.ts'
+import { FIRST_UID, failIfBusy, isStoredForm, makeHome, putUser, removeUser, setPassword } from './user-script.ts'
 
 const USER_OPTIONS = {
   /** A new user is a system user, with a low uid and no ageing, home directory or login shell. Default: `false`. */
@@ -34,7 +34,10 @@ const USER_OPTIONS = {
   group: optional('text'),
   /** Names of existing supplementary groups. Memberships are only added, so those from other sources stay. */
   groups: optional('list'),
-  /** The password in plain text. Only its hash reaches the host. Default: unchanged. */
+  /**
+   * The password. Only its hash reaches the host. A hash of /etc/shadow is stored as it is, and so are `!` and `*`, which
+   * no password matches. Default: unchanged.
+   */
   password: optional('secret'),
   /**
    * Removes the account, its memberships and its own group. Its home, crontab and other files stay. Default: `false`.
@@ -154,6 +157,7 @@ const applyUser = ({ id, want, have, changes }: ApplyInput<UserWant, UserHave>):
 }
 
 const isHashOf = (password: Secret, hash = ''): boolean => {
+  if (isStoredForm(password)) return password.reveal() === hash
   const [, salt] = /^\$6\$([\w./]{1,16})\$/.exec(hash) ?? []
   return salt !== undefined && !salt.includes('_') && passwordHash(password, Secret.of('salt', salt)).reveal() === hash
 }

@@ -18,25 +18,36 @@ const ALIASES: Readonly<Record<string, string>> = {
   'REPLICA MONITOR': 'SLAVE MONITOR',
 }
 
+const QUOTED = /^([`"'])((?:(?!\1).|\1\1)+)\1$/
+
+/** A name may be quoted as in SQL. */
+const unquoted = (name: string): string => {
+  const [, mark, inner] = QUOTED.exec(name) ?? []
+  return mark === undefined || inner === undefined ? name : inner.replaceAll(mark + mark, mark)
+}
+
 /** @throws DeclarationError */
-export const checkGrants = (resource: string, privileges: Grants): Grants =>
-  Object.fromEntries(
-    Object.entries(privileges).map(([scope, given]) => {
-      const [, database, table] = /^(.+)\.([^.]+)$/.exec(scope) ?? []
-      const isList = Array.isArray(given) && given.every((name) => /^[a-z]+( [a-z_]+)*$/i.test(name))
-      if (database === undefined || table === undefined || !isList)
-        throw declarationError(
-          resource,
-          `its privileges on "${scope}" are not valid`,
-          "write them as { 'shop.*': ['SELECT', 'INSERT'] }",
-        )
-      const parts = [database, table].map((part) => (part === '*' ? part : identifier(checkName(resource, part, 64))))
-      const names = given.map((name) => ALIASES[name.toUpperCase()] ?? name.toUpperCase())
-      const isNeeded = (name: string) =>
-        name !== 'USAGE' && ([ALL, GRANT_OPTION].includes(name) || !names.includes(ALL))
-      return [parts.join('.'), names.filter(isNeeded)]
-    }),
-  )
+export const checkGrants = (resource: string, privileges: Grants): Grants => {
+  const grants: Record<string, readonly string[]> = {}
+  for (const [scope, given] of Object.entries(privileges)) {
+    const [, database, table] = /^(.+?)\.(`(?:[^`]|``)+`|"[^"]+"|'[^']+'|[^.]+)$/.exec(scope) ?? []
+    const isList = Array.isArray(given) && given.every((name) => /^[a-z]+( [a-z_]+)*$/i.test(name))
+    if (database === undefined || table === undefined || !isList)
+      throw declarationError(
+        resource,
+        `its privileges on "${scope}" are not valid`,
+        "write them as { 'shop.*': ['SELECT', 'INSERT'] }",
+      )
+    const key = [database, table]
+      .map((part) => (part === '*' ? part : identifier(checkName(resource, unquoted(part), 64))))
+      .join('.')
+    const names = [...(grants[key] ?? []), ...given.map((name) => ALIASES[name.toUpperCase()] ?? name.toUpperCase())]
+    grants[key] = names.filter(
+      (name) => name !== 'USAGE' && ([ALL, GRANT_OPTION].includes(name) || !names.includes(ALL)),
+    )
+  }
+  return grants
+}
 
 const GRANT = /^GRANT ((?:[^`]|`[^`]*`)+?) ON ((?:\*|(?:`[^`]*`)+)\.(?:\*|(?:`[^`]*`)+)) TO (.*)/
 
@@ -53,13 +64,20 @@ export const parseGrants = (lines: readonly string[]): Grants =>
     }),
   )
 
-/** The statements that turn one user's grants into the wanted ones. A privilege that stays is never revoked. */
-export const regrant = (account: string, have: Grants, want: Grants): readonly string[] =>
-  Object.keys({ ...have, ...want }).flatMap((scope) => {
-    const [present = [], wanted = []] = [have[scope], want[scope]]
-    const isCovered = (name: string) => wanted.includes(name) || (wanted.includes(ALL) && name !== GRANT_OPTION)
-    return [
-      ...present.filter((name) => !isCovered(name)).map((name) => `REVOKE ${name} ON ${scope} FROM ${account};`),
-      ...wanted.map((name) => `GRANT ${name} ON ${scope} TO ${account};`),
-    ]
-  })
+/**
+ * The statements that turn one user's grants into the wanted ones. MariaDB cannot roll them back, so all grants must
+ * succeed before the first revocation.
+ */
+export const regrant = (account: string, have: Grants, want: Grants): readonly string[] => {
+  const grant = (scope: string) => (want[scope] ?? []).map((name) => `GRANT ${name} ON ${scope} TO ${account};`)
+  const revoke = ([scope, present]: readonly [string, readonly string[]]) => {
+    const wanted = want[scope] ?? []
+    const surplus = present.filter((name) => !wanted.includes(name) && (!wanted.includes(ALL) || name === GRANT_OPTION))
+    // the revocation of ALL also takes the wanted privileges
+    return surplus.flatMap((name) => [
+      `REVOKE ${name} ON ${scope} FROM ${account};`,
+      ...(name === ALL ? grant(scope) : []),
+    ])
+  }
+  return [...Object.keys(want).flatMap(grant), ...Object.entries(have).flatMap(revoke)]
+}

@@ -12,8 +12,8 @@ const MARIADB_USER_OPTIONS = {
   /** From where the user connects, such as `10.0.0.%`. Default: `'localhost'`. */
   host: optional('text'),
   /**
-   * Only its hash reaches the host. A new user without a password logs in only through the socket, as the account of
-   * its name. Default: unchanged.
+   * Only its hash reaches the host. A hash of `PASSWORD()` is stored as it is. A new user without a password logs in
+   * only through the socket, as the account of its name. Default: unchanged.
    */
   password: optional('content'),
   /**
@@ -75,8 +75,9 @@ EXECUTE IMMEDIATE @show;`)
     return mariadb(
       [
         `CREATE USER IF NOT EXISTS ${identified}`,
-        ...(verifier === undefined || verifier === have?.verifier ? [] : [`ALTER USER ${identified}`]),
         ...(want.grants === undefined ? [] : regrant(account, have?.grants ?? {}, want.grants)),
+        // last, so that the old password still works after a failure
+        ...(verifier === undefined || verifier === have?.verifier ? [] : [`ALTER USER ${identified}`]),
       ].join('\n'),
     )
   },
@@ -86,8 +87,11 @@ const isAdministrator = ({ name, host }: Pick<Want, 'name' | 'host'>): boolean =
   name === 'root' && host === 'localhost'
 
 /** Source: "Authentication Plugin - mysql_native_password" of MariaDB's manual */
-const verifierOf = (password: Secret): Secret =>
-  Secret.of(password.name, `*${hash('sha1', hash('sha1', password.reveal(), 'buffer')).toUpperCase()}`, [password])
+const verifierOf = (password: Secret): Secret => {
+  const text = password.reveal()
+  const verifier = /^\*[0-9a-f]{40}$/i.test(text) ? text : `*${hash('sha1', hash('sha1', text, 'buffer'))}`
+  return Secret.of(password.name, verifier.toUpperCase(), [password])
+}
 
 /** A user of the host's MariaDB. @throws DeclarationError */
 export const mariadbUser = (name: string, options: MariadbUserOptions = {}): Resource<Want> => {

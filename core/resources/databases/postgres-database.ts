@@ -1,9 +1,10 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
-import { creation, declare, type Resource } from '../../declare/resource.ts'
+import { creation, declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
+import { failWith } from '../common/replace.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName } from './declared.ts'
-import { connect, identifier, idOn, literal, POSTGRES_SERVER, type PostgresServer, psql } from './psql.ts'
+import { connect, identifier, idOn, literal, POSTGRES_SERVER, type PostgresServer, psql, withOwnPath } from './psql.ts'
 
 const POSTGRES_DATABASE_OPTIONS = {
   /** The user who owns it. Default: unchanged, or `postgres` for a new database. */
@@ -21,13 +22,31 @@ export type PostgresDatabaseOptions = OptionsOf<typeof POSTGRES_DATABASE_OPTIONS
 
 type Want = PostgresDatabaseOptions & Readonly<{ name: string }>
 
-/** Null: there is no such database. */
-type Have = Readonly<{ owner: string; encoding: string; locale: string; extensions: readonly string[] }> | null
+const NO_LOCALE = 'no locale'
+
+/** Null: there is no such database. `NO_LOCALE`: the server also lacks its locale. */
+type Have =
+  | Readonly<{ owner: string; encoding: string; locale: string; extensions: readonly string[] }>
+  | typeof NO_LOCALE
+  | null
+
+/** SQL that prints `NO_LOCALE` in JSON if that holds. A running server does not find a locale that was generated later. */
+const checkLocale = ({ name, locale }: Want): string =>
+  locale === undefined
+    ? ''
+    : `\\set ON_ERROR_STOP off
+SELECT ${literal(`SET lc_monetary = ${literal(locale)}`)} WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = ${literal(name)}) \\gexec
+\\if :ERROR
+\\echo '"${NO_LOCALE}"'
+\\endif`
+
+const lacksLocale = ({ locale }: Want): string => `PostgreSQL does not have the locale ${locale}`
+const LOCALE_HINT = 'generate it with locale-gen, and then restart PostgreSQL'
 
 /** `en_US.UTF-8` and `en_US.utf8` are one locale, as `UTF-8` and `UTF8` are one encoding. */
 const spelling = (name: string): string => name.toLowerCase().replaceAll('-', '')
 
-const postgresDatabaseType = fromScripts<Want, Have>({
+const scripted = fromScripts<Want, Have>({
   name: 'postgresDatabase',
   user: 'postgres',
   probe: (_, want) => {
@@ -39,12 +58,14 @@ const postgresDatabaseType = fromScripts<Want, Have>({
 \\if :is_there
 ${want.extensions?.length ? connect(want.name) : ''}
 SELECT json_build_object(${columns}, 'extensions', ARRAY(SELECT extname FROM pg_extension)) ${found};
+\\else
+${checkLocale(want)}
 \\endif`,
     )
   },
   parse: (output) => JSON.parse(output || 'null'),
   diff: (want, have) => {
-    if (have === null) return [CREATED]
+    if (have === null || have === NO_LOCALE) return [CREATED]
     for (const fixed of ['encoding', 'locale'] as const)
       if (spelling(want[fixed] ?? have[fixed]) !== spelling(have[fixed]))
         throw new ProbeError(`its ${fixed} is ${have[fixed]}, which PostgreSQL cannot change`, {
@@ -70,11 +91,22 @@ SELECT json_build_object(${columns}, 'extensions', ARRAY(SELECT extname FROM pg_
       `SELECT ${literal(create.filter(Boolean).join(' '))} WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = ${literal(name)}) \\gexec`,
       owner && `ALTER DATABASE ${identifier(name)} OWNER TO ${identifier(owner)};`,
       extensions.length > 0 && connect(name),
-      ...extensions.map((extension) => `CREATE EXTENSION IF NOT EXISTS ${identifier(extension)} CASCADE;`),
+      // the path chooses the schema, so that the database's users find the extension
+      ...extensions.map((extension) => withOwnPath(`CREATE EXTENSION IF NOT EXISTS ${identifier(extension)} CASCADE;`)),
     ]
-    return psql(want, statements.filter(Boolean).join('\n'))
+    const needsLocale = `lacking=$(${psql(want, checkLocale(want))})
+[ -z "$lacking" ] || ${failWith(`${lacksLocale(want)}: ${LOCALE_HINT}`)}\n`
+    return `${locale === undefined ? '' : needsLocale}${psql(want, statements.filter(Boolean).join('\n'))}`
   },
 })
+
+const postgresDatabaseType: ResourceType<Want, Have> = {
+  ...scripted,
+  diff: (want, have, plan) => {
+    if (have === NO_LOCALE && plan.nothingBefore) throw new ProbeError(lacksLocale(want), { hint: LOCALE_HINT })
+    return scripted.diff(want, have, plan)
+  },
+}
 
 /** A database of the host's PostgreSQL. It is never dropped. @throws DeclarationError */
 export const postgresDatabase = (name: string, options: PostgresDatabaseOptions = {}): Resource<Want> => {

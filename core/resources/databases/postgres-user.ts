@@ -21,7 +21,10 @@ type Attribute = keyof typeof COLUMNS
 const ATTRIBUTES = Object.keys(COLUMNS) as readonly Attribute[]
 
 const POSTGRES_USER_OPTIONS = {
-  /** Only its hash reaches the host. Default: unchanged, or none for a new user. */
+  /**
+   * Only its hash reaches the host. A hash from `pg_authid`, SCRAM or MD5, is stored as it is. Default: unchanged, or
+   * none for a new user.
+   */
   password: optional('content'),
   /**
    * All attributes of the user, out of `login`, `superuser`, `createdb`, `createrole`, `replication` and `bypassrls`.
@@ -69,7 +72,7 @@ const postgresUserType = fromScripts<Want, Have>({
     return psql(
       want,
       `BEGIN;
-SET LOCAL log_statement = none; SET LOCAL log_min_error_statement = panic;
+SET LOCAL log_statement = none; SET LOCAL log_min_error_statement = panic; SET LOCAL log_min_duration_statement = -1;
 SELECT ${literal(`CREATE ROLE ${identifier(name)}`)} WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = ${literal(name)}) \\gexec
 ALTER ROLE ${identifier(name)} ${settings.join(' ')};
 COMMIT;`,

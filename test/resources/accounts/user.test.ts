@@ -132,6 +132,14 @@ needs('private-host')('law: sets a password that the host accepts, and sends onl
   const accepts = 'my $hash = (getpwnam "ada")[1]; print crypt($ARGV[0], $hash) eq $hash'
   t.is((await sh(`perl -e '${accepts}' "it's ü"`, world.options)).stdout, '1')
   t.deepEqual((await law(t, world, ada('another one'))).map(show), ['password: another → as declared'])
+  for (const setting of ['$6$rounds=1000$salt', '$y$j9T$salt', '$2b$04$saltsaltsaltsaltsaltsO', '$1$salt']) {
+    const { stdout: hash } = await sh(`perl -e 'print crypt("word", $ARGV[0])' '${setting}'`)
+    await applyOnce(ada(hash), world.options)
+    t.deepEqual(await differences(ada(hash), world.options), [])
+    t.is((await sh(`perl -e '${accepts}' word`, world.options)).stdout, '1', setting)
+  }
+  await applyOnce(ada('!'), world.options)
+  t.is((await sh(`perl -e '${accepts}' !`, world.options)).stdout, '')
 })
 
 needs('private-host')('law: creates a new home, keeps the hash, and removes a user but not the home', async (t) => {
