@@ -2,6 +2,7 @@ import { describe, NOT_NEEDED, Unknown } from '../declare/resource.ts'
 import { FIRST_CHANGE } from '../declare/stamps.ts'
 import { checkLease } from '../remote/lease.ts'
 import { quote } from '../remote/shell.ts'
+import { FLUSH } from '../resources/common/flush.ts'
 import { prelude } from './frames.ts'
 import { recordSecret } from './held-secrets.ts'
 import { PATH_USERS } from './path-users.ts'
@@ -32,7 +33,7 @@ export const applyScript = (
     ...(fragments.some(hasChange) ? [hold(run), MARK_FIRST_CHANGE] : []),
     `base=/run/caravan/${quote(run)} log=$base.log out=$base.output made=$base.made`,
     '(umask 077; : >>"$log"; : >"$out"; : >"$made")',
-    FINISH,
+    finishing(fragments.some(hasChange)),
     PATH_USERS,
     ...(checksApproved ? fragments.map(approvedCheck) : []),
     ...fragments.flatMap((fragment, index) => [
@@ -79,11 +80,15 @@ const lockFor = (fragments: readonly Fragment[], index: number, run: string): re
   return [`${isLast ? 'rm -rf $uploads; ' : ''}uploads=; exec 9>&-`]
 }
 
-// Logs each change to the host's journal, and removes temporary files and old logs.
-const FINISH = `finish() {
+/** The exit status of a script whose changes did not reach the disk. */
+export const NOT_FLUSHED = 74
+
+/** Logs each change to the host's journal, removes temporary files and old logs, and flushes all changes at once. */
+const finishing = (flushes: boolean): string => `finish() {
   [ ! -s "$made" ] || logger -t caravan --file "$made"
   rm -rf "$out" "$made" $uploads
   ls -t /run/caravan/*.log | tail -n +${LOGS + 1} | while IFS= read -r old; do rm -f "$old"; done
+  ${flushes ? `${FLUSH} || exit ${NOT_FLUSHED}` : ''}
   exit 0
 }`
 

@@ -3,7 +3,7 @@ import { ApplyError, asCaravanError, ChangedSincePlanError } from '../errors.ts'
 import { leaseLost } from '../remote/lease.ts'
 import type { Transport } from '../remote/transport.ts'
 import { detailsOf, failure } from './apply-failure.ts'
-import { applyScript, CHANGED_SINCE, type Fragment, isChange, UNCHANGED } from './apply-script.ts'
+import { applyScript, CHANGED_SINCE, type Fragment, isChange, NOT_FLUSHED, UNCHANGED } from './apply-script.ts'
 import type { Entry } from './compile.ts'
 import { arm, confirmed } from './dead-man.ts'
 import { frameReader, newNonce, prelude } from './frames.ts'
@@ -106,6 +106,10 @@ const applySegment = async (
     const explanation = await explain(fragment, transport).catch(() => undefined)
     throw failure(fragment.works, frame?.code, explanation ?? frame?.output ?? result.stderr)
   }
+  if (result.code === NOT_FLUSHED)
+    throw new ApplyError(`the changes could not be written to disk: ${result.stderr.trim().slice(-500)}`, {
+      hint: 'dmesg and df -h on the host show the failed or full disk',
+    })
 }
 
 /** Probes a failed wait again, so that its type can explain the failure. */
@@ -156,10 +160,8 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
       for (const { count, text } of typeof made === 'string' ? [{ count: group.length, text: made }] : made) {
         const batched = group.slice(done, done + count)
         done += count
-        fragments.push({
-          works: batched,
-          text: `${batched.map(({ resource }) => onlyRoot(resource) + stamping(resource)).join('')}${text}`,
-        })
+        const resources = batched.map(({ resource }) => resource)
+        fragments.push({ works: batched, text: `${resources.map(onlyRoot).join('')}${stamping(resources)}${text}` })
       }
     } catch (error) {
       throw asCaravanError(error).with(detailsOf(group))

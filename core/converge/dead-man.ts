@@ -1,8 +1,10 @@
+import { dirname } from 'node:path/posix'
 import type { DeadMan } from '../declare/dead-man.ts'
 import { ApplyError, ConnectError } from '../errors.ts'
 import { poll } from '../local/poll.ts'
 import { quote } from '../remote/shell.ts'
 import type { Transport } from '../remote/transport.ts'
+import { FLUSH } from '../resources/common/flush.ts'
 
 const directory = '/run/caravan/dead-man'
 
@@ -60,9 +62,10 @@ const NOT_KEPT = 78
 const disarm = (deadMan: DeadMan, last = ':'): string => `
 systemctl stop ${unitOf(deadMan)}.timer 2>/dev/null || :
 if [ ! -d ${directory}/${deadMan.name} ] || systemctl is-active -q ${unitOf(deadMan)}.service; then exit 77; fi
-trap '${forget(deadMan)}' EXIT
+trap '${forget(deadMan)}${deadMan.atBoot ? `; sync ${dirname(bootFilesOf(deadMan).link)}` : ''}' EXIT
 ( set -e; cd ${directory}/${deadMan.name}
 ${last}
+${FLUSH}
 )
 [ $? = 0 ] || exit ${NOT_KEPT}`
 

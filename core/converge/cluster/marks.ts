@@ -15,11 +15,17 @@ export const lookForMark = (cluster: string): string =>
 
 /** A command that marks the server as established. `kept`: its new record of `secrets.age`. */
 export const writeMark = (cluster: string, kept: string | undefined): string =>
-  [...(kept === undefined ? [] : [keepSecrets(kept)]), `mkdir -p ${DIRECTORY}`, `: >${markOf(cluster)}`].join(' && ')
+  [
+    ...(kept === undefined ? [] : [keepSecrets(kept)]),
+    `mkdir -p ${DIRECTORY}`,
+    `: >${markOf(cluster)}`,
+    `sync ${markOf(cluster)} ${DIRECTORY}`,
+  ].join(' && ')
 
 /** A command that stores the server's record of `secrets.age`. */
 export const keepSecrets = (kept: string): string =>
-  `mkdir -p ${DIRECTORY} && (umask 077; printf '%s\\n' ${quote(kept)} >${SECRETS}.new) && mv -f ${SECRETS}.new ${SECRETS}`
+  `mkdir -p ${DIRECTORY} && (umask 077; printf '%s\\n' ${quote(kept)} >${SECRETS}.new) &&
+  sync ${SECRETS}.new && mv -f ${SECRETS}.new ${SECRETS} && sync ${DIRECTORY}`
 
 const END = 'that is all'
 

@@ -1,4 +1,5 @@
 import { quote } from '../../remote/shell.ts'
+import { FLUSH } from '../common/flush.ts'
 import type { Ownership } from '../common/ownership.ts'
 import { failWith } from '../common/replace.ts'
 
@@ -78,6 +79,7 @@ rm -f -- "$fetched"
 ${putUnpacked(want)}
 { printf '%s\\n' ${quote(want.header)} "$url"; cat -- "$work/stamp"; } >"$work/whole"
 chmod 0644 -- "$work/whole"
+${FLUSH}
 mv -f -T -- "$work/whole" "$stamp"`
 
 const unpack = (want: Installation): string => `if [ ! -e "$fetched" ]; then

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type OptionsOf, optional } from '../../declare/options.ts'
 import { quote } from '../../remote/shell.ts'
 import { parentOf } from '../common/declared.ts'
+import { FLUSH } from '../common/flush.ts'
 import type { PathState } from '../common/observe.ts'
 import type { Ownership } from '../common/ownership.ts'
 import { replaceFile } from '../common/replace.ts'
@@ -55,5 +56,5 @@ export const keepStamp = async (
 ): Promise<string> => {
   const content = Buffer.from(`${JSON.stringify(merge)}\n`)
   const replace = await replaceFile({ owner, group, mode: '0600', path: stamp, content }, upload)
-  return `(umask 077; mkdir -p -- ${quote(parentOf(stamp))})\n${replace}`
+  return `${FLUSH}\n(umask 077; mkdir -p -- ${quote(parentOf(stamp))})\n${replace}`
 }

@@ -40,6 +40,8 @@ for name in ${names(all)}; do if inherits "../$name"; then set -- "$@" "../$name
 [ $# = 0 ] || ${COPY_ATTRIBUTES} -t . -- "$@"
 own() { owner=$1 mode=$2; shift 2; chown -h "$owner" -- "$@"; chmod "0$mode" -- "$@"; }
 ${alike.map(([ownership, some]) => `own ${ownership} ${names(some)}`).join('\n')}
+# a power cut must not leave an empty file in place of an old one
+[ $# = 0 ] || sync -f .
 mv -f -t .. -- ${names(all)}`
   return `${asActor(path, staging)}
 give_all() {

@@ -1,7 +1,9 @@
 /** The apply of `archive`: unpack into the stage, compare with the directory, and only then move into place. */
+
 import { createReadStream } from 'node:fs'
 import { type ApplyInput, Unknown } from '../../declare/resource.ts'
 import { quote, words } from '../../remote/shell.ts'
+import { FLUSH } from '../common/flush.ts'
 import { IGNORING_VANISHED } from '../common/vanished.ts'
 import { type ArchiveHave, type ArchiveWant, headerOf, MARKS, recordFunctions, recordPaths } from './archive-records.ts'
 import { printNames } from './names.ts'
@@ -151,11 +153,13 @@ ${groupStaged(path, want)}
 ${inside(path, want, CHECK_TARGETS)}
 ${withRecords(compare(want, Unknown.is(have) ? [] : have.edited, isRepair))}
 ${isRepair ? '' : writeRecord(want, 'partly unpacked')}
+${FLUSH}
 ${inside(path, want, DELETE)} <"$work/in-the-way"
 ${inside(path, want, MERGE)}
 ${pinned(path, regroup)}
 unstage
 trap 'rm -rf -- "$work"' EXIT
+${FLUSH}
 ${withRecords(FORGET)}
 ${isRepair ? '' : writeRecord(want, headerOf(want))}`
 }

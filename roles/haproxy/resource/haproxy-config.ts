@@ -16,6 +16,7 @@ import {
   declarationError,
   parentOf,
 } from '../../../core/resources/common/declared.ts'
+import { FLUSH } from '../../../core/resources/common/flush.ts'
 import { sha256Of } from '../../../core/resources/common/observe.ts'
 import {
   OWNERSHIP,
@@ -95,6 +96,7 @@ ${found === undefined || isOurs(found, config) ? '' : keepCopy(id)}
 (
 ${keeps ? fixOwnership(want, id) : await replaceFile({ ...want, content, path: id }, upload)}
 )
+${FLUSH}
 (umask 022; mkdir -p -- ${quote(parentOf(stamp))})
 (
 ${await replaceFile({ owner: want.owner, group: want.group, mode: '0600', content: text, path: stamp }, upload)}
