@@ -5,6 +5,7 @@ import { CaravanError, UsageError } from '../../core/errors.ts'
 import { isPlainInventory } from '../../core/inventory/cluster-name.ts'
 import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
 import { caravanRoot } from '../../core/local/project.ts'
+import { shellOfProject } from '../../core/local/project-shell.ts'
 import { quote } from '../../core/local/quote.ts'
 import { writeWholeSync } from '../../core/local/write-whole.ts'
 import { createUi } from '../../core/terminal/ui.ts'
@@ -104,6 +105,7 @@ type Package = Record<string, unknown> &
     devDependencies?: Record<string, string>
     optionalDependencies?: object
     scripts?: object
+    caravan?: object
   }>
 
 /** Adds missing entries to package.json. Versions are exact, so that colleagues and CI run the same code. */
@@ -133,6 +135,8 @@ const writePackage = (project: string, source: string | undefined, node: boolean
         },
       }),
     ava: own.ava ?? { files: ['test/**/*.test.ts'], extensions: ['ts'] },
+    // a project of 0.1.0 keeps its shell
+    caravan: { ...own.caravan, shell: shellOfProject(project).shell },
   }
   const text = `${JSON.stringify(after, null, 2)}\n`
   if (text === before) return []

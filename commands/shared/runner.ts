@@ -7,6 +7,7 @@ import { clusterNameIn, isPlainInventory, namesIn } from '../../core/inventory/c
 import type { Inventory } from '../../core/inventory/read.ts'
 import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
 import { caravanRoot, playbookAt, projectRoot } from '../../core/local/project.ts'
+import { IMPLIED_SHELL, shellOfProject } from '../../core/local/project-shell.ts'
 import { type Fleet, sshFleet } from '../../core/remote/ssh.ts'
 import {
   type CommonFlag,
@@ -181,6 +182,7 @@ export const withInventory = async <Given extends InventoryOptions>(
   claimDir(dir, inventory.ansible ? (clusterNameIn(paths.inventory) ?? '') : inventory.cluster.name)
   const ui = createUi({ ...options, recordDir: join(dir, 'runs') })
   for (const warning of warnings) ui.emit({ event: 'warning', ...warning })
+  if (shellOfProject(projectRoot).isImplied) ui.emit({ event: 'warning', ...IMPLIED_SHELL })
   const { acceptNewHostKeys } = options
   const sudoPassword = options.askBecomePass ? await ui.askPassword('Password for sudo') : undefined
   const fleet = sshFleet(inventory.hosts, { dir, acceptNewHostKeys, sudoPassword, person: ui.canAsk ? ui : undefined })

@@ -45,17 +45,10 @@ const SCRIPT_OF_8 = `-c 'caravan_script=$(cat <&8) || exit; exec 8<&-; eval "$ca
 export const SHELL_OF_8 = `sh ${SCRIPT_OF_8}`
 
 /**
- * Like `SHELL_OF_8`, but a failed line or stage of a pipe ends the script. It is bash, because the dash of Debian 12 and
- * Ubuntu 24.04 lacks `pipefail`. Its `echo` expands backslashes, as that of dash does. Source: bash(1)
+ * Like `SHELL_OF_8`, for the scripts of Caravan's own types. A failed line or stage of a pipe ends the script. It is bash,
+ * because the dash of Debian 12 and Ubuntu 24.04 lacks `pipefail`. `echo` and `$(…)` work as in dash. Source: bash(1)
  */
-const strictShell = (options: string): string => `bash --norc -e -o pipefail -O xpg_echo ${options}${SCRIPT_OF_8}`
-
-/** The strict shells: for the commands of roles, with the `set -u` of zx, and with dash's `set -e` inside `$(…)`. */
-export const STRICT = {
-  command: strictShell(''),
-  zx: strictShell('-u '),
-  type: strictShell('-O inherit_errexit '),
-} as const
+export const STRICT = { type: `bash --norc -e -o pipefail -O xpg_echo -O inherit_errexit ${SCRIPT_OF_8}` } as const
 
 export const SURROUNDINGS = {
   /** The name or number of the user who runs it. Default: root. */
@@ -74,28 +67,33 @@ export type Surroundings = OptionsOf<typeof SURROUNDINGS>
  * @throws DeclarationError
  */
 export const surrounded = (what: string, script: string | Secret, surroundings: Surroundings, shell?: string) => {
-  const { user, cwd, env = {} } = surroundings
-  checkEnvironment(what, env)
-  const lines = [
-    ...(cwd === undefined ? [] : [`cd -- ${quote(cwd)} || exit 1`]),
-    ...Object.entries(env).map(([name, value]) => `export ${name}=${quote(String(revealed(value)))}`),
-    revealed(script) as string,
-  ].join('\n')
+  const { user, env } = surroundings
+  const lines = [...setupOf(what, surroundings), revealed(script) as string].join('\n')
   const asRoot = shell === undefined ? lines : `${shell} 8${heredoc(lines)}`
   const text = user === undefined ? asRoot : asUser(user, lines, shell)
-  const secrets = secretsIn([script, env])
-  if (text === revealed(script)) return script
-  return secrets.length === 0 ? text : Secret.of(what, text, secrets)
+  return text === revealed(script) ? script : keptSecret(what, text, [script, env])
 }
 
-/** Like `surrounded`, but the first failed line or stage of a pipe ends the script. @throws DeclarationError */
-export const strictScript = (what: string, script: string | Secret, surroundings: Surroundings) =>
-  surrounded(what, script, surroundings, STRICT.command)
+/** The lines that set the directory and the variables. @throws DeclarationError */
+export const setupOf = (what: string, { cwd, env = {} }: Surroundings): readonly string[] => {
+  checkEnvironment(what, env)
+  return [
+    ...(cwd === undefined ? [] : [`cd -- ${quote(cwd)} || exit 1`]),
+    ...Object.entries(env).map(([name, value]) => `export ${name}=${quote(String(revealed(value)))}`),
+  ]
+}
+
+/** The text, as a secret if one of its sources holds one. */
+export const keptSecret = (what: string, text: string, sources: readonly unknown[]): string | Secret => {
+  const secrets = secretsIn(sources)
+  return secrets.length === 0 ? text : Secret.of(what, text, secrets)
+}
 
 export const asUser = (user: string, script: string, shell = SHELL_OF_8): string =>
   `${AS_USER}\nas_user ${quote(user)} ${shell} 8${heredoc(script)}`
 
-const checkEnvironment = (resource: string, env: object): void => {
+/** @throws DeclarationError */
+export const checkEnvironment = (resource: string, env: object): void => {
   if (!isPlainObject(env)) throw new DeclarationError('env must be an object', { resource, at: callSite() })
   for (const [name, value] of Object.entries(env)) {
     const isText = isSecret(value) || typeof value === 'string' || typeof value === 'number'

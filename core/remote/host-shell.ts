@@ -5,14 +5,14 @@ import { checkOptions } from '../declare/options.ts'
 import { CaravanError, DeclarationError, UsageError } from '../errors.ts'
 import { isSecret, revealed, type Secret, secretsIn } from '../secrets/secret.ts'
 import { callSite } from '../text/call-site.ts'
-import { STRICT, SURROUNDINGS, type Surroundings, surrounded } from './as-user.ts'
 import { hostProcess } from './host-process.ts'
 import type { Limit } from './limiter.ts'
 import { quote } from './shell.ts'
+import { chooseShell, inShell, SCRIPT_OPTIONS, type ScriptOptions } from './strict-shell.ts'
 import { AS_SHOWN } from './thrown.ts'
 import type { Transport } from './transport.ts'
 
-export type HostShellOptions = Surroundings &
+export type HostShellOptions = ScriptOptions &
   Readonly<{
     /** True: the command changes nothing, so it also runs under `--check`. Default false. */
     readOnly?: boolean
@@ -32,8 +32,8 @@ type Value = Word | readonly Word[]
 type Tag = (pieces: TemplateStringsArray, ...values: (Value | PromiseLike<Value>)[]) => ProcessPromise
 
 /**
- * zx's `$` on a host: `` await host.$`systemctl is-active ${unit}` ``. The command runs as root, in bash with
- * `set -euo pipefail`. Each value is quoted as one word, and an array as several. Another command's output is also a
+ * zx's `$` on a host: `` await host.$`systemctl is-active ${unit}` ``. The command runs as root, in the project's
+ * shell. The strict one is bash with `set -euo pipefail`. Each value is quoted as one word, and an array as several. Another command's output is also a
  * valid value. As in zx, it can be piped and iterated, and resolves or rejects with a `ProcessOutput`.
  * Options come first: `` host.$({ readOnly: true })`uptime` ``.
  */
@@ -46,7 +46,8 @@ export const hostShell = (
   { check, limit }: { check: boolean; limit: Limit },
 ): HostShell => {
   const start = (given: HostShellOptions, pieces: TemplateStringsArray, values: readonly unknown[], at: string) => {
-    const { readOnly, timeout = Number.POSITIVE_INFINITY, user, cwd, env, input, ...options } = given
+    const { readOnly, timeout = Number.POSITIVE_INFINITY, user, cwd, env, shell: own, input, ...options } = given
+    const shell = chooseShell('host.$', own)
     const place = { host: host.name, at }
     let command = ''
     const script = Promise.all(values).then((all) => {
@@ -56,7 +57,9 @@ export const hostShell = (
           ...place,
           hint: 'mark it if it only reads: host.$({ readOnly: true })`…`',
         })
-      return revealed(surrounded('host.$', command, { user, cwd, env }, STRICT.zx)) as string
+      // with `nothrow` the output is an answer, so nothing is added to it
+      const report = options.nothrow ? 'nothing' : 'text'
+      return revealed(inShell('host.$', command, { kind: 'zx', shell, report, user, cwd, env })) as string
     })
     return hostProcess(pieces.join('…'), {
       ...{ transport, limit, script, timeout },
@@ -73,7 +76,7 @@ export const hostShell = (
   return ((first: TemplateStringsArray | HostShellOptions, ...values: unknown[]) => {
     if (isTemplate(first)) return start({}, first, values, callSite())
     checkOptions('host.$', first, {
-      ...SURROUNDINGS,
+      ...SCRIPT_OPTIONS,
       readOnly: 'flag',
       nothrow: 'flag',
       quiet: 'flag',

@@ -19,10 +19,15 @@ export const printBytes = (content: Uint8Array): string => {
 }
 
 /** A redirection of this text, with a delimiter that the text does not hold. */
-export const heredoc = (text: string): string => {
+export const heredoc = (text: string): string => heredocs({ '': text })
+
+/** Like `heredoc`, for a text on each of these descriptors. */
+export const heredocs = (byDescriptor: Readonly<Record<string, string>>): string => {
+  const [descriptors, texts] = [Object.keys(byDescriptor), Object.values(byDescriptor)]
   let end = 'CARAVAN_SCRIPT'
-  while (text.includes(end)) end += '_'
-  return `<<'${end}'\n${text}\n${end}\n`
+  while (texts.some((text) => text.includes(end))) end += '_'
+  const redirections = descriptors.map((descriptor) => `${descriptor}<<'${end}'`).join(' ')
+  return `${redirections}\n${texts.map((text) => `${text}\n${end}\n`).join('')}`
 }
 
 /** Runs a script in its own shell from a heredoc, because every user on the host can read process arguments. */

@@ -50,3 +50,6 @@ const shortPath = (path: string): string => {
 }
 
 const OWN = caravanRoot === projectRoot ? '' : 'caravan/'
+
+/** Whether a `file:line` is in one of Caravan's own roles or commands. */
+export const isInCaravan = (at: string): boolean => at.startsWith(`${OWN}roles/`) || at.startsWith(`${OWN}commands/`)

@@ -1,4 +1,4 @@
-import { appendFileSync, readdirSync } from 'node:fs'
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { kindOf, playbooksFor, reduceToServers } from '../../commands/shared/starter.ts'
@@ -25,3 +25,14 @@ test.serial('a project for the cluster becomes one for servers, and keeps its ed
     ['playbooks/backup.mjs', ...playbooksFor('servers')],
   )
 })
+
+for (const [title, files, shell] of [
+  ['a new project', {}, 'strict'],
+  ['a project of 0.1.0', { '.gitattributes': 'secrets.age merge=caravan\n' }, 'sh'],
+  ['a project with that setting', { 'package.json': '{ "caravan": { "shell": "sh" } }' }, 'sh'],
+] as const)
+  test.serial(`init writes the shell ${shell} into ${title}`, async (t) => {
+    const project = directoryWith(t, files)
+    await runHere('commands/caravan.mjs', ['init', '--no-install', '--for', 'servers', project])
+    t.deepEqual(JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).caravan, { shell })
+  })

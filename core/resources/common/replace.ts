@@ -1,5 +1,6 @@
 import { type OptionsOf, optional } from '../../declare/options.ts'
 import { printBytes, quote, words } from '../../remote/shell.ts'
+import { FAILED_LINE, inBash } from '../../remote/strict-shell.ts'
 import { asActor, give } from './actor.ts'
 import { nameOf, parentOf, temporaryOf } from './declared.ts'
 import { sha256Of } from './observe.ts'
@@ -7,7 +8,7 @@ import { type Ownership, setOwnership } from './ownership.ts'
 
 export const VALIDATION = {
   /**
-   * A `sh` command that checks the candidate `"$1"` in a private directory within 60 s, such as `'visudo -cf "$1"'`.
+   * A script that checks the candidate `"$1"` in a private directory within 60 s, such as `'visudo -cf "$1"'`.
    */
   validate: optional('text'),
   /** Files on the host that are copied beside the candidate for `validate`. Missing files are skipped. */
@@ -108,13 +109,16 @@ if [ "\${how-}" = theirs ]; then check=$(mktemp -d); else rm -rf -- "$check"; mk
 cp -p -- "$tmp" "$check"/${quote(nameOf(path))}
 ${siblings.length === 0 ? '' : `for sibling in ${words(siblings)}; do [ ! -f "$sibling" ] || cp -p -- "$sibling" "$check"; done`}
 status=0
-said=$(cd -- "$check" && timeout 60 sh -ec ${quote(validate)} validate "$check"/${quote(nameOf(path))} 2>&1) || status=$?
+validator() { timeout 60 ${inBash('validate', validate, { kind: 'validator', report: 'text', words: 'validate "$1"' })}}
+said=$(cd -- "$check" && validator "$check"/${quote(nameOf(path))} 2>&1) || status=$?
 [ $status = 0 ] || {
   printf '%s\\n' "$said"
+  where=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -E '${FAILED_LINE}') || :
+  said=\${said%"$where"}
   # the cause stands somewhere among versions, notices and sums
   why=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -iE 'alert|error|fatal|fail|invalid|unknown|unable|cannot') ||
-    why=$(printf '%s\\n' "$said" | tail -n 1)
-  printf 'the validator rejects the new content%s (exit %s)\\n' "\${why:+: $why}" $status >&2
+    why=$(printf %s "$said" | tail -n 1)
+  printf 'the validator rejects the new content%s%s (exit %s)\\n' "\${why:+: $why}" "\${where:+ ($where)}" $status >&2
   exit 1
 }`
 

@@ -1,3 +1,5 @@
+import { quote } from '../../remote/shell.ts'
+import { chooseShell } from '../../remote/strict-shell.ts'
 import { checkPath, checkText, declarationError, nameOf } from './declared.ts'
 import type { Validation } from './replace.ts'
 
@@ -19,5 +21,9 @@ export const checkValidation = (
   if (new Set(names).size < names.length)
     throw declarationError(resource, 'a sibling has the name of another, or of the file')
   for (const sibling of siblings) checkPath(resource, sibling)
-  return { validate, siblings }
+  return { validate: inProjectShell(resource, validate), siblings }
 }
+
+/** A validator that is being declared. In a project with the shell `sh`, only its last command counts. */
+export const inProjectShell = (resource: string, validate: string): string =>
+  chooseShell(resource) === 'sh' ? `sh -c ${quote(validate)} "$0" "$@"` : validate

@@ -1,30 +1,33 @@
 import { dirname } from 'node:path/posix'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
+  type Change,
   declare,
-  NOT_NEEDED,
   type Resource,
   type ResourceType,
   stamped,
   stampOf,
   Unknown,
+  type Warning,
 } from '../../declare/resource.ts'
 import { FIRST_CHANGE } from '../../declare/stamps.ts'
-import { DeclarationError } from '../../errors.ts'
-import { NO_USER, SURROUNDINGS, type Surroundings, strictScript, surrounded } from '../../remote/as-user.ts'
+import { checkEnvironment, NO_USER } from '../../remote/as-user.ts'
 import { requestsOf } from '../../remote/requests.ts'
 import { quote, words } from '../../remote/shell.ts'
-import { isSecret, revealed, Secret } from '../../secrets/secret.ts'
+import { chooseShell, inShell, SCRIPT_OPTIONS, type ScriptOptions } from '../../remote/strict-shell.ts'
+import { isSecret, revealed, Secret, secretsIn } from '../../secrets/secret.ts'
+import { isInCaravan } from '../../text/call-site.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkInputs, checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
-import { limited, RUN, together } from '../common/together.ts'
+import { RUN, together } from '../common/together.ts'
 import { pathsOf } from '../systemd/observe.ts'
-import { NO_REBOOT, rebootsAtOnce } from './reboots.ts'
+import { applyCommand, type CommandWant, digestOf, LAST_RUN, LAST_RUNS, stateOf } from './command-script.ts'
+import { REBOOT_WARNING, rebootsAtOnce } from './reboots.ts'
 
 const COMMAND_OPTIONS = {
-  ...SURROUNDINGS,
+  ...SCRIPT_OPTIONS,
   /** Runs it when one of these has changed since it last succeeded. With `unless`, either of them is a reason. */
   on: optional<readonly Resource[]>('list'),
   /** Directories that `run` deletes with their content. They are reported before confirmation. */
@@ -34,11 +37,11 @@ const COMMAND_OPTIONS = {
    * before it in its role, or none without `unless`.
    */
   after: optional<readonly Resource[]>('list'),
-  /** A script for bash that ends at its first failed line or stage of a pipe. The process list shows a string. */
+  /** The script. In the strict shell, a failed command or stage of a pipe ends it. The plan shows it, unless it is a secret. */
   run: required('content'),
   /**
-   * The guard, required without `on`. It is a read-only script whose last command succeeds within 10 s when `run` is
-   * not needed.
+   * The guard, required without `on`. It is a read-only script in the language of `run`, whose last command succeeds
+   * within 10 s when `run` is not needed.
    */
   unless: optional('content'),
   /** The timeout of `run`, in whole seconds. Default: `'600s'`. */
@@ -51,63 +54,69 @@ const COMMAND_OPTIONS = {
 }
 
 /** A command and its guard. */
-export type CommandOptions = OptionsOf<typeof COMMAND_OPTIONS> & Surroundings
+export type CommandOptions = OptionsOf<typeof COMMAND_OPTIONS> & ScriptOptions
 
-export type CommandWant = Readonly<{
-  run: string | Secret
-  unless: string | Secret
-  within: number
-  reboots?: true
-  loses?: readonly string[]
-  after?: readonly Resource[]
-  on?: readonly Resource[]
-}>
+/**
+ * Whether the guard holds. `unfinished`: the last run failed or was cut off, so the guard does not count. `edited`: it
+ * holds, but another script ran last.
+ */
+export type CommandHave = boolean | 'unfinished' | 'edited'
 
-/** The exit status of a program whose reader has ended. Source: signal(7) */
-const SIGPIPE = 141
-
-export const commandType: ResourceType<CommandWant, boolean> = {
+export const commandType: ResourceType<CommandWant, CommandHave> = {
   name: 'command',
-  probe: (all) =>
-    together(
-      all.map(({ want }) => want.unless),
-      `${RUN} >/dev/null 2>&1; echo "$1 $?"`,
-      ' 124',
-    ),
+  probe: (all) => `${together(
+    all.map(({ want }) => want.unless),
+    `${RUN} >/dev/null 2>&1; echo "$1 $?"`,
+    ' 124',
+  )}
+${LAST_RUN}
+${all.map(({ want }, index) => `last_run ${index} ${want.records} ${digestOf(want.run)}`).join('\n')}`,
   parse: (output, all) => {
-    const statuses = new Map(answersOf('command', output, all).map((line) => parseStatus(line)))
-    return all.map((_, index) => holds(statuses.get(index) ?? unexpectedOutput('command', `no ${index}`)))
+    const lastRuns = new Map([...output.matchAll(LAST_RUNS)].map(([, state, index]) => [Number(index), state]))
+    const statuses = new Map(answersOf('command', output.replaceAll(LAST_RUNS, ''), all).map(parseStatus))
+    return all.map((resource, index) => {
+      const have = holds(statuses.get(index) ?? unexpectedOutput('command', `no ${index}`))
+      const lastRun = lastRuns.get(index)
+      // the guards of Caravan's roles cover every step, and scripts such as mkfs must not run twice
+      if (lastRun === undefined || isInCaravan(resource.at)) return have
+      return lastRun === 'unfinished' ? lastRun : have === true ? 'edited' : have
+    })
   },
-  diff: ({ after = [], on, reboots }, holds, plan) => {
-    if (holds && ![...after, ...(on ?? [])].some((one) => plan.triggersRestart(one))) return []
-    if (reboots) throw new DeclarationError(NO_REBOOT.message, { hint: NO_REBOOT.hint })
+  diff: ({ run, after = [], on }, have, plan) => {
+    const isDone = have === true || have === 'edited'
+    if (isDone && ![...after, ...(on ?? [])].some((input) => plan.triggersRestart(input))) return []
+    if (have === 'unfinished') return [{ property: 'state', from: 'its last run did not succeed', ...willRun(run) }]
     return [
       on === undefined
-        ? { property: 'guard', from: 'does not hold', to: 'holds, once it was run' }
-        : { property: 'state', from: 'not run since its inputs changed', to: 'run' },
+        ? { property: 'guard', from: 'does not hold', ...willRun(run) }
+        : { property: 'state', from: 'not run since its inputs changed', ...willRun(run) },
     ]
   },
-  apply: ({ want: { run, unless, within } }) => `
-guard() { ${limited('-k 1 60', unless)}
-}
-guard >/dev/null 2>&1 && status=0 || status=$?
-case $status in
-  0) echo '${NOT_NEEDED}'; exit 0 ;;
-  124 | 137) echo 'its guard did not end in time, so it was not run'; exit 1 ;;
-esac
-status=0
-run() { ${limited(`-k 10 ${within}`, run)}
-}
-run || status=$?
-[ $status -ne 124 ] || echo 'it did not end within ${within} s'
-[ $status -ne ${SIGPIPE} ] || echo 'a pipe was closed early, as by head: if that is intended, write { PROGRAM || :; } | head'
-exit $status`,
-  sensitive: ({ run, unless }) => isSecret(run) || isSecret(unless),
+  apply: ({ want, have }) => applyCommand(want, have === 'unfinished'),
+  warnings: ({ name, records, reboots, on }, have) => [
+    ...(have === 'edited' ? [editedWarning(name, records)] : []),
+    ...(reboots && (have === false || on !== undefined)
+      ? [{ ...REBOOT_WARNING, message: `command ${name} ${REBOOT_WARNING.message}` }]
+      : []),
+  ],
+  sensitive: ({ run, unless, launch }) => secretsIn([run, unless, launch.env]).length > 0,
   paths: { loses: (_, { loses = [] }) => loses },
   restarts: { inputs: stamped },
   order: { asksProgram: true, rechecks: ({ after }) => after === undefined },
   batches: { requests: (_, { unless }) => requestsOf(unless) },
 }
+
+const willRun = (run: string | Secret): Pick<Change, 'to' | 'diff'> => {
+  if (isSecret(run)) return { to: 'will run: a secret script' }
+  const [first, ...more] = run.trim().split('\n')
+  if (more.length === 0) return { to: `will run: ${first}` }
+  return { to: `will run: ${first} … (${more.length + 1} lines)`, diff: { from: '', to: `${run.trim()}\n` } }
+}
+
+const editedWarning = (name: string, records: string): Warning => ({
+  message: `command ${name} was edited after it ran, and does not run again for that`,
+  hint: `to run it again: npx caravan exec 'touch ${records}.due'; to keep the result: npx caravan exec 'rm -f ${records}.script'`,
+})
 
 /** Runs a command when its guard fails or its inputs changed. Afterwards the guard must succeed. @throws DeclarationError */
 export const command = (name: string, options: CommandOptions): Resource<CommandWant> => {
@@ -128,40 +137,34 @@ export const command = (name: string, options: CommandOptions): Resource<Command
   if (/^(|true|:|false|exit( \d+)?)$/.test(guard))
     throw declarationError(resource, 'its guard always has the same result', 'check for the effect of the command')
   checkInputs(resource, on ?? [])
-  const reboots = rebootsAtOnce(revealed(options.run) as string)
-  const run = reboots
-    ? `echo ${quote(`${NO_REBOOT.message}: ${NO_REBOOT.hint}`)}; exit 1`
-    : strictScript(resource, options.run, options)
-  const unless = options.unless === undefined ? ':' : surrounded(resource, options.unless, options)
+  const { run, user, cwd, env } = options
+  checkEnvironment(resource, env ?? {})
+  const launch = { shell: chooseShell(resource, options.shell), user, cwd, env }
+  const unless = options.unless === undefined ? ':' : guardOf(resource, options.unless, launch)
+  const records = stampOf(name)
   return declare(commandType, name, {
-    ...(on === undefined ? { run, unless } : { ...following(name, on, run, unless, options.alreadyDone), on }),
+    name,
+    run,
+    launch,
+    records,
+    ...(on === undefined ? { unless } : { unless: following(records, on, unless, options.alreadyDone), on }),
     within: checkSeconds(resource, 'within', within),
-    ...(reboots && { reboots }),
+    ...(rebootsAtOnce(revealed(run) as string) && { reboots: true as const }),
     ...(loses !== undefined && { loses }),
     ...(after !== undefined && { after }),
   })
 }
 
+/** A guard of `withApi` stays in the probe's own `sh`, which has the responses. */
+const guardOf = (resource: string, unless: string | Secret, launch: CommandWant['launch']) =>
+  inShell(resource, unless, { ...launch, kind: 'guard', ...(requestsOf(unless).length > 0 && { shell: 'sh' }) })
+
 /** A record on the host holds the state of the inputs at the last success, so a run that is cut off loses nothing. */
-const following = (
-  name: string,
-  on: readonly Resource[],
-  run: string | Secret,
-  unless: string | Secret,
-  alreadyDone = false,
-) => {
-  const record = `${stampOf(name)}.ran`
-  const isRecorded = `[ "$now" = "$(cat ${record} 2>/dev/null)" ]`
-  const isTakenOver = `{ [ ! -e ${record} ] && ${areUntouched(pathsOf(on))}; }`
-  const now = `now=$(stat -c '%N %a %u %g %s %.9Y' -- ${words(pathsOf(on))} 2>/dev/null | sha256sum)`
-  const around = (before: string, script: string | Secret, rest = '') => {
-    const text = `${now}\n${before}\n(\n${revealed(script)}\n)${rest}`
-    return isSecret(script) ? Secret.of(script.name, text, [script]) : text
-  }
-  return {
-    unless: around(`${isRecorded} || ${alreadyDone ? isTakenOver : 'false'} || exit 1`, unless),
-    run: around('', run, `\nstatus=$?; [ $status != 0 ] || echo "$now" >${record} || exit; exit $status`),
-  }
+const following = (records: string, on: readonly Resource[], unless: string | Secret, alreadyDone = false) => {
+  const isRecorded = `[ "${stateOf(on)}" = "$(cat ${records}.ran 2>/dev/null)" ]`
+  const isTakenOver = `{ [ ! -e ${records}.ran ] && ${areUntouched(pathsOf(on))}; }`
+  const text = `${isRecorded} || ${alreadyDone ? isTakenOver : 'false'} || exit 1\n(\n${revealed(unless)}\n)`
+  return isSecret(unless) ? Secret.of(unless.name, text, [unless]) : text
 }
 
 /** A command that succeeds if all these paths were last changed before Caravan's first change of the host. */

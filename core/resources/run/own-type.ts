@@ -1,12 +1,14 @@
 import { checkOptions } from '../../declare/options.ts'
 import { type Change, declare, type Resource, type ResourceType, stamped, Unknown } from '../../declare/resource.ts'
+import type { Shell } from '../../local/project-shell.ts'
 import { STRICT, surrounded } from '../../remote/as-user.ts'
 import { unseenShell } from '../../remote/shell.ts'
+import { chooseShell, inBash, JOIN_REASON } from '../../remote/strict-shell.ts'
 import { hidden, revealed, secretsIn } from '../../secrets/secret.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 
-/** A resource type of your own. Its scripts run under `set -e`, and `apply` also under `pipefail`. No process list shows them. */
+/** A resource type of your own. Its scripts end at a failed command, and `apply` also at a failed stage of a pipe. No process list shows them. */
 export type OwnType<Want, Have> = Readonly<{
   /** Shown in plans, such as `postgresUser`. */
   name: string
@@ -20,6 +22,8 @@ export type OwnType<Want, Have> = Readonly<{
   apply: (id: string, want: Want, have: Have | undefined) => string
   /** Who runs the scripts. Default: root. */
   user?: string
+  /** `'strict'` is bash. `'sh'` is `sh -e`, where only the last stage of a pipe counts. Default: the project's setting. */
+  shell?: Shell
 }>
 
 /** Defines a resource type, and returns the function that declares such a resource. @throws DeclarationError */
@@ -31,11 +35,12 @@ export const defineResource = <Want, Have>(own: OwnType<Want, Have>): ((id: stri
     diff: 'function!',
     apply: 'function!',
     user: 'text',
+    shell: 'text',
   })
   const { name } = own
   if (!/^\w+$/.test(name)) throw declarationError(`resource type ${name}`, 'its name must be one word')
   const type: ResourceType<Want, Have> = {
-    ...fromScripts(own),
+    ...fromScripts(own, launchersOf(own, chooseShell(`resource type ${name}`, own.shell))),
     diff: (want, have, { heldSecret }) => {
       const changes = own.diff(want, have)
       return heldSecret || secretsIn(want).length > 0 ? changes.map(withoutOldValue) : changes
@@ -45,26 +50,48 @@ export const defineResource = <Want, Have>(own: OwnType<Want, Have>): ((id: stri
   return (id, want) => declare(type, checkText(`${name} ${id}`, 'its name', String(id)), want)
 }
 
+/** Turns the scripts of a type into commands for `sh`. */
+type Launchers = Readonly<Record<'probe' | 'apply', (script: string) => string>>
+
+type Runner = Readonly<{ name: string; user?: string }>
+
+const inPlainShell =
+  ({ name, user }: Runner) =>
+  (script: string) =>
+    revealed(surrounded(name, `set -e\n${script}`, { user })) as string
+
+const launchersOf = (runner: Runner, shell: Shell): Launchers => {
+  const { name, user } = runner
+  if (shell === 'sh') return { probe: inPlainShell(runner), apply: inPlainShell(runner) }
+  return {
+    probe: (script) => revealed(inBash(name, script, { kind: 'probe', user })) as string,
+    // the text of a line may hold a secret
+    apply: (script) => revealed(inBash(name, script, { kind: 'apply', report: 'number', user })) as string,
+  }
+}
+
+const builtInLaunchers = (runner: Runner): Launchers => ({
+  probe: inPlainShell(runner),
+  apply: (script) => revealed(surrounded(runner.name, script, { user: runner.user }, STRICT.type)) as string,
+})
+
 /** The type that runs these scripts. Its `diff` must not show a secret. */
-export const fromScripts = <Want, Have>({
-  name,
-  user,
-  probe,
-  parse,
-  diff,
-  apply,
-}: OwnType<Want, Have>): ResourceType<Want, Have> => {
-  const run = (script: string, shell?: string) => revealed(surrounded(name, script, { user }, shell)) as string
+export const fromScripts = <Want, Have>(
+  own: OwnType<Want, Have>,
+  launch = builtInLaunchers(own),
+): ResourceType<Want, Have> => {
+  const { name, probe, parse, diff, apply } = own
   return {
     name,
     ...eachProbe<Want, Have>(
       name,
-      (id, want) => run(`set -e\n${probe(id, want)}`),
+      (id, want) => launch.probe(probe(id, want)),
       (output) => parse(output),
     ),
     diff: (want, have) => diff(want, have),
-    apply: ({ id, want, have }) =>
-      `timeout -k 10 600 ${unseenShell(run(apply(id, want, Unknown.is(have) ? undefined : have), STRICT.type))}`,
+    apply: ({ id, want, have }) => `${JOIN_REASON}
+run() { timeout -k 10 600 ${unseenShell(launch.apply(apply(id, want, Unknown.is(have) ? undefined : have)))}}
+run || { status=$?; join_reason; exit $status; }`,
     sensitive: (want) => secretsIn(want).length > 0,
     restarts: { inputs: stamped },
     order: { asksProgram: true },

@@ -2,6 +2,7 @@ import { checkOptions, type OptionsOf, optional, required } from '../../declare/
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ForeignError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
+import { checkOf } from '../../remote/strict-shell.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
@@ -72,7 +73,7 @@ export const precondition = (name: string, options: PreconditionOptions): Resour
   checkText(resource, 'its name', name)
   if (/^(|true|:)$/.test(checkText(resource, 'check', options.check).trim()))
     throw declarationError(resource, 'its check always succeeds')
-  return declare(preconditionType, name, { ...options })
+  return declare(preconditionType, name, { ...options, check: checkOf(resource, options.check) })
 }
 
 const parseAnswer = (line: string): readonly [number, PreconditionHave] => {

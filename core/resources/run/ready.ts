@@ -2,6 +2,7 @@ import { checkOptions, type OptionsOf, optional, required } from '../../declare/
 import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { requestsOf } from '../../remote/requests.ts'
 import { quote } from '../../remote/shell.ts'
+import { checkOf } from '../../remote/strict-shell.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkText, declarationError } from '../common/declared.ts'
@@ -54,7 +55,11 @@ export const ready = (name: string, options: ReadyOptions): Resource<ReadyWant> 
   if (unit !== undefined && !/^[A-Za-z0-9:_.@\\-]+$/.test(unit))
     throw declarationError(resource, `${JSON.stringify(unit)} is not the name of a unit`)
   const seconds = checkSeconds(resource, 'within', within)
-  return declare(readyType, name, { check, within: seconds, ...(unit === undefined ? {} : { unit }) })
+  return declare(readyType, name, {
+    check: checkOf(resource, check),
+    within: seconds,
+    ...(unit === undefined ? {} : { unit }),
+  })
 }
 
 const parseAnswer = (line: string, count: number): readonly [number, boolean] => {

@@ -1,15 +1,17 @@
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import type { Resource } from '../../declare/resource.ts'
-import { SURROUNDINGS, type Surroundings, strictScript } from '../../remote/as-user.ts'
-import { quote } from '../../remote/shell.ts'
+import { keptSecret } from '../../remote/as-user.ts'
+import { quote, unseenShell } from '../../remote/shell.ts'
+import { chooseShell, inShell, SCRIPT_OPTIONS, type ScriptOptions } from '../../remote/strict-shell.ts'
+import { revealed, type Secret } from '../../secrets/secret.ts'
 import { declarationError } from '../common/declared.ts'
 import { file } from '../files/file.ts'
 import { service } from './service.ts'
 import { failIfTaken, HEADER, timerName, UNITS } from './timer-name.ts'
 
 const TIMER_OPTIONS = {
-  ...SURROUNDINGS,
-  /** A shell command, which ends at its first failure. Its output goes to the journal. */
+  ...SCRIPT_OPTIONS,
+  /** A script, in the same shell as that of a `command`. Its output goes to the journal. */
   run: required('content'),
   /** A calendar event of systemd.time(7), such as `daily`, `03:00` or `Mon *:0/15`. */
   at: required('text'),
@@ -20,7 +22,7 @@ const TIMER_OPTIONS = {
   absent: optional('flag'),
 }
 
-export type TimerOptions = OptionsOf<typeof TIMER_OPTIONS> & Surroundings
+export type TimerOptions = OptionsOf<typeof TIMER_OPTIONS> & ScriptOptions
 
 type AbsentTimer = Partial<TimerOptions> & Readonly<{ absent: true }>
 
@@ -49,10 +51,26 @@ export const timer = (name: string, options: TimerOptions | AbsentTimer): readon
   // an earlier package of the same run may bring a unit with this name
   const validate = `: "$1"\n${failIfTaken(name)}`
   return [
-    file(`${path}.sh`, { content: strictScript(resource, options.run, options), validate }),
+    file(`${path}.sh`, { content: jobOf(resource, options), validate }),
     file(`${path}.service`, { content: unit(`[Service]\nType=oneshot\nExecStart=/bin/sh ${path}.sh`), validate }),
     schedule,
     service(`${name}.timer`, { enabled: true, running: true, restartOn: [schedule] }),
     timerName(name, { absent: false }),
   ]
+}
+
+/** systemd sets these only for a unit with `User=`. Source: systemd.exec(5), "Environment Variables" */
+const AS_ROOT = `HOME=\${HOME:-~root} USER=\${USER:-root} LOGNAME=\${LOGNAME:-root}\nexport HOME USER LOGNAME`
+
+/** systemd ignores SIGPIPE, so a writer would fail when its reader ends. A shell cannot undo that. Source: IgnoreSIGPIPE= */
+const withSigpipe = (script: string): string => `set -- env --default-signal=PIPE
+"$@" true 2>/dev/null || set --
+exec "$@" ${unseenShell(script)}`
+
+const jobOf = (resource: string, options: TimerOptions): string | Secret => {
+  const shell = chooseShell(resource, options.shell)
+  const script = inShell(resource, options.run, { ...options, shell, kind: 'command', report: 'text' })
+  const text = revealed(script) as string
+  const lines = [...(options.user === undefined ? [AS_ROOT] : []), shell === 'strict' ? withSigpipe(text) : text]
+  return keptSecret(resource, lines.join('\n'), [script])
 }

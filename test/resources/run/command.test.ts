@@ -1,12 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { Unknown } from '../../../core/declare/resource.ts'
+import { type Resource, Unknown } from '../../../core/declare/resource.ts'
 import { quote } from '../../../core/remote/shell.ts'
 import { file } from '../../../core/resources/files/file.ts'
 import { command, commandType } from '../../../core/resources/run/command.ts'
+import { Secret } from '../../../core/secrets/secret.ts'
+import type { ToyRun } from '../../converge/toy.ts'
 import { needs } from '../../programs/needs.ts'
-import { applyOnce, differences, HOSTILE, law, lawOfUnknown, me, observe, sandbox } from '../law.ts'
+import { applyOnce, differences, HOSTILE, law, lawOfUnknown, me, observe, sandbox, unobserved } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { fragment } from '../sh.ts'
 import { diffTable, garbageTable, wrongTable } from '../tables.ts'
@@ -16,7 +18,9 @@ const { want } = command('x', { run: 'touch /x', unless: '[ -e /x ]' })
 
 diffTable(commandType, [
   ['holds', want, true, []],
-  ['does not', want, false, ['guard: does not hold → holds, once it was run']],
+  ['does not', want, false, ['guard: does not hold → will run: touch /x']],
+  ['holds after an edit', want, 'edited', []],
+  ['unfinished', want, 'unfinished', ['state: its last run did not succeed → will run: touch /x']],
 ])
 
 const options = { run: 'touch /x', unless: '[ -e /x ]' }
@@ -27,6 +31,7 @@ wrongTable([
     (unless) => [() => command('x', { ...options, unless }), /always has the same result/] as const,
   ),
   [() => command('x', { ...options, within: '1.5s' }), /not a number of seconds/],
+  [() => command('x', { ...options, shell: 'zsh' as never }), /must be 'strict' or 'sh'/],
   [() => command('x', { ...options, within: '0s' }), /not a number of seconds/],
 ])
 
@@ -103,36 +108,139 @@ for (const run of ['cat /no/such\necho built', 'cat /no/such | gzip >/dev/null']
     const input = file(`${runs.at}/input`, { content: '1', ...me })
     const resources = [input, command('build', { run, on: [input] })]
     t.regex(await runs.errors(...resources), /No such file/)
-    t.deepEqual(changesIn(await runs.run(resources, true)), ['command: not run since its inputs changed → run'])
+    t.deepEqual(changesIn(await runs.run(resources, true)), [
+      `command: not run since its inputs changed → will run: ${run.replace(/\n.*/, ' … (2 lines)')}`,
+    ])
   })
 
-test('explains a pipe that was closed early, and continues after set +e', async (t) => {
-  const run = (script: string) => applyOnce(command('x', { run: script, unless: 'test -e /no/such' }))
-  t.regex((await run('yes | head -n 1')).stdout, /a pipe was closed early/)
-  t.is((await run('{ yes || :; } | head -n 1')).code, 0)
-  t.is((await run('set +e +o pipefail; false; false | cat')).code, 0)
+const plansOf = async (runs: ReturnType<typeof wholeRuns>, ...resources: readonly Resource[]) =>
+  changesIn(await runs.run(resources, true))
+
+const warningsIn = ({ events }: ToyRun) => events.flatMap((event) => (event.event === 'warning' ? [event] : []))
+
+for (const shell of ['strict', 'sh'] as const)
+  test(`repeats a script that failed after it satisfied its guard, in the shell ${shell}`, async (t) => {
+    const runs = wholeRuns(t)
+    const run = 'echo abc >token\ntest -e ready && chmod 400 token'
+    const token = command('token', { cwd: runs.at, run, unless: 'test -s token', shell })
+    t.is((await runs.run([token])).exit, 1)
+    t.regex((await plansOf(runs, token)).join(), /its last run did not succeed/)
+    t.is((await runs.run([token])).exit, 1)
+    await runs.shell('touch ready')
+    await runs.converge(token)
+    t.is(await runs.shell('stat -c %a token'), '400')
+  })
+
+test('repeats a script that was killed, until the mark that its error names is deleted', async (t) => {
+  const runs = wholeRuns(t)
+  const half = command('half', { cwd: runs.at, run: 'mkdir made\nkill -s KILL 0', unless: 'test -d made' })
+  t.is((await runs.run([half])).exit, 1)
+  const { events } = await runs.run([half])
+  const [, mark] = /by hand, delete (\S+) on the host/.exec(JSON.stringify(events)) ?? []
+  await runs.shell(`rm ${mark}`)
+  t.deepEqual(await plansOf(runs, half), [])
 })
+
+test('accepts work by hand after a script that failed without satisfying its guard', async (t) => {
+  const runs = wholeRuns(t)
+  const licence = command('licence', { cwd: runs.at, run: 'echo buy a licence; exit 1', unless: 'test -e licence' })
+  t.regex(await runs.errors(licence), /buy a licence/)
+  await runs.shell('touch licence')
+  t.deepEqual(await plansOf(runs, licence), [])
+})
+
+test('records no success when the disks cannot be flushed', async (t) => {
+  const runs = wholeRuns(t)
+  const input = file(`${runs.at}/input`, { content: '1', ...me })
+  await runs.converge(input)
+  const build = command('build', { run: 'id', on: [input] })
+  await runs.shell(`printf '#!/bin/sh\\n[ "$1" != -f ]\\n' >bin/sync; chmod +x bin/sync`)
+  const text = (await unobserved(build)).replaceAll('/var/lib/caravan', `${runs.at}/lib`)
+  await runs.shell('mkdir -p lib/changed')
+  t.is((await fragment(text, { env: { PATH: `${runs.at}/bin:${process.env.PATH}` } })).code, 1)
+  t.regex(await runs.shell('ls lib/changed'), /^\w+\.due$/)
+})
+
+test('warns of an edited script and does not run it, and both hints work', async (t) => {
+  const runs = wholeRuns(t)
+  const input = file(`${runs.at}/input`, { content: '1', ...me })
+  const site = (word: string) => [input, command('build', { cwd: runs.at, run: `echo ${word} >>log`, on: [input] })]
+  const hintsFor = async (word: string) => {
+    const run = await runs.run(site(word))
+    t.deepEqual([run.exit, changesIn(run)], [0, []])
+    const hints = warningsIn(run).flatMap(({ hint = '' }) => [...hint.matchAll(/exec '(.*?)'/g)])
+    return hints.map(([, script = '']) => script.replace('/var/lib/caravan', 'lib'))
+  }
+  await runs.converge(...site('one'))
+  const [again = 'false'] = await hintsFor('two')
+  await runs.shell(again)
+  await runs.converge(...site('two'))
+  const [, keep = 'false'] = await hintsFor('three')
+  await runs.shell(keep)
+  t.deepEqual(await hintsFor('three'), [])
+  t.is(await runs.shell('cat log'), 'one\ntwo')
+})
+
+test('shows its script in the plan, but no secret', async (t) => {
+  const runs = wholeRuns(t)
+  const word = Secret.of('word', 'sesame-street')
+  const unless = 'test -e /no/such'
+  const { events } = await runs.run(
+    [
+      command('plain', { run: 'first step\nsecond step', unless }),
+      command('env', { run: 'login "$WORD"', env: { WORD: word }, unless }),
+      command('secret', { run: Secret.of('script', 'private step', [word]), unless }),
+    ],
+    true,
+  )
+  const shown = JSON.stringify(events)
+  for (const text of ['+second step', 'will run: login', 'will run: a secret script'])
+    t.true(shown.includes(text), text)
+  t.notRegex(shown, /sesame|private step/)
+})
+
+test("gives the program's last line and the failed line as the reason", async (t) => {
+  const runs = wholeRuns(t)
+  const run = 'echo start\ncat /no/such | gzip >/dev/null'
+  t.regex(
+    await runs.errors(command('pack', { run, unless: 'test -e /no/such' })),
+    /No such file or directory \(line 2 failed in stage 1 of its pipe: cat \/no\/such \| gzip >\/dev\/null\) \(exit 1\)/,
+  )
+})
+
+for (const [unless, holds] of [
+  ['command -v no-such-tool &>/dev/null', false],
+  ['[[ -d /etc ]]', true],
+  ['false; cat /no/such | true', true],
+  ['test "$(printenv UID)" = 1000', true],
+] as const)
+  test(`runs the guard ${unless} in bash, where its last command decides`, async (t) =>
+    t.deepEqual(await observe([command('x', { run: 'id', unless, env: { UID: 1000 } })]), [holds]))
 
 test('does not run when its guard times out at apply', async (t) => {
   const { code, stdout } = await applyOnce(command('x', { run: 'echo seeded', unless: 'timeout 0.1 sleep 5' }))
   t.deepEqual([code, stdout], [1, 'its guard did not end in time, so it was not run\n'])
 })
 
-for (const [run, isRefused] of [
+for (const [run, warns] of [
   ['reboot', true],
   ['update-grub && systemctl reboot; sleep 30', true],
   ['if [ -e /x ]; then sudo /sbin/shutdown -r now; fi', true],
+  ['case $1 in\n  now) reboot ;;\nesac', true],
+  ['(reboot)', true],
+  ['case $1 in\n  # later\n  reboot) touch /x ;;\n  halt | reboot) : ;;\n  (reboot) : ;;\nesac', false],
   ['shutdown -r +5', false],
   ['systemd-run --on-active=60 systemctl reboot', false],
   ['touch /run/reboot-required\nreboot-notifier # then; reboot', false],
   ["echo 'sync; reboot' >/etc/cron.weekly/a\ncat >/b <<END\nreboot\nEND", false],
 ] as const)
-  test(`${isRefused ? 'rejects' : 'accepts'} in the plan: ${JSON.stringify(run)}`, (t) => {
+  test(`${warns ? 'warns' : 'does not warn'} of a reboot in ${JSON.stringify(run)}`, (t) => {
     const { want } = command('x', { run, unless: 'test -e /x' })
-    const plan = (holds: boolean) => () => commandType.diff(want, holds, { triggersRestart: () => false })
-    t.deepEqual(plan(true)(), [])
-    if (isRefused) t.throws(plan(false), { message: /cannot reboot its host/ })
-    else t.is(plan(false)().length, 1)
+    t.is(commandType.diff(want, false, { triggersRestart: () => false }).length, 1)
+    t.deepEqual(
+      [true, false].map((holds) => commandType.warnings?.(want, holds).length),
+      [0, warns ? 1 : 0],
+    )
   })
 
 needs('private-host')("gives a user's command the proxy of /etc/environment, and the user's own systemd", async (t) => {

@@ -6,7 +6,9 @@ import {
   defineResource,
   file,
   type OwnType,
+  precondition,
   quote,
+  ready,
   Secret,
   service,
   symlink,
@@ -14,7 +16,7 @@ import {
 } from '../../../core/index.ts'
 import { breachesOf, textOf } from '../../../testing/index.ts'
 import { systemctlIn } from '../../stand-ins/systemctl.ts'
-import { me, myName, sandbox } from '../law.ts'
+import { me, myName, observe, sandbox } from '../law.ts'
 import { sh } from '../sh.ts'
 import { wrongTable } from '../tables.ts'
 import { changesIn, wholeRuns } from '../whole-run.ts'
@@ -43,7 +45,9 @@ test('runs a command after each change of its inputs, also when that run failed'
   await shell('touch broken')
   t.is((await run(all('2'))).exit, 1)
   await shell('rm broken')
-  t.deepEqual(await converge(...all('2')), ['command: not run since its inputs changed → run'])
+  t.deepEqual(await converge(...all('2')), [
+    'command: not run since its inputs changed → will run: [ ! -e broken ] && cat conf >>loaded',
+  ])
   await converge(...all('2', 'b'))
   await shell('echo drift >conf')
   await converge(...all('2', 'b'))
@@ -172,3 +176,40 @@ wrongTable([
   [() => defineResource({ ...NOTE, parse: undefined as never }), /"parse" is missing/],
   [() => timer('a', { run: 'x', at: '0 3 * * *' }), /not a calendar event/],
 ])
+
+test("gives root's timer a home, and forgives a closed pipe although systemd ignores SIGPIPE", async (t) => {
+  const job = timer('where', { at: 'daily', run: 'yes "$HOME/tmp $USER" | head -n 1' })
+  const ran = await sh(`trap '' PIPE; unset HOME USER\n${textOf(job, '/etc/systemd/system/where.sh')}`)
+  t.deepEqual(ran, { code: 0, stdout: '/root/tmp root\n', stderr: '' })
+})
+
+test('continues the script of a timer after a failed line in the shell sh', async (t) => {
+  const job = timer('lax', { at: 'daily', run: 'false\necho done', shell: 'sh' })
+  t.like(await sh(textOf(job, '/etc/systemd/system/lax.sh')), { code: 0, stdout: 'done\n' })
+})
+
+test("probes a type in bash, and names the failed line of its apply without the line's text", async (t) => {
+  const thing = defineResource<object, string>({
+    name: 'thing',
+    probe: () => 'if ls /no/such &>/dev/null; then echo there; fi',
+    parse: (output) => output.trim(),
+    diff: (_, have) => (have === 'there' ? [] : [{ property: 'state', from: 'absent', to: 'there' }]),
+    apply: () => 'yes | head -n 1 >/dev/null\nfalse sesame | cat',
+  })
+  t.regex(await wholeRuns(t).errors(thing('a', {})), /apply failed: line 2 failed in stage 1 of its pipe \(exit 1\)/)
+})
+
+test('rejects content when a validator with &> fails, and names its line', async (t) => {
+  const { at, errors } = wholeRuns(t)
+  const validate = 'test -s "$1"\ngrep right "$1" &>/dev/null'
+  t.regex(
+    await errors(file(`${at}/conf`, { content: 'wrong', validate, ...me })),
+    /the validator rejects the new content \(line 2 failed: grep right "\$1" &>\/dev\/null\)/,
+  )
+})
+
+test('does not pass a check with &> whose command fails', async (t) => {
+  const check = 'ls /no/such &>/dev/null'
+  t.deepEqual(await observe([ready('up', { check, within: '1s' })]), [false])
+  t.deepEqual(await observe([precondition('free', { check, hint: 'none' })]), ['its check failed and printed nothing'])
+})

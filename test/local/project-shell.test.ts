@@ -1,0 +1,43 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { caravanRoot } from '../../core/local/project.ts'
+import { shellOfProject } from '../../core/local/project-shell.ts'
+import { sandbox } from '../resources/law.ts'
+
+const projectWith = (t: ExecutionContext, files: Readonly<Record<string, string>>): string => {
+  const project = sandbox(t)
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(project, path)), { recursive: true })
+    writeFileSync(join(project, path), text)
+  }
+  return project
+}
+
+const manifest = (more = {}) => ({
+  'package.json': JSON.stringify({ dependencies: { caravan: 'x' }, ava: {}, ...more }),
+  'playbooks/plays.mjs': 'export const plays = []',
+})
+const ours = (path: string) => readFileSync(join(caravanRoot, path), 'utf8')
+const [STRICT, IMPLIED] = [{ shell: 'strict' }, { shell: 'sh', isImplied: true }]
+
+for (const [title, files, expected] of [
+  ['nothing', {}, STRICT],
+  ['a package.json that init did not write', manifest({ ava: undefined }), STRICT],
+  ['a package.json, before its first init', { ...manifest(), 'playbooks/plays.mjs': '' }, STRICT],
+  ['the package.json of 0.1.0', manifest(), IMPLIED],
+  ['the attributes of 0.1.0', { '.gitattributes': 'secrets.age merge=caravan\n' }, IMPLIED],
+  ['an .npmrc of its own', { ...manifest(), '.npmrc': 'save-exact=true\n' }, IMPLIED],
+  ['the .npmrc of 1.0.0', { ...manifest(), '.npmrc': ours('starter/npmrc') }, STRICT],
+  ['the attributes of 1.0.0', { ...manifest(), '.gitattributes': ours('starter/gitattributes') }, STRICT],
+  ['a playbook of 1.0.0', { ...manifest(), 'playbooks/job.mjs': ours('playbooks/job.mjs') }, STRICT],
+  ['the setting sh', manifest({ caravan: { shell: 'sh' } }), { shell: 'sh' }],
+  ['the setting strict', manifest({ caravan: { shell: 'strict' } }), STRICT],
+] as const)
+  test(`finds the shell of a project with ${title}`, (t) =>
+    t.deepEqual<object, object>(shellOfProject(projectWith(t, files)), expected))
+
+test('rejects an unknown shell', (t) => {
+  const project = projectWith(t, manifest({ caravan: { shell: 'bash' } }))
+  t.throws(() => shellOfProject(project), { message: /must be "strict" or "sh", not "bash"/ })
+})
