@@ -13,6 +13,8 @@ export type Health = Readonly<{
   /** The check's exit status. 124: timeout. */
   status: number
   well: boolean
+  /** Set if a resource brings the check itself, such as `service nginx.service`. */
+  resource?: string
 }>
 
 export type Question = Readonly<{ role: string; check: HealthCheck }>

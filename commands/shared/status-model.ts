@@ -82,11 +82,16 @@ type Found = Readonly<{
 
 export const isWarning = ({ well, check }: Health): boolean => !well && check.warns === true
 
+/** It explains no other failure, and no other failure explains it. */
+const isFailedJob = ({ well, resource, check }: Health): boolean =>
+  !well && resource !== undefined && check.remedy !== undefined
+
 /** Separates root causes from the failures that follow from them. */
 export const overviewOf = (all: Seen): Overview => {
-  const seen = { ...all, found: all.found.filter((one) => !isWarning(one)) }
+  const found = all.found.filter((health) => !isWarning(health))
+  const seen = { ...all, found: found.filter((health) => !isFailedJob(health)) }
   const warnings = all.found.filter(isWarning).map((one) => complaint(seen, one))
-  const { hosts, roles, found, silent } = seen
+  const { hosts, roles, silent } = seen
   const causes = [
     ...silent.map((host) => silence(seen, host)),
     ...hosts.flatMap((host) => refusals(seen, host)),
@@ -104,6 +109,10 @@ export const overviewOf = (all: Seen): Overview => {
         followers.set(because, (followers.get(because) ?? new Set()).add(role.name))
     }
     causes.push(...judged.flatMap(({ own }) => own ?? []))
+  }
+  for (const job of found.filter(isFailedJob)) {
+    causes.push(complaint(seen, job))
+    Object.assign(cells[job.host] ?? {}, { [job.role]: 'broken' })
   }
   return {
     hosts,
@@ -144,7 +153,7 @@ const drifted = (seen: Seen): readonly Found[] =>
   seen.hosts.flatMap((host) =>
     seen.roles.flatMap(({ name: role }) => {
       const drift = driftOf(seen, host, role)
-      const isStopped = drift.some((one) => whyStopped(one) !== undefined)
+      const isStopped = drift.some(startsService)
       const [first, ...more] = drift
       if (first === undefined || isStopped || failedChecks(seen, host, role).length === 0) return []
       const problem = `${inWords(first)}${more.length === 0 ? '' : `, and ${more.length} more`}`
@@ -181,19 +190,19 @@ const refusals = (seen: Seen, host: string): readonly Found[] => {
 const wordingOf = ({ changes }: PlannedEvent, wordings: Readonly<Record<string, string>>): string | undefined =>
   changes.flatMap(({ was = '' }) => wordings[was] ?? [])[0]
 
-/** The state of a service that should be running but is not. */
-const whyStopped = (planned: PlannedEvent): string | undefined =>
-  wordingOf(planned, { failed: 'has failed', stopped: 'is stopped', uninstalled: 'does not run (no unit)' })
+const startsService = ({ changes }: PlannedEvent): boolean =>
+  changes.some(({ was = '' }) => ['failed', 'stopped', 'uninstalled'].includes(was))
 
-/** Stopped services. A service is omitted if a role that it depends on is also stopped. */
-const stopped = ({ hosts, roles, planned, silent, commands }: Seen): readonly Found[] =>
+/** Stopped and crashing services. A service is omitted if a role that it depends on is also stopped. */
+const stopped = ({ hosts, roles, found, planned, commands }: Seen): readonly Found[] =>
   hosts.flatMap((host) => {
-    if (silent.includes(host)) return []
-    const services = (planned[host] ?? []).flatMap((service): readonly Found[] => {
-      const state = whyStopped(service)
-      if (state === undefined) return []
-      const problem = `${service.id?.replace(/\.service$/, '')} ${state}`
-      return [{ host, role: service.role, problem, reach: 'role', command: commands.site }]
+    const down = found.filter(
+      (health) => health.host === host && !health.well && health.resource !== undefined && !health.check.ofOthers,
+    )
+    const services = down.map(({ role, resource, answer, check }): Found => {
+      const isPlanned = planned[host]?.some((change) => change.resource === resource)
+      const command = isPlanned ? commands.site : commands.playbook('exec', ['--limit', host, `${check.ask}`])
+      return { host, role, problem: answer, reach: 'role', command }
     })
     const stops = new Set(services.map(({ role }) => role))
     return services.filter(

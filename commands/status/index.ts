@@ -47,7 +47,7 @@ type Input = PlaybookInput<Options<typeof flags, (typeof common)[number]>>
 
 /**
  * Runs the health checks of all roles, in one round trip per host, and changes nothing.
- * Exit status: 0 if all checks pass and every host responded, otherwise 1.
+ * Exit status: 0 if it reports no problem, otherwise 1.
  */
 export const status = ({ plays, ...about }: Status): Promise<void> =>
   runPlaybook(
@@ -98,7 +98,7 @@ const report = async (plays: readonly Play[], input: Input): Promise<number> => 
   if (others.length > 0)
     printError(new AggregateError(others.map(({ message, ...details }) => new CaravanError(message, details))), options)
   const isWell =
-    found.every(({ well }) => well) && silent.length === 0 && errors.every(({ host }) => host !== undefined)
+    found.every(({ well }) => well) && overview.causes.length === 0 && errors.every(({ host }) => host !== undefined)
   return isWell ? 0 : 1
 }
 

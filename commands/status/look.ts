@@ -3,7 +3,7 @@ import { imageIn } from '../../core/artifacts/image-digest.ts'
 import { readLock } from '../../core/artifacts/lock.ts'
 import { openReleases, type ReleasesInput } from '../../core/artifacts/releases.ts'
 import { factsCache } from '../../core/converge/facts-cache.ts'
-import type { RunInput } from '../../core/converge/host-run.ts'
+import type { OwnedFinding, RunInput } from '../../core/converge/host-run.ts'
 import { run } from '../../core/converge/run.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { declaredIn, type Play } from '../../core/declare/play.ts'
@@ -52,14 +52,27 @@ export const lookAt = async (
   const providers = { ...noProviders, ...known, ...(opened && { releases: opened.releases, image: opened.image }) }
   const site = { inventory, providers, plays, selected: opened === undefined ? new Set<number>() : selected, hosts }
   const failedBeside = ({ name }: Host) => asking.answers.get(name)?.some(hasFailed) ?? false
+  const ofResources = new Map<string, readonly Health[]>()
+  const onFindings = ({ name }: Host, findings: readonly OwnedFinding[]) =>
+    ofResources.set(
+      name,
+      findings.map((finding) => asHealth(name, finding)),
+    )
   const { planned, errors } = await checkSite(
-    { ...site, forks, failedBeside, fleet: asking.fleet, cache: factsCache(join(dir, 'facts')) },
+    { ...site, forks, failedBeside, onFindings, fleet: asking.fleet, cache: factsCache(join(dir, 'facts')) },
     progress,
   )
   errors.push(...(await asking.others()))
   for (const { host = '', overloaded } of errors) if (overloaded) asking.answers.delete(host)
-  const found = hosts.flatMap(({ name }) => asking.answers.get(name) ?? [])
+  const found = hosts.flatMap(({ name }) => asking.answers.get(name)?.concat(ofResources.get(name) ?? []) ?? [])
   return { found, planned, errors, silent: hosts.flatMap(({ name }) => (asking.answers.has(name) ? [] : [name])) }
+}
+
+const asHealth = (host: string, finding: OwnedFinding): Health => {
+  const { role, resource, name, well, answer, hint = '', repair, ofOthers = false } = finding
+  const remedy = repair === undefined ? {} : { remedy: ['exec', '--limit', 'HOSTS', repair] as const }
+  const check = { name, ask: hint, expect: `that ${resource} works`, problem: answer, judge: () => well, ofOthers }
+  return { host, role, resource, answer, well, status: 0, check: { ...check, ...remedy } }
 }
 
 const hasFailed = (health: Health): boolean => !health.well && !isWarning(health)
@@ -84,7 +97,7 @@ const askingFleet = (fleet: Fleet, questionsOf: (host: Host) => readonly Questio
 }
 
 type SiteInput = Pick<RunInput, 'inventory' | 'plays' | 'selected' | 'hosts' | 'forks' | 'fleet' | 'cache'> &
-  Required<Pick<RunInput, 'providers' | 'failedBeside'>>
+  Required<Pick<RunInput, 'providers' | 'failedBeside' | 'onFindings'>>
 
 const PHASES: readonly string[] = ['start', 'phase', 'phaseEnd']
 

@@ -1,3 +1,4 @@
+import type { Finding } from '../declare/health.ts'
 import { type Host, isController } from '../declare/host.ts'
 import type { Play } from '../declare/play.ts'
 import type { Providers } from '../declare/providers.ts'
@@ -18,6 +19,8 @@ import type { Strain } from './overload.ts'
 import type { Planned } from './plan.ts'
 import type { Haves } from './probe.ts'
 
+export type OwnedFinding = Finding & Readonly<{ role: string; resource: string }>
+
 export type RunInput = Readonly<{
   /** The run's name, used for its lease, logs and record. */
   id: string
@@ -35,6 +38,8 @@ export type RunInput = Readonly<{
   together?: boolean
   /** Whether a check beside the probe failed on this host. An overloaded host then leaves the run. */
   failedBeside?: (host: Host) => boolean
+  /** Receives the health of a host's resources, once the host is observed. */
+  onFindings?: ((host: Host, findings: readonly OwnedFinding[]) => void) | undefined
   /** Maximum number of hosts to work on in parallel. */
   forks: number
   /** Seconds to wait for another run that holds a host. */

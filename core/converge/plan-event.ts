@@ -3,15 +3,17 @@ import { type CaravanError, ConvergenceError, WaitError } from '../errors.ts'
 import { changeEvent } from '../events/change.ts'
 import type { ForeignEvent, PlannedEvent } from '../events/schema.ts'
 import { closedGates } from './cluster/gates.ts'
-import type { HostRun, RunInput } from './host-run.ts'
+import { active, type HostRun, type RunInput } from './host-run.ts'
 import { lostPaths } from './losses.ts'
 import type { Foreign, Plan, Planned } from './plan.ts'
+import { awaitedOn } from './working.ts'
 
 export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInput): void => {
   const nameOf = (play: number): string => input.plays[play]?.role.name ?? ''
+  const awaited = new Map(active(hostRuns).map((hostRun) => [hostRun.host.name, awaitedOn(hostRun)]))
   const entries = [...plan].map(([host, { planned }]): [string, PlannedEvent[]] => [
     host,
-    planned.map((item) => plannedEvent(item, nameOf(item.play))),
+    [...planned.map((item) => plannedEvent(item, nameOf(item.play))), ...(awaited.get(host) ?? [])],
   ])
   const others = [...plan].flatMap(([host, { foreign }]): [string, ForeignEvent[]][] =>
     foreign.length === 0 ? [] : [[host, foreign.map((item) => foreignEvent(item, nameOf(item.play)))]],

@@ -8,16 +8,19 @@
  * 4. lease:   leases.ts keeps other runs away.
  * 5. apply:   perform.ts runs play by play. cluster/quorum.ts and dead-man.ts keep clusters and connections alive.
  *             early-packages.ts saves a run of apt, and prefetch.ts downloads for later plays.
- * 6. verify:  everything that was touched is observed again, and must not differ.
+ * 6. verify:  everything that was touched is observed again, and must not differ. working.ts waits for
+ *             services that crash or have only just started.
  */
+
 import { ForeignError } from '../errors.ts'
 import type { HostSummary } from '../events/schema.ts'
 import { EVENTS_VERSION } from '../events/version.ts'
-import { redacting } from '../secrets/redact.ts'
+import { redactor } from '../secrets/redact.ts'
 import { assignOwners } from './assign-owners.ts'
 import { awaitElection, closedGates, clustersOf, unmarked } from './cluster/gates.ts'
 import { reportCluster } from './cluster/report.ts'
 import { waitAtGate } from './cluster/rollout.ts'
+import { originOf } from './compile.ts'
 import { active, eachActive, type HostRun, leaveRun, newHostRun, type RunInput } from './host-run.ts'
 import { judgePlanned } from './judge.ts'
 import { takeLeases } from './leases.ts'
@@ -28,6 +31,7 @@ import { runPlays } from './perform.ts'
 import { hasChanges, makePlan, type Plan, planHost } from './plan.ts'
 import { emitPlan, notConverged } from './plan-event.ts'
 import { reportWarnings } from './warnings.ts'
+import { awaitedOn, awaitWorking, findingsOf, notWorking } from './working.ts'
 
 /** 0 converged, 1 failed, 2 drift under `--check`. */
 export type Exit = 0 | 1 | 2
@@ -46,7 +50,14 @@ export const run = async (asked: RunInput): Promise<Exit> => {
   const hostRuns: readonly HostRun[] = asked.hosts.map((host) => newHostRun(host, asked.fleet, () => hostRuns))
   const unseen: unknown[] = []
   const conceal = (value: unknown) => unseen.push(value)
-  const input = { ...asked, approve, conceal, emit: redacting(asked.emit, () => unseen.splice(0)) }
+  const redact = redactor(() => unseen.splice(0))
+  const input: RunInput = {
+    ...asked,
+    approve,
+    conceal,
+    emit: (event) => asked.emit(redact(event)),
+    onFindings: asked.onFindings && ((host, findings) => asked.onFindings?.(host, redact(findings))),
+  }
   input.emit({
     event: 'start',
     version: EVENTS_VERSION,
@@ -74,6 +85,11 @@ export const run = async (asked: RunInput): Promise<Exit> => {
 const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise<Exit> => {
   await observeAll(hostRuns, input)
   assignOwners(active(hostRuns))
+  for (const { host, entries, haves } of active(hostRuns))
+    input.onFindings?.(
+      host,
+      findingsOf(entries, haves).map(({ entry, ...finding }) => ({ ...finding, ...originOf(entry) })),
+    )
   const plan = planForJudged(hostRuns, input)
   for (const hostRun of active(hostRuns)) takePlan(hostRun, plan, input)
   if (!hasChanges(plan)) await Promise.all(clustersOf(active(hostRuns), input).map(awaitElection))
@@ -83,7 +99,10 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
   await judgePlanned(hostRuns, plan, input)
   emitPlan(plan, hostRuns, input)
   const failed = () => active(hostRuns).length < hostRuns.length
-  const drift = [...plan.values()].some(({ planned }) => planned.length > 0) || closedGates(hostRuns, input).length > 0
+  const drift =
+    [...plan.values()].some(({ planned }) => planned.length > 0) ||
+    closedGates(hostRuns, input).length > 0 ||
+    active(hostRuns).some((hostRun) => awaitedOn(hostRun).length > 0)
   if (input.check) return failed() ? 1 : drift ? 2 : 0
   // The user must resolve a foreign set-up before any host is changed.
   if (hostRuns.some(({ failures }) => failures.some((error) => error instanceof ForeignError))) return 1
@@ -95,6 +114,7 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
     if (leases !== undefined) await input.beforeApply?.()
     const { isVerified } = await runPlays(hostRuns, plan, input)
     if (!isVerified) await verify(hostRuns, input)
+    await awaitWorking(hostRuns, input)
     if (!failed()) await awaitClusters(hostRuns, input)
   } finally {
     await leases?.release()
@@ -149,7 +169,8 @@ const verify = (hostRuns: readonly HostRun[], input: RunInput): Promise<void> =>
     async (hostRun) => {
       await observeEntries(hostRun, hostRun.entries, 'verify', input)
       const { problems, planned } = planHost({ ...hostRun, host: hostRun.host.name })
-      for (const error of [...problems, ...planned.map(notConverged)]) leaveRun(hostRun, error, input.emit)
+      const differences = planned.map((work) => notWorking(work, hostRun.haves) ?? notConverged(work))
+      for (const error of [...problems, ...differences]) leaveRun(hostRun, error, input.emit)
     },
   )
 

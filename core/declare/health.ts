@@ -57,3 +57,23 @@ export type HealthInput<Vars> = Readonly<{
   secrets: Secrets
   image: ImageOf
 }>
+
+/** A health check that a resource brings itself. Its answer comes from the probe. */
+export type Finding = Readonly<{
+  /** Such as `nginx runs`. */
+  name: string
+  well: boolean
+  /** The state. If it is not well: the problem in a full sentence, with the program's own error. */
+  answer: string
+  /** True: a fault of another role or host can be the reason. Default false. */
+  ofOthers?: boolean
+  /** A command on the host that shows more. */
+  hint?: string
+  /** For a failure that harms nothing else, such as a job's: the command on the host that tries again. */
+  repair?: string
+  /**
+   * Seconds for which a run observes the thing again at its end. The run fails if it is not well then.
+   * Default: only `status` reports it.
+   */
+  patience?: number
+}>

@@ -3,6 +3,7 @@ import { DeclarationError } from '../errors.ts'
 import { callSiteLater } from '../text/call-site.ts'
 import { amended } from './amended.ts'
 import type { DeadMan } from './dead-man.ts'
+import type { Finding } from './health.ts'
 
 /**
  * One property that differs. An approval covers exactly these values of `from` and `to`, so equal states need equal
@@ -184,6 +185,8 @@ export type ResourceType<Want, Have> = Readonly<{
   recordsSecret?: true
   /** Advice about the observed state. Each plan prints it, and it changes nothing. */
   warnings?: (want: Want, have: Have) => readonly Warning[]
+  /** Whether the thing works, which is more than being as declared. `status` reports each finding as a check. */
+  health?: (id: string, want: Want, have: Have) => readonly Finding[]
   /** For resources behind a vendor's API. They are declared in a play on `controller` and have no fragments. */
   api?: ApiAccess<Want, Have>
   owners?: Owners<Want, Have>
@@ -217,7 +220,7 @@ type Paths<Want> = Readonly<{
   opens?: (id: string, want: Want) => string | undefined
   /** The paths that are deleted recursively. A run reports their size and age before it asks for approval. */
   loses?: (id: string, want: Want) => readonly string[]
-  /** Adapts the want of a type that fills a directory to all resources of its host, in their order. @throws ConflictError */
+  /** Adapts a want to all resources of its host, in their order, as for a type that fills a directory. @throws ConflictError */
   among?: (resource: Resource<Want>, resources: readonly Resource[]) => Want
 }>
 

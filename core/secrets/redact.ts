@@ -1,4 +1,3 @@
-import type { Emit } from '../events/schema.ts'
 import { type Secret, secretsIn } from './secret.ts'
 
 /** Shorter values are not redacted, because they would also match ordinary text. */
@@ -83,8 +82,8 @@ const NAMES = new Set(['event', 'host', 'play', 'role', 'run', 'playbook', 'kind
 const isName = (key: string, value: unknown): boolean =>
   (NAMES.has(key) && typeof value === 'string') || (/^(hosts|roles)$/.test(key) && Array.isArray(value))
 
-/** Wraps `emit` to redact all secrets found in the result of `held`. */
-export const redacting = (emit: Emit, held: () => readonly unknown[]): Emit => {
+/** Returns a function that redacts, in an event or other plain data, all secrets found in the results of `held`. */
+export const redactor = (held: () => readonly unknown[]): (<Data>(data: Data) => Data) => {
   const seen = new Set<unknown>()
   const known = new Set<string>()
   const index: Index = new Map()
@@ -94,7 +93,7 @@ export const redacting = (emit: Emit, held: () => readonly unknown[]): Emit => {
     addTo(index, pending.splice(0))
     return redacted(index, text)
   }
-  return (event) => {
+  return (data) => {
     const fresh = held().filter((one) => !seen.has(one))
     for (const one of fresh) seen.add(one)
     for (const secret of withParts(secretsIn(fresh))) {
@@ -103,7 +102,7 @@ export const redacting = (emit: Emit, held: () => readonly unknown[]): Emit => {
       if (!known.has(key)) pending.push(secret)
       known.add(key)
     }
-    emit(known.size === 0 ? event : (inTexts(event, inText) as typeof event))
+    return known.size === 0 ? data : (inTexts(data, inText) as typeof data)
   }
 }
 

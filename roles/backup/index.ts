@@ -85,7 +85,7 @@ const on = (input: RoleInput<BackupVars>): readonly Resource[] => {
     return [
       unit,
       timer,
-      service(`${name}.timer`, { enabled: isOn, running: isOn, ...(isOn && { restartOn: [timer] }) }),
+      service(`${name}.timer`, { enabled: isOn, running: isOn, ...(isOn && { restartOn: [timer] }), ownHealth: true }),
     ]
   })
   return [

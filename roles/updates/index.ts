@@ -48,7 +48,7 @@ const updates = defineOptionalRole(
       ...packages([{ name: 'unattended-upgrades', minimal: true }]),
       file(`${UNIT}.service`, { content: template('updates/caravan-updates.service.ejs') }),
       timer,
-      service('caravan-updates.timer', { enabled: true, running: true, restartOn: [timer] }),
+      service('caravan-updates.timer', { enabled: true, running: true, restartOn: [timer], ownHealth: true }),
     ]
   },
   {

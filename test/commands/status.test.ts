@@ -51,10 +51,16 @@ const seen = (failures: readonly Failure[], more: Partial<Seen> = {}, count = 3)
   const fine = hosts.flatMap((host) =>
     silent.includes(host) ? [] : ROLES.map(([role]) => health({ host, role }, true)),
   )
+  // a service that a plan starts also fails its own check
+  const down = Object.entries(more.planned ?? {}).flatMap(([host, planned]) =>
+    planned.flatMap(({ role, type, resource }) =>
+      type === 'service' ? [{ ...health({ host, role }), resource, answer: `${role} is stopped` }] : [],
+    ),
+  )
   return {
     hosts,
     roles: ROLES.map(([name, builtOn]) => ({ name, builtOn, hosts })),
-    found: [...fine, ...failures.map((one) => health(one))],
+    found: [...fine, ...failures.map((one) => health(one)), ...down],
     planned: {},
     errors: [],
     silent,
@@ -92,6 +98,18 @@ test('reports a stopped service as the cause, and dependent failures as its effe
   ])
   t.like(overview.cells['node-2'], { docker: 'broken', nomad: 'follows', crate: 'follows', consul: 'well' })
   t.like(overview.cells['node-1'], { haproxy: 'broken', docker: 'well' })
+})
+
+test('reports a failed job beside other causes, and blames nothing else on it', (t) => {
+  const base = seen([{ host: 'node-1', role: 'nomad', problem: 'Nomad has no leader' }])
+  const more = { remedy: ['exec', '--limit', 'HOSTS', 'systemctl start prune'] } as const
+  const job = { ...health({ host: 'node-1', role: 'docker', problem: 'prune failed', more }), resource: 'prune.timer' }
+  const overview = overviewOf({ ...base, found: [...base.found, job] })
+  t.deepEqual(told(overview), [
+    ['node-1', 'Nomad has no leader', '', 'npx caravan status --limit node-1 --roles nomad'],
+    ['node-1', 'prune failed', '', 'npx caravan exec --limit node-1 systemctl start prune'],
+  ])
+  t.like(overview, { failed: 2, cells: { 'node-1': { docker: 'broken', nomad: 'broken' } } })
 })
 
 test('reports a host that is off as the cause of failures on its neighbours', (t) => {
@@ -183,7 +201,7 @@ test('the screen names cause and remedy, and fits 80 columns', (t) => {
     '✖ node-2: docker is stopped; nomad fails with it',
     '  npx caravan site --lab',
     '',
-    '3 of 42 checks failed · details: npx caravan status --lab --verbose',
+    '5 of 44 checks failed · details: npx caravan status --lab --verbose',
   ])
 })
 
@@ -220,7 +238,7 @@ test('names a missing interface as the only cause of failures on all hosts', (t)
 })
 
 test('does not print "all is well" below a cause', (t) => {
-  const lines = statusLines(overviewOf(seen([], { planned: { 'node-1': [stops('backup')] } })), plain)
+  const lines = statusLines(overviewOf(seen([], { errors: [{ host: 'node-1', message: 'a conflict' }] })), plain)
   t.is(lines.at(-1), '3 hosts · 39 checks · 1 problem, and no check fails yet')
 })
 

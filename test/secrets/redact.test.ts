@@ -1,26 +1,20 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are not our templates
 import test from 'ava'
 import type { RunEvent } from '../../core/events/schema.ts'
-import { redacting } from '../../core/secrets/redact.ts'
+import { redactor } from '../../core/secrets/redact.ts'
 import { Secret } from '../../core/secrets/secret.ts'
 import { render } from '../../core/templates/template.ts'
 import fc from '../property.ts'
 import { hostile } from '../templates/hostile.ts'
 
 /** What becomes of a warning's text in a run with these secrets. */
-const redactor =
+const inWarning =
   (secrets: readonly Secret[]) =>
-  (message: string): string => {
-    const seen: RunEvent[] = []
-    redacting(
-      (event) => seen.push(event),
-      () => secrets,
-    )({ event: 'warning', message })
-    return seen.map((event) => (event.event === 'warning' ? event.message : '')).join()
-  }
+  (message: string): string =>
+    redactor(() => secrets)({ event: 'warning', message }).message
 
 const token = Secret.of('token', 'pa"ss <w&rd>/+ü')
-const redact = redactor([token])
+const redact = inWarning([token])
 
 const FORMS: readonly (readonly [string, string])[] = [
   ['as it is', token.reveal()],
@@ -47,9 +41,9 @@ test('redacts a secret inside any base64 text, except characters shared with its
 
 test('redacts single lines of a key, but not single lines of a file that holds a secret', (t) => {
   const key = Secret.of('key', '-----BEGIN KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASCBKcwggSj\n-----END KEY-----\n')
-  t.is(redactor([key])('error: MIIEvQIBADANBgkqhkiG9w0B'), 'error: [secret key]')
+  t.is(inWarning([key])('error: MIIEvQIBADANBgkqhkiG9w0B'), 'error: [secret key]')
   const file = render('a.hcl.ejs', 'datacenter = "dc1"\nencrypt = <%= it.token %>\n', { token })
-  const whole = redactor([file as Secret])
+  const whole = inWarning([file as Secret])
   t.is(whole('line 1: datacenter = "dc1"'), 'line 1: datacenter = "dc1"')
   t.is(whole('line 2: encrypt = "pa\\"ss <w&rd>/+ü"'), 'line 2: encrypt = "[secret token]"')
   t.is(whole(`the file:\n${(file as Secret).reveal()}`), 'the file:\n[secret a.hcl.ejs]\n')
@@ -58,19 +52,19 @@ test('redacts single lines of a key, but not single lines of a file that holds a
 test('redacts a secret in the form that its file uses', (t) => {
   const dollar = Secret.of('dollar', '${x}%{y}')
   const file = render('a.hcl.ejs', 'a = <%= it.dollar %>', { dollar }) as Secret
-  t.is(redactor([file])(`1: ${file.reveal().slice(4)}`), '1: "[secret dollar]"')
+  t.is(inWarning([file])(`1: ${file.reveal().slice(4)}`), '1: "[secret dollar]"')
   const unit = render('a.service.ejs', 'ExecStart=/x <%= it.token %> 1', { token }) as Secret
-  t.is(redactor([unit])('near: /x pa\\x22ss\\x20\\x3cw\\x26rd\\x3e/+ü'), 'near: /x [secret token]')
+  t.is(inWarning([unit])('near: /x pa\\x22ss\\x20\\x3cw\\x26rd\\x3e/+ü'), 'near: /x [secret token]')
 })
 
 test('leaves no remainder when one secret is a prefix of another', (t) => {
-  const both = redactor([Secret.of('short', 'abcdef'), Secret.of('long', 'abcdefghi')])
+  const both = inWarning([Secret.of('short', 'abcdef'), Secret.of('long', 'abcdefghi')])
   t.is(both('abcdefghi abcdef'), '[secret long] [secret short]')
 })
 
 test('does not redact a value that is too short to distinguish from other text', (t) => {
-  t.is(redactor([Secret.of('x', 'abc')])('abc YWJj'), 'abc [secret x]')
-  t.is(redactor([])('abc'), 'abc')
+  t.is(inWarning([Secret.of('x', 'abc')])('abc YWJj'), 'abc [secret x]')
+  t.is(inWarning([])('abc'), 'abc')
 })
 
 test('redacts any secret from any text', (t) => {
@@ -78,7 +72,7 @@ test('redacts any secret from any text', (t) => {
     fc.property(hostile, hostile, hostile, (before, value, after) => {
       const wanted = value.trim()
       fc.pre(wanted.length >= 4)
-      return !redactor([Secret.of('s', value)])(`${before}${value}${after}`).includes(wanted)
+      return !inWarning([Secret.of('s', value)])(`${before}${value}${after}`).includes(wanted)
     }),
   )
   t.pass()
@@ -88,10 +82,8 @@ test('redacts any secret from any text', (t) => {
 test('redacts the known secrets in events, and keeps their identifying names', (t) => {
   const seen: RunEvent[] = []
   const held: unknown[] = []
-  const emit = redacting(
-    (event) => seen.push(event),
-    () => held,
-  )
+  const redactIn = redactor(() => held)
+  const emit = (event: RunEvent) => seen.push(redactIn(event))
   const event = (text: string): RunEvent => ({
     event: 'plan',
     hosts: {
@@ -124,16 +116,11 @@ test('redacts the known secrets in events, and keeps their identifying names', (
 
 test('finds each of many secrets that begin alike, also side by side', (t) => {
   const secrets = Array.from({ length: 300 }, (_, index) => Secret.of(`s${index}`, `same start ${index}.`))
-  t.is(redactor(secrets)('same start 7.same start 299.same start 300.'), '[secret s7][secret s299]same start 300.')
+  t.is(inWarning(secrets)('same start 7.same start 299.same start 300.'), '[secret s7][secret s299]same start 300.')
 })
 
 test('redacts the plan of a host that has the name of a field', (t) => {
   const planned = { play: 'a', role: 'a', resource: token.reveal(), at: '', kind: 'firm', changes: [] } as const
-  const seen: RunEvent[] = []
-  const emit = redacting(
-    (event) => seen.push(event),
-    () => [token],
-  )
-  emit({ event: 'plan', hosts: { host: [planned] }, unchanged: {} })
-  t.like(seen, [{ hosts: { host: [{ resource: '[secret token]' }] } }])
+  const event = redactor(() => [token])({ event: 'plan', hosts: { host: [planned] }, unchanged: {} })
+  t.like(event, { hosts: { host: [{ resource: '[secret token]' }] } })
 })

@@ -39,6 +39,7 @@ export const readyType: ResourceType<ReadyWant, boolean> = {
   },
   diff: ({ within }, up) => (up ? [] : [{ property: 'ready', from: 'no', to: `yes, within ${within} s` }]),
   apply: ({ want }) => waitFor(want),
+  health: (name, _, well) => [{ name, well, answer: well ? 'yes' : `not ready: ${name}`, ofOthers: true }],
   waits: {},
   sensitive: ({ check }) => isSecret(check),
   batches: { requests: (_, { check }) => requestsOf(check) },

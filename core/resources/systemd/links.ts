@@ -1,7 +1,8 @@
 /**
  * Defines `with_missing_links`, a filter for the output of `systemctl show -p Id,FragmentPath,DropInPaths`. It adds the
  * property `Unlinked` to a unit that lacks a link of its `[Install]` section. systemd does not report that, because it
- * calls a unit enabled as soon as any link exists. Names with specifiers and templates are skipped.
+ * calls a unit enabled as soon as any link exists. An `indirect` unit also gets the property `Also`.
+ * Names with specifiers and templates are skipped.
  * Source: systemd.unit(5), "[Install] Section Options"; systemctl(1), is-enabled
  */
 export const MISSING_LINKS = `
@@ -15,6 +16,8 @@ with_missing_links() {
       while ((getline line <file) > 0) {
         gsub(/^[ \\t]+|[ \\t\\r]+$/, "", line)
         if (line ~ /^\\[/) section = line
+        if (section == "[Install]" && shown["UnitFileState"] == "indirect" && line ~ /^Also[ \\t]*=[^%]*$/)
+          also = also " " substr(line, index(line, "=") + 1)
         if (section != "[Install]" || line !~ /^(Wanted|Required)By[ \\t]*=/) continue
         key = line ~ /^W/ ? "wants" : "requires"
         sub(/^[^=]*=/, "", line)
@@ -30,7 +33,8 @@ with_missing_links() {
         for (at = 1; at <= count; at++)
           if (names[at] ~ /^[A-Za-z0-9:_.@-]+$/ && names[at] !~ /@\\./) print "/" names[at] "." key "/" shown["Id"]
       }
-      split("", by); split("", shown)
+      if (also != "") print "Also=" also
+      also = ""; split("", by); split("", shown)
     }
     /^\\// { regular[$0] = 1; next }
     $0 == "" { links() }

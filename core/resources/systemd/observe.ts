@@ -5,6 +5,8 @@ import { ProbeError } from '../../errors.ts'
 import { words } from '../../remote/shell.ts'
 import { MISSING_LINKS } from './links.ts'
 import { type Neighbours, type Override, overridesOf, parseOverrides, probeOverrides } from './overrides.ts'
+import { type Properties, parseShown, parseTimestamp } from './properties.ts'
+import { parseStates, probeStates, STATE_PROPERTIES, type States } from './states.ts'
 
 /** A unit with the resources whose files it depends on. */
 type Started = Resource<
@@ -31,13 +33,13 @@ export type ServiceHave = Readonly<{
   reload: Inputs
   /** Foreign drop-ins and masks. */
   overrides: readonly Override[]
+  states: States
 }>
 
 /** The files that a unit was started from. `isWhole`: none is missing, so each has a time. */
 export type Inputs = Readonly<{ digest: string; newest: { path: string; ctime: number } | undefined; isWhole: boolean }>
 
-const properties =
-  'Id,FragmentPath,LoadState,ActiveState,UnitFileState,NeedDaemonReload,InvocationID,InactiveExitTimestamp,ExecReload,DropInPaths,TriggeredBy,Requires'
+const properties = `FragmentPath,NeedDaemonReload,InactiveExitTimestamp,ExecReload,DropInPaths,${STATE_PROPERTIES}`
 
 /** The sorted host paths whose content triggers a restart or reload. */
 export const pathsOf = (resources: readonly Resource[] = []): readonly string[] =>
@@ -51,7 +53,9 @@ export const probeServices = (all: readonly Started[]): string => `
 shown=$(timeout 20 systemctl show --timestamp=us+utc -p ${properties} -- ${words(all.map(({ id }) => id))}) ||
   { echo 'systemctl does not answer' >&2; exit 1; }
 ${MISSING_LINKS}
-printf '%s\\n' "$shown" | with_missing_links
+shown=$(printf '%s\\n' "$shown" | with_missing_links)
+printf '%s\\n=states\\n' "$shown"
+( ${probeStates()} )
 printf '=overrides\\n'
 ( ${probeOverrides([...new Set(all.flatMap(({ id, want }) => [id, ...(want.needs ?? [])]))])} )
 printf '=markers\\n'
@@ -75,11 +79,13 @@ fi`
 
 /** @throws ProbeError for unexpected output. */
 export const parseServices = (output: string, all: readonly Started[]): readonly ServiceHave[] => {
-  const [shown = '', afterShown = ''] = split(output, '=overrides\n')
-  const [over = '', afterOver = ''] = split(afterShown, '=markers\n')
+  const [shown = '', afterShown = ''] = split(output, '=states\n')
+  const [states = '', afterStates = ''] = split(afterShown, '=overrides\n')
+  const [over = '', afterOver = ''] = split(afterStates, '=markers\n')
   const [markers = '', afterMarkers = ''] = split(afterOver, '=inputs\n')
   const [present = '', files = ''] = split(afterMarkers, '=files\n')
-  const units = shown.trim().split('\n\n').map(parseProperties)
+  const statesOf = parseStates(states)
+  const units = parseShown(shown).map((unit) => ({ ...parseProperties(unit), states: statesOf(unit) }))
   const lines = markers.split('\n')
   const paths = allPaths(all)
   const inputs = parseInputs(paths, linesOf(present), linesOf(files))
@@ -108,11 +114,7 @@ const split = (text: string, at: string): readonly string[] => {
 
 const linesOf = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '')
 
-const parseProperties = (block: string): Unit => {
-  const pairs = block.split('\n').map((line): [string, string] => {
-    const equals = line.indexOf('=')
-    return [line.slice(0, equals), line.slice(equals + 1)]
-  })
+const parseProperties = (pairs: Properties): Omit<Unit, 'states'> => {
   const known = new Map(pairs)
   // systemd omits an empty list
   const list = (key: string): readonly string[] => (known.get(key) ?? '').split(' ')
@@ -141,12 +143,6 @@ const lastReloadOf = (commands: readonly string[]): number | undefined => {
     (command) => /; start_time=\[([^\]]*)\] ;[^;]*;[^;]*; code=exited ; status=0 \}$/.exec(command)?.[1],
   )
   return starts.includes(undefined) ? undefined : parseTimestamp(starts[0] ?? '')
-}
-
-// Parses `Sun 2026-11-22 20:48:53.123456 UTC`. Date supports only milliseconds, so the fraction is added separately.
-const parseTimestamp = (text: string): number | undefined => {
-  const parts = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)(\.\d+)? UTC/.exec(text)
-  return parts === null ? undefined : Date.parse(`${parts[1]}T${parts[2]}Z`) / 1000 + Number(`0${parts[3] ?? ''}`)
 }
 
 const parseMarker = (line: string): Marker | undefined => {

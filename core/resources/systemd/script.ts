@@ -18,19 +18,21 @@ export type ReloadFirst = OptionsOf<typeof RELOAD_FIRST>
 
 export type ServiceWork = Readonly<{
   unit: string
-  /** The properties that the plan changes: `definition`, `enabled`, `running`, `restart`, `reload`. */
+  /** The properties that the plan changes: `definition`, `enabled`, `running`, `parts`, `restart`, `reload`. */
   changes: ReadonlySet<string>
   restartPaths: readonly string[]
   reloadPaths: readonly string[]
   /** The digest of the restart inputs at plan time. A unit that is only reloaded keeps running with these. */
   observedRestart: string | undefined
+  /** The unit's parts that do not run. */
+  parts: readonly string[]
   noBlock: boolean
   reloadFirst: ReloadFirst | undefined
   /** A command that fails if the unit would not start. */
   validate: string | undefined
   /** The systemctl timeout in seconds. */
   within: number
-  want: Readonly<{ enabled?: boolean; running?: boolean }>
+  want: Readonly<{ enabled?: boolean; running?: boolean; declared?: readonly string[] }>
 }>
 
 // systemd caches which directories exist, so NeedDaemonReload misses the first drop-in of a running unit.
@@ -63,13 +65,30 @@ export const serviceScript = (work: ServiceWork): string => {
   // also without that change: a unit file that this run has replaced may name further links
   if (want.enabled) parts.push(LINK)
   if (want.running === false) return [...parts, 'missing || bounded stop'].join('\n')
+  // a restart starts them too
+  if (changes.has('parts') && !changes.has('restart'))
+    parts.push(
+      ...work.parts.map(
+        (part) => `(unit=${quote(part)}; systemctl reset-failed -- "$unit" 2>/dev/null || :; bounded start)`,
+      ),
+    )
   if (!starts) return parts.join('\n')
   if (want.running === undefined) parts.push('runs now || exit 0')
   // hash before the start, so that the next run detects any change in between
   parts.push(`restart=$(digest ${words(work.restartPaths)})`, `reload=$(digest ${words(work.reloadPaths)})`)
   parts.push(...starting(work), 'mark "$restart" "$reload"')
+  if (want.running) parts.push(refuseFailedParts(want.declared ?? []))
   return parts.join('\n')
 }
+
+// A unit that only groups others, such as postgresql.service, starts although they fail.
+const refuseFailedParts = (declared: readonly string[]): string => `
+declared=${quote(declared.join(' '))}
+for part in $(show ConsistsOf); do
+  case " $declared " in *" $part "*) continue ;; esac
+  case " $(show Wants) $(show Requires) " in *" $part "*) ;; *) continue ;; esac
+  (unit=$part; [ "$(show ActiveState)" != failed ] || explain "its part $part has failed")
+done`
 
 // `enable` makes systemd reload all units, so it is skipped if a package has made all the unit's links.
 const ENABLE = `case $(show LoadState):$(show UnitFileState) in

@@ -14,6 +14,7 @@ import { DeclarationError, ProbeError } from '../../errors.ts'
 import { checkInputs, nameOf } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { checkSeconds } from '../common/seconds.ts'
+import { isRunning, serviceHealth, stoppedParts } from './health.ts'
 import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeServices } from './observe.ts'
 import { type ReloadFirst, rehearsal, serviceScript } from './script.ts'
 
@@ -21,7 +22,7 @@ const SERVICE_OPTIONS = {
   /** Whether the unit starts at boot. `true` also unmasks it. Default: unchanged. */
   enabled: optional('flag'),
   /**
-   * Whether the unit runs. `activating` counts as running, so check readiness with `ready` or a gate.
+   * Whether the unit and its parts run. `activating` counts as running, so check readiness with `ready` or a gate.
    * Default: unchanged.
    */
   running: optional('flag'),
@@ -44,12 +45,17 @@ const SERVICE_OPTIONS = {
   keep: optional('list'),
   /** Required units, such as its socket. A mask on them is then detected before the package is installed. */
   needs: optional('list'),
+  /** `status` ignores the job that this timer starts, because the role's `health` judges it. Default: `false`. */
+  ownHealth: optional('flag'),
 }
 
 export type ServiceOptions = WritableOptionsOf<typeof SERVICE_OPTIONS>
 
+/** `declared`: the host's other declared units. Their own declarations decide about them. */
+type Want = ServiceOptions & Readonly<{ declared?: readonly string[] }>
+
 /** Restarts are state, not events: a marker records the files that the running invocation started with. */
-export const serviceType: ResourceType<ServiceOptions, Have> = {
+export const serviceType: ResourceType<Want, Have> = {
   name: 'service',
   probe: probeServices,
   parse: parseServices,
@@ -59,6 +65,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
       ...daemonReload(have),
       ...enablement(want, have),
       ...(want.running === false ? stop(have) : want.running || isActive(have) ? run(want, have, plan) : []),
+      ...startParts(want, have),
       ...afterCommand(want, have, plan),
     ]
     if (changes.some(({ property }) => ['enabled', 'running'].includes(property))) refuseUnloadable(want, have, plan)
@@ -72,11 +79,19 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
       restartPaths: pathsOf(want.restartOn),
       reloadPaths: pathsOf(want.reloadOn),
       observedRestart: Unknown.is(have) ? undefined : have.restart.digest,
+      parts: Unknown.is(have) ? [] : stoppedParts(want, have.states).map((part) => part.id),
       noBlock: want.noBlock ?? false,
       reloadFirst: want.reloadBeforeRestart,
       validate: want.validate,
       within: withinOf(id, want),
     }),
+  health: serviceHealth,
+  paths: {
+    among: ({ id, want }, resources) => ({
+      ...want,
+      declared: resources.flatMap((other) => (other.type === serviceType && other.id !== id ? [other.id] : [])),
+    }),
+  },
   owners: {
     foreign: (_, { overrides }) => overrides.map(({ path, does }) => ({ property: path, from: '(absent)', to: does })),
   },
@@ -98,7 +113,7 @@ export const serviceType: ResourceType<ServiceOptions, Have> = {
     },
   },
   restarts: {
-    reasons: ['definition', 'running', 'restart', 'reload'],
+    reasons: ['definition', 'running', 'parts', 'restart', 'reload'],
     // a unit that did not exist cannot have been running
     nonDisruptive: (changes) =>
       changes.every(({ property, was }) => was === 'uninstalled' || !['running', 'restart'].includes(property)),
@@ -160,7 +175,7 @@ const refuseUnloadable = ({ enabled }: ServiceOptions, have: Have, plan: PlanSoF
     throw new ProbeError('the unit is masked', { hint: 'systemctl unmask it on the host, unless the mask is intended' })
 }
 
-const isActive = ({ active }: Have): boolean => ['active', 'activating', 'reloading', 'refreshing'].includes(active)
+const isActive = ({ active }: Have): boolean => isRunning(active)
 
 /** Its file was missing at the last reload of systemd, and is back. */
 const runsUnloaded = (have: Have): boolean => have.loaded === 'error' && isActive(have)
@@ -170,17 +185,30 @@ const daemonReload = (have: Have): readonly Change[] =>
     ? [{ property: 'definition', from: 'older than its unit file', to: 'loaded again' }]
     : []
 
-const enablement = ({ enabled }: ServiceOptions, { unitFile, loaded, unlinked }: Have): readonly Change[] => {
+const enablement = ({ enabled, declared = [] }: Want, have: Have): readonly Change[] => {
+  const { unitFile, loaded, unlinked } = have
   if (enabled === undefined) return []
-  if (enabled && (unitFile === 'masked' || loaded === 'masked'))
-    return [{ property: 'enabled', from: 'masked', to: 'yes' }]
+  // systemctl enables and disables an `indirect` unit through the units of its `Also=`
+  const also = (state: string) =>
+    have.states.also.flatMap(({ id, unitFile }) => (unitFile === state && !declared.includes(id) ? [id] : []))
+  if (!enabled) {
+    const isOn = ['enabled', 'enabled-runtime'].includes(unitFile) || also('enabled').length > 0
+    return isOn ? [{ property: 'enabled', from: 'yes', to: 'no' }] : []
+  }
+  if (unitFile === 'masked' || loaded === 'masked') return [{ property: 'enabled', from: 'masked', to: 'yes' }]
   // a unit without an [Install] section, or one that is an alias, has nothing to enable
-  const on = ['enabled', 'static', 'alias', 'indirect', 'generated'].includes(unitFile)
-  if (enabled && !on) return [{ property: 'enabled', from: 'no', to: 'yes' }]
-  if (enabled && unitFile === 'enabled' && unlinked.length > 0)
-    return [{ property: 'enabled', from: `not for ${unlinked.join(', ')}`, to: 'yes' }]
-  const off = unitFile !== 'enabled' && unitFile !== 'enabled-runtime'
-  return enabled || off ? [] : [{ property: 'enabled', from: 'yes', to: 'no' }]
+  if (['static', 'alias', 'generated'].includes(unitFile)) return []
+  if (!['enabled', 'indirect'].includes(unitFile)) return [{ property: 'enabled', from: 'no', to: 'yes' }]
+  const missing = [...unlinked, ...also('disabled')]
+  return missing.length === 0 ? [] : [{ property: 'enabled', from: `not for ${missing.join(', ')}`, to: 'yes' }]
+}
+
+const startParts = (want: Want, have: Have): readonly Change[] => {
+  const parts = want.running && isActive(have) ? stoppedParts(want, have.states) : []
+  if (parts.length === 0) return []
+  const from = parts.map(({ id, active }) => `${id} is ${active}`).join(', ')
+  const was = parts.some(({ active }) => active === 'failed') ? 'failed' : 'stopped'
+  return [{ property: 'parts', from, to: 'active', was }]
 }
 
 const stop = (have: Have): readonly Change[] =>

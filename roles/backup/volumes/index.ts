@@ -78,7 +78,7 @@ const saving = (volumes: readonly SavedVolume[], input: RoleInput<BackupVars>): 
       content: template(`backup/volumes/${UNIT}.service.ejs`, { program: VOLUME_PROGRAM }),
     }),
     timer,
-    service(`${UNIT}.timer`, { enabled: true, running: true, restartOn: [timer] }),
+    service(`${UNIT}.timer`, { enabled: true, running: true, restartOn: [timer], ownHealth: true }),
   ]
 }
 

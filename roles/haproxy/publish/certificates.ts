@@ -79,7 +79,12 @@ export const certificates = (input: Input): readonly Resource[] => {
     unit,
     timer,
     // the service also runs when its timer starts
-    service('caravan-certificates.timer', { enabled: true, running: true, restartOn: [...files, unit, timer] }),
+    service('caravan-certificates.timer', {
+      enabled: true,
+      running: true,
+      restartOn: [...files, unit, timer],
+      ownHealth: true,
+    }),
   ]
 }
 

@@ -21,6 +21,8 @@ NeedDaemonReload=no
 InvocationID=inv1
 InactiveExitTimestamp=
 ${known}
+=states
+0
 =overrides
 ${over}
 =markers

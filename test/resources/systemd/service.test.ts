@@ -52,6 +52,8 @@ UnitFileState=${unitFile}
 NeedDaemonReload=${reload}
 InvocationID=inv1
 InactiveExitTimestamp=${active === 'inactive' ? '' : started}
+=states
+1795377700
 =overrides
 =markers
 ${marker}
@@ -227,7 +229,7 @@ for (const [title, host, ...changes] of unwanted) {
 }
 
 test('service: treats an absent file as a valid input', (t) => {
-  const output = `LoadState=loaded\nActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\nInvocationID=inv1\nInactiveExitTimestamp=${started}\n=overrides\n=markers\ninv1 ${digest('absent')} ${digest()}\n=inputs\n=files\n`
+  const output = `LoadState=loaded\nActiveState=active\nUnitFileState=enabled\nNeedDaemonReload=no\nInvocationID=inv1\nInactiveExitTimestamp=${started}\n=states\n0\n=overrides\n=markers\ninv1 ${digest('absent')} ${digest()}\n=inputs\n=files\n`
   const one = service('toy', { running: true, restartOn: [config] })
   const have = serviceType.parse(output, [one])[0]
   t.false(have === undefined || Unknown.is(have))

@@ -54,6 +54,12 @@ echo '# Written by Caravan.' | tee ${own.join(' ')}; echo '[Unit]' | tee /lib/sy
 test('forgets the last run before systemd loads a new schedule', async (t) => {
   const { type, id, want } = declared('job').find(({ type }) => type.name === 'service') as Resource
   const changes = [{ property: 'restart', from: '', to: '' }]
-  const script = await type.apply({ id, want, have: { restart: {} }, changes, upload: async () => '' })
+  const script = await type.apply({
+    id,
+    want,
+    have: { restart: {}, states: { parts: [] } },
+    changes,
+    upload: async () => '',
+  })
   t.regex(script, /rm -f -- "\/var\/lib\/systemd\/timers\/stamp-\$unit".*bounded restart.*daemon-reload/s)
 })

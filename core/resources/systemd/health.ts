@@ -1,0 +1,93 @@
+/** Whether a declared unit works: it runs, so do its parts, and the last job that it started has succeeded. */
+import type { Finding } from '../../declare/health.ts'
+import { quote } from '../../local/quote.ts'
+import type { ServiceHave } from './observe.ts'
+import type { States, UnitState } from './states.ts'
+
+type Want = Readonly<{
+  running?: boolean
+  restartOn?: readonly unknown[]
+  reloadOn?: readonly unknown[]
+  ownHealth?: boolean
+  /** The host's other declared units. Their own declarations decide about them. */
+  declared?: readonly string[]
+}>
+
+/** Seconds in which a program with a bad setting usually ends. */
+const EARLY = 2
+/** Seconds that a run gives a crashed unit, which may only have missed a program that the run started later. */
+const RECOVERY = 15
+/** Seconds. Crashes that are further apart do not count as a loop. */
+const LOOP = 60
+
+export const isRunning = (state: string): boolean => ['active', 'activating', 'reloading', 'refreshing'].includes(state)
+
+const undeclared = (units: readonly UnitState[], { declared = [] }: Want): readonly UnitState[] =>
+  units.filter(({ id }) => !declared.includes(id))
+
+/** The parts that should run and do not. */
+export const stoppedParts = (want: Want, { parts }: States): readonly UnitState[] =>
+  undeclared(parts, want).filter(
+    ({ active, staysActive }) => active === 'failed' || (staysActive && !isRunning(active)),
+  )
+
+export const serviceHealth = (id: string, want: Want, { loaded, states }: ServiceHave): readonly Finding[] => {
+  if (want.running === false) return []
+  const { own, now } = states
+  const parts = isRunning(own.active) ? undeclared(states.parts, want) : []
+  const mustRun = (part: UnitState) => want.running === true && part.staysActive
+  const findings = [
+    ...(want.running || loaded !== 'not-found' ? [runs({ ...own, id }, want.running === true, now, loaded)] : []),
+    ...parts.map((part) => runs(part, mustRun(part), now)),
+  ]
+  const isAwaited = want.running || want.restartOn?.length || want.reloadOn?.length
+  return [
+    ...findings.map(({ patience, ...finding }) =>
+      // a unit that is only restarted may have failed long ago
+      isAwaited && patience !== undefined && (want.running || patience > 0) ? { ...finding, patience } : finding,
+    ),
+    ...(want.ownHealth ? [] : undeclared(states.jobs, want).map(lastRun)),
+  ]
+}
+
+const runs = (unit: UnitState, mustRun: boolean, now: number, loaded = 'loaded'): Finding => {
+  const name = shortName(unit)
+  const check = { name: `${name} runs`, hint: logOf(unit) }
+  const gap = loopGap(unit, now)
+  if (unit.awaitsRestart || gap !== undefined)
+    return { ...check, well: false, answer: because(`${name} keeps crashing`, unit), patience: RECOVERY + (gap ?? 0) }
+  if (unit.active === 'failed')
+    return { ...check, well: false, answer: because(`${name} has failed`, unit), patience: 0 }
+  if (mustRun && !isRunning(unit.active)) {
+    const answer = loaded === 'not-found' ? `${name} does not run (no unit)` : `${name} is stopped`
+    return { ...check, well: false, answer, patience: 0 }
+  }
+  const isEarly = unit.active === 'active' && unit.unprovedFor !== undefined && unit.unprovedFor < EARLY
+  return { ...check, well: true, answer: unit.active, ...(isEarly && { patience: EARLY }) }
+}
+
+/** The seconds between the last two crashes, unless the unit has now run for longer than that. */
+const loopGap = ({ active, failures: [last, before] }: UnitState, now: number): number | undefined => {
+  if (!isRunning(active) || last === undefined || before === undefined) return undefined
+  const gap = last - before
+  return gap <= LOOP && now - last < gap + 1 ? gap : undefined
+}
+
+const lastRun = (job: UnitState): Finding => {
+  const name = shortName(job)
+  const hasFailed = job.active === 'failed' || job.awaitsRestart || (!job.hasResult && job.failures.length > 0)
+  return {
+    name: `last run of ${name}`,
+    well: !hasFailed,
+    answer: hasFailed ? because(`the last run of ${name} failed`, job) : 'no failure',
+    hint: logOf(job),
+    repair: `systemctl start ${quote(job.id)}`,
+  }
+}
+
+const logOf = ({ id }: UnitState): string => `journalctl -n 50 -u ${quote(id)}`
+
+const shortName = ({ id }: UnitState): string => id.replace(/\.service$/, '')
+
+const because = (problem: string, { lastError }: UnitState): string =>
+  lastError ? `${problem}: ${lastError}` : problem

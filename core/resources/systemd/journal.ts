@@ -1,0 +1,54 @@
+/** The output of `journal_of` in states.sh. Source: journalctl(1), "json"; systemd's catalog */
+import { stripVTControlCharacters } from 'node:util'
+
+export type Journal = Readonly<{
+  /** When the last runs failed, in seconds since the epoch, the latest first. It ends at a run that succeeded. */
+  failures: readonly number[]
+  /** The line of the last failed run that best names the cause, or ''. */
+  lastError: string
+}>
+
+export const NO_JOURNAL: Journal = { failures: [], lastError: '' }
+
+type Line = Readonly<{ MESSAGE?: unknown; MESSAGE_ID?: unknown; _PID?: unknown; __REALTIME_TIMESTAMP?: unknown }>
+
+const FAILED = 'd9b373ed55a64feb8242e02dbe79a49c'
+
+export const parseJournal = (output: string): Journal => {
+  const lines = output.split('\n').flatMap(parseLine)
+  const ends = lines.filter(({ MESSAGE_ID }) => MESSAGE_ID !== undefined)
+  const failures = ends.slice(ends.findLastIndex(({ MESSAGE_ID }) => MESSAGE_ID !== FAILED) + 1)
+  return {
+    failures: failures.map(({ __REALTIME_TIMESTAMP }) => Number(__REALTIME_TIMESTAMP) / 1e6).reverse(),
+    lastError: failures.length === 0 ? '' : causeIn(lines),
+  }
+}
+
+/** A journal that cannot be read costs only the explanation. */
+const parseLine = (text: string): readonly Line[] => {
+  try {
+    return [{ ...JSON.parse(text) }]
+  } catch {
+    return []
+  }
+}
+
+const ERROR = /emerg|panic|fatal|error|exception|fail|invalid|unknown|unable|cannot|can't|denied|not found|no such/i
+
+/** The first error of the program, or else its last line. Only a silent program gets systemd's own reason. */
+const causeIn = (lines: readonly Line[]): string => {
+  const own = lines.filter(({ _PID }) => _PID !== '1').flatMap(textOf)
+  const systemds = lines.filter(({ _PID }) => _PID === '1').flatMap(textOf)
+  // the indented lines of a stack trace quote source code
+  const cause =
+    own.find((text) => ERROR.test(text) && !/^\s/.test(text)) ??
+    own.at(-1) ??
+    systemds.find((text) => /status=|Failed with result/.test(text))
+  return cause?.trim() ?? ''
+}
+
+/** journalctl prints a message with colours or invalid UTF-8 as a list of bytes. */
+const textOf = ({ MESSAGE }: Line): readonly string[] => {
+  const text = Array.isArray(MESSAGE) ? stripVTControlCharacters(Buffer.from(MESSAGE).toString()) : MESSAGE
+  return typeof text === 'string' && /\p{L}/u.test(text) ? [text] : []
+}

@@ -1,0 +1,59 @@
+# shellcheck shell=sh
+# Prints what shows whether units work. Source: org.freedesktop.systemd1(5), systemd.journal-fields(7)
+
+# Reads the output of `systemctl show`. Prints the units' parts, the jobs that they start, and their Also= units.
+related_units() {
+  while IFS='=' read -r key value; do
+    case $key in ConsistsOf | Triggers | Also) ;; *) continue ;; esac
+    # systemctl quotes a name that has a backslash
+    case $value in *\"*) value=$(printf '%s\n' "$value" | sed 's/"//g; s/\\\\/\\/g') ;; esac
+    printf ' %s' "$value"
+  done
+}
+
+# Reads the output of `systemctl show`, with each timer before its job. Prints the units whose journal matters.
+troubled_units() {
+  awk -F= '
+    function decide(   unit, has_no_result) {
+      unit = shown["Id"]
+      gsub(/"/, "", unit)
+      if (shown["LastTriggerUSec"] ~ /UTC/) has_run[shown["Triggers"]] = 1
+      # systemd forgets the result of a job at a boot, and when the job starts again
+      has_no_result = unit in has_run && (shown["InvocationID"] == "" || shown["ActiveState"] == "activating")
+      if (has_no_result || shown["ActiveState"] == "failed" || shown["SubState"] ~ /^auto-restart/ || shown["NRestarts"] + 0 > 1)
+        if (!printed[unit]++) print unit
+      split("", shown)
+    }
+    $0 == "" { decide() }
+    { shown[$1] = $2 }
+    END { decide() }'
+}
+
+# journal_of UNIT: prints as JSON how its last two runs ended, and then the last lines of the latest of them.
+journal_of() {
+  failed=d9b373ed55a64feb8242e02dbe79a49c
+  succeeded=7ad2d189f7e94e70a38c781354912448
+  ends=$(timeout 5 journalctl -q -o json -n 2 --output-fields=MESSAGE_ID,INVOCATION_ID \
+    _PID=1 "UNIT=$1" MESSAGE_ID=$failed MESSAGE_ID=$succeeded 2>/dev/null) || return 0
+  printf '%s\n' "$ends"
+  case $ends in *$failed*) ;; *) return 0 ;; esac
+  run=${ends##*'"INVOCATION_ID":"'}
+  run=${run%%'"'*}
+  timeout 5 journalctl -q -o json -n 15 --output-fields=MESSAGE,_PID \
+    "_SYSTEMD_INVOCATION_ID=$run" + "INVOCATION_ID=$run" 2>/dev/null || :
+}
+
+# print_states PROPERTIES SHOWN: prints the time, these properties of the units related to those in SHOWN, and journals.
+print_states() {
+  properties=$1 declared=$2 related=
+  date +%s.%N
+  set -f
+  # shellcheck disable=SC2046 # a list of names
+  set -- $(printf '%s\n' "$declared" | related_units)
+  [ $# = 0 ] || related=$(timeout 20 systemctl show --timestamp=us+utc -p "$properties" -- "$@") || :
+  printf '%s\n' "$related"
+  for unit in $(printf '%s\n\n' "$declared" "$related" | troubled_units); do
+    printf '=journal %s\n' "$unit"
+    journal_of "$unit"
+  done
+}

@@ -1,0 +1,96 @@
+/** The states of a unit, of its parts, and of the job that it starts. states.sh prints them. */
+import { hostScript } from '../../local/host-script.ts'
+import { type Journal, NO_JOURNAL, parseJournal } from './journal.ts'
+import { namesIn, type Properties, parseShown, parseTimestamp } from './properties.ts'
+
+export type UnitState = Journal &
+  Readonly<{
+    id: string
+    active: string
+    unitFile: string
+    /** Whether it has failed, and waits for systemd to start it again. */
+    awaitsRestart: boolean
+    /** Whether systemd has a result of its own, because the unit has ended or started since the boot. */
+    hasResult: boolean
+    /** Seconds since its process started, if the unit never reports readiness. */
+    unprovedFor: number | undefined
+    /** False: it ends by itself, starts on demand, or cannot start on this host. */
+    staysActive: boolean
+  }>
+
+export type States = Readonly<{
+  /** The host's time in seconds since the epoch. */
+  now: number
+  own: UnitState
+  /** The units with `PartOf=` this one, and that it starts, such as the clusters of PostgreSQL. */
+  parts: readonly UnitState[]
+  /** The units that this timer, socket or path starts. */
+  jobs: readonly UnitState[]
+  /** The units of its `Also=`, if it is `indirect`. */
+  also: readonly UnitState[]
+}>
+
+const OF_ANY_UNIT =
+  'Id,LoadState,ActiveState,SubState,UnitFileState,InvocationID,Result,Type,NRestarts,ExecMainStartTimestamp,TriggeredBy,ConditionResult,ConditionTimestamp'
+
+/** The properties that `parseStates` requires of declared units. */
+export const STATE_PROPERTIES = `${OF_ANY_UNIT},ConsistsOf,Wants,Requires,Triggers,LastTriggerUSec`
+
+/** A fragment. `$shown` is the output of `systemctl show` for the declared units. */
+export const probeStates = (): string =>
+  `${hostScript('resources/systemd/states.sh')}\nprint_states ${OF_ANY_UNIT} "$shown"`
+
+/** Parses the output of `probeStates`. Returns the states for a declared unit's properties. */
+export const parseStates = (output: string): ((declared: Properties) => States) => {
+  const [head = '', ...sections] = output.split(/^=journal /m)
+  const [time, shown] = firstLineAndRest(head)
+  const now = Number(time)
+  const journals = new Map(sections.map(firstLineAndRest).map(([id, text]) => [id, parseJournal(text)]))
+  const stateOf = (properties: Properties) => unitStateOf(new Map(properties), journals, now)
+  const related = new Map(
+    parseShown(shown)
+      .map(stateOf)
+      .map((state) => [state.id, state]),
+  )
+  const statesOf = (ids: readonly string[]) => ids.flatMap((id) => related.get(id) ?? [])
+  return (declared) => {
+    const shown = new Map(declared)
+    const started = [...namesIn(shown.get('Wants')), ...namesIn(shown.get('Requires'))]
+    return {
+      now,
+      own: stateOf(declared),
+      parts: statesOf(namesIn(shown.get('ConsistsOf')).filter((id) => started.includes(id))),
+      jobs: statesOf(namesIn(shown.get('Triggers'))),
+      also: statesOf(namesIn(shown.get('Also'))),
+    }
+  }
+}
+
+const firstLineAndRest = (text: string): readonly [string, string] => {
+  const [first = '', ...rest] = text.split('\n')
+  return [first, rest.join('\n')]
+}
+
+// Source: systemd.service(5), Type=
+const NEVER_REPORTS = ['simple', 'exec', 'idle']
+
+const unitStateOf = (
+  shown: ReadonlyMap<string, string>,
+  journals: ReadonlyMap<string, Journal>,
+  now: number,
+): UnitState => {
+  const get = (key: string): string => shown.get(key) ?? ''
+  const [id = ''] = namesIn(get('Id'))
+  const startedAt = NEVER_REPORTS.includes(get('Type')) ? parseTimestamp(get('ExecMainStartTimestamp')) : undefined
+  const wasSkipped = get('ConditionResult') === 'no' && parseTimestamp(get('ConditionTimestamp')) !== undefined
+  return {
+    ...(journals.get(id) ?? NO_JOURNAL),
+    id,
+    active: get('ActiveState'),
+    unitFile: get('UnitFileState'),
+    awaitsRestart: get('SubState').startsWith('auto-restart') && get('Result') !== 'success',
+    hasResult: get('InvocationID') !== '' && get('ActiveState') !== 'activating',
+    unprovedFor: startedAt === undefined ? undefined : now - startedAt,
+    staysActive: get('LoadState') === 'loaded' && get('Type') !== 'oneshot' && get('TriggeredBy') === '' && !wasSkipped,
+  }
+}
