@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process'
-import { existsSync, rmSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
 import { AskableError, ConnectError } from '../errors.ts'
 import { isListening } from './control-path.ts'
 import { isSilentJump } from './diagnose.ts'
 import { overSsh, type Route, sshArguments } from './over-ssh.ts'
 import { whole } from './session.ts'
+import { sharedLogin } from './shared-login.ts'
 import { sudoPasswordOf } from './sudo-password.ts'
 import type { RunOptions, ScriptResult, Transport } from './transport.ts'
 
@@ -25,12 +24,9 @@ export type Person = Readonly<{
 
 const SUDO_TRIES = 3
 
-/**
- * Connects on first use. @param socket the control socket. The file `<socket>.root` records a root login without
- * prompts.
- */
+/** Connects on first use. @param socket the control socket */
 export const sshConnection = (route: Route, socket: string, typedPassword?: string): Connection => {
-  const mark = `${socket}.root`
+  const login = sharedLogin(route, socket)
   const closed = new AbortController()
   let opened: Promise<void> | undefined
   let password = typedPassword
@@ -42,13 +38,13 @@ export const sshConnection = (route: Route, socket: string, typedPassword?: stri
     const { name, ssh } = route.host
     if (ssh.refused !== undefined) throw new ConnectError(ssh.refused.message, { host: name, hint: ssh.refused.hint })
     password ??= await sudoPasswordOf(route.host)
-    if (existsSync(mark) && (await isListening(socket))) return
+    if (await login.isRoot()) return
     seconds = await becomeRoot(route, password, closed.signal)
-    // Without the mark, the next run checks root access again. That is slower but correct.
-    if (!typed) await writeFile(mark, '', { mode: 0o600 }).catch(() => undefined)
+    await login.becameRoot(typed)
   }
   const connect = (): Promise<void> => {
-    opened ??= open().catch((error) => {
+    opened ??= open().catch(async (error) => {
+      await login.failed(error)
       opened = undefined
       throw error
     })
@@ -65,7 +61,7 @@ export const sshConnection = (route: Route, socket: string, typedPassword?: stri
     try {
       return await overSsh(route, { command, input, password }, { ...run, signal })
     } catch (error) {
-      if (error instanceof AskableError) rmSync(mark, { force: true })
+      if (error instanceof AskableError || !run.fresh) await login.failed(error)
       throw error
     }
   }
@@ -74,7 +70,7 @@ export const sshConnection = (route: Route, socket: string, typedPassword?: stri
     send,
     roundTrips: () => roundTrips,
     connectSeconds: () => seconds,
-    close: async () => closed.abort(),
+    close: () => login.close().finally(() => closed.abort()),
   }
   return { transport, connect, ask: (person) => askUntilOpen(person, route, socket, { connect, usePassword }) }
 }

@@ -388,3 +388,14 @@ test('a large fleet runs scripts through its launcher, and sends uploads without
   t.like(await transport.run('echo oops >&2; exit 3'), { code: 3, stderr: 'oops\n' })
   t.regex(ownChildren(), /launcher-main/)
 })
+
+test('logs in anew after a login that could not become root', async (t) => {
+  const expired = await start({
+    config: ['ForceCommand echo "Password change required but no TTY available." >&2; exit 1'],
+  })
+  const ssh = { port: expired.port, identityFile: expired.key, hostKeys: [expired.hostKey] }
+  const { dir, connect } = reach({ ssh })
+  await t.throwsAsync(connect(), { message: /has expired/ })
+  await t.throwsAsync(reach({ ssh, dir }).connect(), { message: /has expired/ })
+  t.is(expired.logins(), 2)
+})
