@@ -1,4 +1,4 @@
-import { readKey } from '../../declare/login-key.ts'
+import { type LoginKey, readKey } from '../../declare/login-key.ts'
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { fingerprintOf } from '../../declare/people.ts'
 import {
@@ -11,7 +11,7 @@ import {
   Unknown,
   writtenBy,
 } from '../../declare/resource.ts'
-import { ProbeError } from '../../errors.ts'
+import { ConflictError, ProbeError } from '../../errors.ts'
 import { quote } from '../../remote/shell.ts'
 import { declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
@@ -23,7 +23,7 @@ import { blobOf, editKeys, type KeyWant, readKeys } from './key-script.ts'
 const AUTHORIZED_KEY_OPTIONS = {
   /**
    * Removes the key from every file that sshd may read for the user, and from `~/.ssh/authorized_keys` and
-   * `authorized_keys2`. Default: `false`.
+   * `authorized_keys2`, also if the user was removed. Default: `false`.
    */
   absent: optional('flag'),
 }
@@ -33,9 +33,10 @@ type AuthorizedKeyOptions = OptionsOf<typeof AUTHORIZED_KEY_OPTIONS>
 /** `use` is explained at `KEY_FILES`. `unfit`: it is not a file that the user can read. */
 type KeyFile = { use: string; path: string; state: 'absent' | 'file' | 'unfit'; lines: string[] }
 
-/** A user who does not exist has no files. */
 type Have = {
   files: KeyFile[]
+  /** Set if the user does not exist. The files are then those that the account left. */
+  gone?: string
   /** The program that sshd also asks for keys. */
   command?: string
   /** The home directory, if it is missing. */
@@ -51,7 +52,7 @@ const parseHave = (output: string): Have => {
     const file = have.files.at(-1)
     if (['target', 'read', 'other'].includes(word))
       have.files.push({ use: word, path: text, state: 'absent', lines: [] })
-    else if (word === 'command' || word === 'homeless' || word === 'unsafe') have[word] = text
+    else if (word === 'gone' || word === 'command' || word === 'homeless' || word === 'unsafe') have[word] = text
     else if (file && (word === 'file' || word === 'unfit')) file.state = word
     else if (file && word === 'line') file.lines.push(text)
     else if (word !== 'strict') unexpectedOutput('authorizedKey', line)
@@ -67,15 +68,15 @@ const usersOf = (keys: readonly Resource<KeyWant>[]) =>
     ([user, theirs]) => ({ id: user, want: theirs.map(({ want }) => want.blob) }) as unknown as Resource,
   )
 
-const changeOf = ({ use, path, state, lines }: KeyFile, { blob, line }: KeyWant): readonly Change[] => {
-  if (line !== undefined && use === 'other') return []
+const changeOf = ({ use, path, state, lines }: KeyFile, { blob, lines: declared }: KeyWant): readonly Change[] => {
+  if (declared.length > 0 && use === 'other') return []
   const found = lines.filter((text) => blobOf(text) === blob)
   // a copy with other options would lift the declared restrictions
-  const wanted = line !== undefined && (use === 'target' || found.includes(line)) ? [line] : []
+  const wanted = use === 'target' ? declared : [...new Set(found)].filter((line) => declared.includes(line))
   if (found.join('\n') === wanted.join('\n')) return []
   const isUsual = use === 'target' && path.endsWith('/.ssh/authorized_keys')
   const property = isUsual ? (state === 'absent' ? 'state' : 'line') : path
-  return [{ property, from: found.join(' ⏎ ') || 'absent', to: wanted[0] ?? 'absent' }]
+  return [{ property, from: found.join(' ⏎ ') || 'absent', to: wanted.join(' ⏎ ') || 'absent' }]
 }
 
 /** @throws ProbeError if the key cannot be put where sshd reads it. */
@@ -98,31 +99,60 @@ const checkTarget = (user: string, { files, homeless }: Have, plan: PlanSoFar): 
 const configuresSshd = (resource: Resource): boolean =>
   writtenBy(resource).some(({ path }) => path.startsWith('/etc/ssh/sshd_config') || path === '/etc/default/ssh')
 
+/** The options that decide whether sshd uses a line, or tries the next one. Source: sshd(8), "AUTHORIZED_KEYS FILE FORMAT" */
+const selectorOf = (line: string): string =>
+  ((readKey(line) as LoginKey).options.match(/[\w-]+="(\\"|[^"])*"/g) ?? [])
+    .filter((option) => /^(from|principals)=/i.test(option))
+    .join()
+
+/** @throws ConflictError unless each line is for other clients. */
+const withBoth = (one: KeyWant, other: KeyWant): KeyWant => {
+  const withoutComment = (line: string) => line.slice(0, line.lastIndexOf(one.blob))
+  const known = one.lines.map(withoutComment)
+  const lines = [...one.lines, ...other.lines.filter((line) => !known.includes(withoutComment(line)))]
+  if (lines.length === 1 || new Set(['', ...lines.map(selectorOf)]).size > lines.length) return { ...one, lines }
+  const options = lines.map((line) => (readKey(line) as LoginKey).options || 'no options').join(' and with ')
+  throw new ConflictError(
+    `a key of ${one.user} is declared with ${options}, so one line would lift the restrictions of the other`,
+    { hint: 'give each line its own from="…", or use a key for each' },
+  )
+}
+
 export const authorizedKeyType: ResourceType<KeyWant, Have> = {
   name: 'authorizedKey',
   probe: (keys) => byUser.probe(usersOf(keys)),
   parse: (output, keys) => {
     const users = usersOf(keys)
     const haves = byUser.parse(output, users)
-    return keys.map(({ want: { user, line } }) => {
+    return keys.map(({ want: { user, lines } }) => {
       const have = haves[users.findIndex(({ id }) => id === user)] as Have | Unknown
-      const isMissing = !Unknown.is(have) && have.files.length === 0
-      return isMissing && line !== undefined ? new Unknown(`there is no user ${user}`) : have
+      const isMissing = !Unknown.is(have) && have.gone !== undefined
+      return isMissing && lines.length > 0 ? new Unknown(`there is no user ${user}`) : have
     })
   },
   diff: (want, have, plan) => {
-    if (want.line !== undefined) checkTarget(want.user, have, plan)
+    if (want.lines.length > 0) checkTarget(want.user, have, plan)
     return have.files.flatMap((file) => changeOf(file, want))
   },
-  apply: ({ want }) => editKeys(want),
-  warnings: ({ user, line }, { command, unsafe }) => {
-    if (line === undefined && command !== undefined) {
+  apply: ({ want, have }) => {
+    const holding =
+      Unknown.is(have) || want.lines.length > 0 ? [] : have.files.filter((file) => changeOf(file, want).length > 0)
+    return editKeys(
+      want,
+      holding.map(({ path }) => path),
+    )
+  },
+  warnings: ({ user, lines }, { command, unsafe }) => {
+    if (lines.length === 0 && command !== undefined) {
       const message = `sshd also asks ${command} for the keys of ${user}, so a removed key may still log in`
       return [{ name: 'keys-command', message, hint: 'remove the key from the source of that program too' }]
     }
-    if (line === undefined || unsafe === undefined) return []
+    if (lines.length === 0 || unsafe === undefined) return []
     const message = `sshd ignores the keys of ${user}, because other users can change ${unsafe}`
     return [{ name: 'key-modes', message, hint: `give it to ${user} or root, and run chmod go-w on it` }]
+  },
+  owners: {
+    merge: (one, other) => (one.lines.length === 0 || other.lines.length === 0 ? undefined : withBoth(one, other)),
   },
   restarts: { nonDisruptive: () => true, inputs: stamped },
   order: {
@@ -145,6 +175,6 @@ export const authorizedKey = (user: string, key: string, options: AuthorizedKeyO
   return declare(authorizedKeyType, `${user} ${fingerprintOf(read.key)}`, {
     user,
     blob: read.key.split(' ')[1] ?? '',
-    line: options.absent ? undefined : [read.options, read.key, comment.split(/[\r\n]/)[0]].filter(Boolean).join(' '),
+    lines: options.absent ? [] : [[read.options, read.key, comment.split(/[\r\n]/)[0]].filter(Boolean).join(' ')],
   })
 }

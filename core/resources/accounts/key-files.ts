@@ -1,4 +1,5 @@
 /** Finds the files in which sshd looks for a user's keys. Source: sshd_config(5), AuthorizedKeysFile, Match, Include */
+import { FORMER_HOMES } from './accounts.ts'
 
 // Only -T shows what Match blocks make of a setting. It needs sshd's directory, which is missing while sshd is stopped.
 const SETTINGS = `
@@ -75,11 +76,36 @@ expand() {
     }'
 }`
 
+// A shared file, or a home that another account has now, holds the keys of other users.
+// `stand_in PATH` prints the uid that works there in place of the removed user: the first owner other than root, or nobody.
+const LEFT_BEHIND = `
+former_home() { cat "${FORMER_HOMES}/$user" 2>/dev/null || echo "/home/$user"; }
+left_behind() {
+  heirs=$(cut -d : -f 6 /etc/passwd | grep -cxF -e "\${home%/}" -e "\${home%/}/") || :
+  while read -r use path; do
+    case $use:$path in
+      *:"\${home%/}"/*) [ "$heirs" = 0 ] || continue ;;
+      target:* | read:*) ;;
+      *) continue ;;
+    esac
+    printf '%s %s\\n' "$use" "$path"
+  done
+}
+stand_in() (
+  at= rest=\${1#/}/
+  while [ -n "$rest" ]; do
+    at=$at/\${rest%%/*} rest=\${rest#*/}
+    owner=$(stat -c %u -- "$at" 2>/dev/null) || break
+    [ "$owner" = 0 ] || { echo "$owner"; exit; }
+  done
+  echo 65534
+)`
+
 const DEFAULTS = '.ssh/authorized_keys .ssh/authorized_keys2'
 
 /**
- * `find_key_files USER` sets `user`, `uid`, `home` and `key_files`. It returns 2 if the user does not exist, and exits if sshd
- * rejects its configuration. `key_files` has a line for each of these:
+ * `find_key_files USER` sets `user`, `uid`, `home` and `key_files`. It exits if sshd rejects its configuration. For a user who
+ * does not exist, `uid` is '' and the files are those that the account left. `key_files` has a line for each of these:
  *
  * - `target PATH`: the file for a new key.
  * - `read PATH`: a further file of this user that sshd reads.
@@ -87,10 +113,10 @@ const DEFAULTS = '.ssh/authorized_keys .ssh/authorized_keys2'
  * - `command PATH`: sshd also asks this program for keys.
  * - `strict yes`: sshd ignores files that others can change.
  */
-export const KEY_FILES = `${SETTINGS}${OTHER_CONNECTIONS}${EXPAND}
+export const KEY_FILES = `${SETTINGS}${OTHER_CONNECTIONS}${EXPAND}${LEFT_BEHIND}
 find_key_files() {
   user=$1
-  entry=$(getent passwd -- "$user") || { [ $? = 2 ] || exit 1; return 2; }
+  entry=$(getent passwd -- "$user") || { [ $? = 2 ] || exit 1; entry=$user:x::::$(former_home):; }
   uid=\${entry#*:*:} home=\${entry#*:*:*:*:*:}
   uid=\${uid%%:*} home=\${home%%:*}
   answer='authorizedkeysfile ${DEFAULTS}'
@@ -103,4 +129,5 @@ find_key_files() {
   key_files=$(printf '%s\\n' "$answer" | while read -r use pattern; do
     (IFS=; for path in $pattern; do printf '%s %s\\n' "$use" "$path"; done)
   done)
+  [ -n "$uid" ] || key_files=$(printf '%s\\n' "$key_files" | left_behind)
 }`

@@ -1,15 +1,15 @@
 /** Reads and edits the key files of a user. Like sshd, it reads them as that user. Source: sshd(8), "AUTHORIZED_KEYS FILE FORMAT" */
 import { NOT_NEEDED } from '../../declare/resource.ts'
 import { AS_USER } from '../../remote/as-user.ts'
-import { quote } from '../../remote/shell.ts'
+import { quote, words } from '../../remote/shell.ts'
 import { KEY_FILES } from './key-files.ts'
 
 export type KeyWant = Readonly<{
   user: string
   /** The key in base64. */
   blob: string
-  /** Undefined: the key is absent. */
-  line: string | undefined
+  /** Its lines, each with other options. Empty: the key is absent. */
+  lines: readonly string[]
 }>
 
 // sshd checks the file and each directory up to the home. Debian's accepts a group that has only this user.
@@ -34,31 +34,43 @@ while read -r use path; do
   fi
 done`
 
-/** Prints the lines of `key_files`. Those of a file are followed by its lines with these keys. No output: no such user. */
+/** Prints the lines of `key_files`. Those of a file are followed by its lines with these keys. `gone yes`: no such user. */
 export const readKeys = (user: string, blobs: readonly string[]): string => `${AS_USER}${KEY_FILES}
-find_key_files ${quote(user)} || exit 0
-printf '%s\\n' "$key_files" | as_user "$user" sh -c ${quote(READ)} sh "$home" ${quote(blobs.join('\n'))}`
+read_as() { as_user "$1" sh -c ${quote(READ)} sh "$home" ${quote(blobs.join('\n'))}; }
+find_key_files ${quote(user)}
+[ -z "$uid" ] || { printf '%s\\n' "$key_files" | read_as "$user"; exit; }
+echo 'gone yes'
+printf '%s\\n' "$key_files" | while read -r use path; do
+  [ ! -e "$path" ] || printf '%s %s\\n' "$use" "$path" | read_as "$(stand_in "$path")"
+done`
 
 /** The key of a line. A quoted option or the comment may hold another key. It must agree with `FILTER`. */
 export const blobOf = (line: string): string | undefined =>
   /^\s*#/.test(line) ? undefined : /(?<!\S)AAAA\S+/.exec(line.replaceAll(/"(\\"|[^"])*"/g, ''))?.[0]
 
-/** Prints the file with at most one line of the key. Exits with 3 if that is a change. */
+/** Prints the file with only the wanted lines of the key, each once. Exits with 3 if that is a change. */
 const FILTER = `
 { text = $0; sub(/\\r$/, "", text); bare = " " text; gsub(/"(\\\\"|[^"])*"/, "", bare) }
 bare ~ /^[ \\t]*#/ || !match(bare, /[ \\t]AAAA[^ \\t]+/) || substr(bare, RSTART + 1, RLENGTH - 1) != ENVIRON["blob"] { print; next }
-!done && text == ENVIRON["line"] { print; done = 1; next }
-!done && ENVIRON["use"] == "target" { print ENVIRON["line"]; done = 1 }
+ENVIRON["use"] == "target" {
+  if (found == "") print ENVIRON["lines"]
+  found = found text "\\n"
+  next
+}
+index("\\n" ENVIRON["lines"] "\\n", "\\n" text "\\n") && !seen[text]++ { print; next }
 { changed = 1 }
 END {
-  if (!done && ENVIRON["use"] == "target") { print ENVIRON["line"]; changed = 1 }
+  if (ENVIRON["use"] == "target") {
+    if (found == "") print ENVIRON["lines"]
+    changed = found != ENVIRON["lines"] "\\n"
+  }
   exit changed ? 3 : 0
 }`
 
 /** Edits the file `$1`, and prints `changed` if it did. `$3` is the umask of a new file. */
-const edit = ({ blob, line = '' }: KeyWant): string => `set -e
+const edit = ({ blob, lines }: KeyWant): string => `set -e
 path=$1
-export use="$2" blob=${quote(blob)} line=${quote(line)} LC_ALL=C
+export use="$2" blob=${quote(blob)} lines=${quote(lines.join('\n'))} LC_ALL=C
 filter() { status=0; awk ${quote(FILTER)} || status=$?; [ $status = 0 ] || [ $status = 3 ]; }
 [ "$use" = target ] || { [ -f "$path" ] && [ -r "$path" ]; } || exit 0
 [ ! -L "$path" ] || path=$(realpath -e -- "$path")
@@ -85,6 +97,7 @@ enter_roots() {
     [ -n "$(find . -maxdepth 0 -uid 0 ! -perm /022)" ]
 }
 edit_file() (
+  [ -n "$uid" ] || { user=$(stand_in "$1"); uid=$user; }
   if [ "$uid" = 0 ]; then mask=077; else mask=022; fi
   if [ "$(others "$1")" = - ]; then exec sh -c "$edit" sh "$1" "$2" $mask; fi
   if enter_roots "$1"; then exec sh -c "$edit" sh "./\${1##*/}" "$2" $mask; fi
@@ -105,14 +118,17 @@ case $key_files in
   *) echo "sshd reads no key file of $user alone"; exit 1 ;;
 esac`
 
-/** A fragment that finds the files again, because an earlier change may have configured sshd. */
-export const editKeys = (want: KeyWant): string => {
-  const isAbsent = want.line === undefined
+/**
+ * A fragment that finds the files again, because an earlier change may have configured sshd. It also removes a key from
+ * the `planned` files, because an earlier change may have removed the user.
+ */
+export const editKeys = (want: KeyWant, planned: readonly string[]): string => {
+  const isAbsent = want.lines.length === 0
   return `${KEY_FILES}${EDIT_FILE}
 edit=${quote(edit(want))}
-key_files=
-find_key_files ${quote(want.user)} || ${isAbsent ? ':' : `{ echo "there is no user $user"; exit 1; }${NEEDS_TARGET}`}
-changed=$(printf '%s\\n' "$key_files" | while read -r use path; do
+find_key_files ${quote(want.user)}
+${isAbsent ? '' : `[ -n "$uid" ] || { echo "there is no user $user"; exit 1; }${NEEDS_TARGET}`}
+changed=$(printf '%s\\n' "$key_files" ${words(planned.map((path) => `other ${path}`))} | while read -r use path; do
   case $use in ${isAbsent ? 'target | read | other) edit_file "$path" other' : 'target | read) edit_file "$path" "$use"'} </dev/null ;; esac
 done)
 [ -n "$changed" ] || echo '${NOT_NEEDED}'`

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { words } from '../../remote/shell.ts'
 import { passwordHash } from '../../secrets/password-hash.ts'
 import { Secret } from '../../secrets/secret.ts'
+import { FORMER_HOMES } from './accounts.ts'
 
 export type Account = Readonly<{
   system: boolean
@@ -74,8 +75,13 @@ export const setPassword = (name: string, password: Secret): string => {
   return `\nprintf '%s\\n' ${words([`${name}:${hash.reveal()}`])} | chpasswd -e`
 }
 
-/** Status 6 means that the user does not exist. */
-export const removeUser = (name: string): string => `userdel ${name} || [ $? = 6 ]`
+/** Records a home with another path than the usual one, for `authorizedKey`. Status 6 means that the user does not exist. */
+export const removeUser = (name: string): string => `
+home=$(getent passwd ${name} | cut -d : -f 6)
+if [ "$home" = /home/${name} ]; then rm -f ${FORMER_HOMES}/${name}
+elif [ -n "$home" ] && [ -d "$home" ]; then (umask 022; mkdir -p ${FORMER_HOMES}; printf '%s\\n' "$home" >${FORMER_HOMES}/${name})
+fi
+userdel ${name} || [ $? = 6 ]`
 
 /** Fails if the user has a process, because usermod and userdel then refuse. Source: proc_pid_status(5) */
 export const failIfBusy = (name: string, uid: number): string => `

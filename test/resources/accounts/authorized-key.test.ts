@@ -1,5 +1,6 @@
 import type { ExecutionContext } from 'ava'
 import { authorizedKey } from '../../../core/resources/accounts/authorized-key.ts'
+import { user } from '../../../core/resources/accounts/user.ts'
 import { needs } from '../../programs/needs.ts'
 import { applyOnce, differences, law, observe } from '../law.ts'
 import { privateHost } from '../private-host.ts'
@@ -95,6 +96,43 @@ withSshd('warns when sshd ignores the file, and when a program may still provide
   const warnings = keys.flatMap(({ type, want }, index) => type.warnings?.(want, haves[index]) ?? [])
   t.like(warnings, [{ name: 'key-modes' }, { name: 'keys-command' }])
   t.deepEqual(await differences(authorizedKey('gone', key, { absent: true }), world.options), [])
+})
+
+withSshd('removes the key of a removed user, so that it does not work when the user is back', async (t) => {
+  const { world, run, key, logsIn } = await hostWith(t)
+  const uid = (await run('id -u ada.l')).trim()
+  await law(t, world, authorizedKey('ada.l', key))
+  await applyOnce(user('ada.l', { absent: true }), world.options)
+  const revoked = authorizedKey('ada.l', key, { absent: true })
+  await run('useradd -M -d /var/ada -u 4711 heir')
+  t.deepEqual(await differences(revoked, world.options), [], 'the home belongs to another user')
+  await run('userdel heir')
+  t.is((await law(t, world, revoked)).length, 1)
+  await run(`useradd -M -d /var/ada -u ${uid} -p '*' ada.l`)
+  t.false(await logsIn())
+  await law(t, world, authorizedKey('ada.l', key))
+  t.true(await logsIn())
+})
+
+const together = (first: string, ...others: readonly string[]) => {
+  const resource = authorizedKey('ada.l', first)
+  const wants = others.map((key) => authorizedKey('ada.l', key).want)
+  return {
+    ...resource,
+    want: wants.reduce((one, other) => resource.type.owners?.merge?.(one, other) ?? one, resource.want),
+  }
+}
+
+withSshd('keeps a line for each address of a key, and drops a line that is no longer declared', async (t) => {
+  const { world, run, key } = await hostWith(t)
+  const [far, near] = [`from="10.0.0.1",command="echo far" ${key}`, `from="!10.*,*",command="echo near" ${key}`]
+  await law(t, world, authorizedKey('ada.l', key))
+  await law(t, world, together(far, near, far))
+  t.is(await run('cat /var/ada/.ssh/*'), `${far}\n${near}\n`)
+  t.is(await run(LOGIN), 'near\n')
+  await law(t, world, together(far))
+  t.is(await run('cat /var/ada/.ssh/*'), `${far}\n`)
+  t.throws(() => together(far, key), { message: /one line would lift the restrictions of the other/ })
 })
 
 wrongTable([[() => authorizedKey('ada', 'files/ci.pub'), /is the name of a file/]])
