@@ -7,6 +7,7 @@ import {
   pathIdentity,
   type Resource,
   type ResourceType,
+  writtenBy,
 } from '../../declare/resource.ts'
 import { DeclarationError, ForeignError } from '../../errors.ts'
 import { sourcePath } from '../../local/project.ts'
@@ -56,8 +57,8 @@ export type RepositoryWant = Readonly<{ sources: Content; keyring: Content }>
 export type RepositoryHave = Readonly<{
   sources: PathState
   keyring: PathState
-  /** A foreign file that lists the same repository. */
-  twice?: string
+  /** The foreign files that list the same repository. */
+  twice?: readonly string[]
 }>
 
 const OWNERSHIP: Ownership = { owner: 'root', group: 'root', mode: '0644' }
@@ -66,34 +67,44 @@ const LIMIT = 64 * 1024
 
 const sourcesOf = (name: string): string => `/etc/apt/sources.list.d/${name}.sources`
 
+const TWO_KEYS = 'has this repository too, and apt rejects a repository with two keys'
+
+const listedIn = ({ sources }: RepositoryWant) => ({ path: sources.path, text: textOf(sources) })
+
+/** The apply looks at the file again. */
+const mayChange = (resource: Resource, file: string): boolean =>
+  resource.type.name === 'command' || writtenBy(resource).some(({ path }) => path === file)
+
 export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
   name: 'aptRepository',
   probe: (all) => {
     const looks = all.flatMap(({ want }) =>
       [want.sources, want.keyring].map(({ path, content }) => ({ path, wanted: sha256Of(content) })),
     )
-    const listed = all.map(({ want: { sources } }) => ({ path: sources.path, text: textOf(sources) }))
-    return `(${listedTwice(listed)}\n)\n${lookAt(looks, LIMIT)}`
+    return `(${listedTwice(all.map(({ want }) => listedIn(want)))}\n)\n${lookAt(looks, LIMIT)}`
   },
   parse: (output, all) => {
     const twice = [...output.matchAll(/^twice:(\d+):(.*)\n/gm)].map(([, index, file]) => [Number(index), file] as const)
     const states = parseLook('aptRepository', output.replaceAll(/^twice:.*\n/gm, ''), all.length * 2, LIMIT)
     const at = (index: number): PathState => states[index] as PathState
     return all.map((_, index) => {
-      const [, file] = twice.find(([of]) => of === index) ?? []
-      return { sources: at(index * 2), keyring: at(index * 2 + 1), ...(file !== undefined && { twice: file }) }
+      const files = twice.flatMap(([of, file = '']) => (of === index ? file : []))
+      return { sources: at(index * 2), keyring: at(index * 2 + 1), ...(files.length > 0 && { twice: files }) }
     })
   },
-  diff: (want, have) => {
-    if (have.twice !== undefined)
-      throw new ForeignError(`${have.twice} has this repository too, and apt rejects a repository with two keys`, {
-        hint: `remove it from ${have.twice}`,
+  diff: (want, have, plan) => {
+    const staying = have.twice?.find((file) => !plan.follows?.((earlier) => mayChange(earlier, file)))
+    if (staying !== undefined)
+      throw new ForeignError(`${staying} ${TWO_KEYS}`, {
+        hint: `remove it from ${staying}, or declare that file as absent before this repository`,
       })
     return [...partChanges('key', want.keyring, have.keyring), ...partChanges('source', want.sources, have.sources)]
   },
   apply: async ({ want, upload }) => {
     const put = async (part: Content) => ({ ...part, put: await replaceFile({ ...OWNERSHIP, ...part }, upload) })
-    return aptUpdate(await put(want.keyring), await put(want.sources))
+    return `other=$(${listedTwice([listedIn(want)])})
+[ -z "$other" ] || { printf '%s\\n' "$other" | sed -n '1s/^twice:0:\\(.*\\)/\\1 ${TWO_KEYS}/p'; exit 1; }
+${aptUpdate(await put(want.keyring), await put(want.sources))}`
   },
   owners: { identity: (name) => pathIdentity(sourcesOf(name)) },
   paths: {

@@ -1,5 +1,6 @@
 import { printBytes, quote } from '../../remote/shell.ts'
 import { nameOf, parentOf } from '../common/declared.ts'
+import { FLUSH } from '../common/flush.ts'
 import { failWith } from '../common/replace.ts'
 import { APT_FUNCTIONS } from './apt.ts'
 
@@ -30,8 +31,10 @@ patient apt -o APT::Update::Error-Mode=any -o APT::Get::List-Cleanup=0 -o Dir::E
   if [ -f "$dir/key" ]; then mv -f -T -- "$dir/key" "$key"; else rm -f -- "$key"; fi
   ${failWith('apt cannot read this repository, or its signature is not by this key')}
 }
+# the source tells later runs that apt has read the repository
+${FLUSH}
 (
 ${sources.put}
 )
 # newer than the source: nothing is to be read again; older than a day: all of them are
-if [ $fresh = 1 ]; then touch /var/lib/apt/lists; else touch -d '2 days ago' /var/lib/apt/lists; fi`
+if [ $fresh = 1 ]; then mark_fresh; else touch -d '2 days ago' /var/lib/apt/lists; fi`

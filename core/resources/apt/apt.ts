@@ -1,4 +1,5 @@
 import { words } from '../../remote/shell.ts'
+import { FLUSH } from '../common/flush.ts'
 import { failIfBlocked, packageIn } from './blocked.ts'
 
 /** The work for one apt run. All names are safe shell words. */
@@ -118,9 +119,13 @@ fresh_enough() {
 simulate() {
   apt -s --allow-change-held-packages "$@" 2>&1
 }
+# later runs trust the lists for a day after this
+mark_fresh() {
+  ${FLUSH} && touch /var/lib/apt/lists
+}
 refresh() {
   # by default apt calls it a success when a mirror does not answer
-  if patient apt -o APT::Update::Error-Mode=any update; then touch /var/lib/apt/lists
+  if patient apt -o APT::Update::Error-Mode=any update; then mark_fresh
   else echo 'the package lists could not be refreshed'; fi
 }
 explain() {
@@ -146,4 +151,4 @@ only_removes() {
 
 /** A fragment that refreshes the lists of all repositories. */
 export const REFRESH = `${APT_FUNCTIONS}
-patient apt -o APT::Update::Error-Mode=any update && touch /var/lib/apt/lists`
+patient apt -o APT::Update::Error-Mode=any update && mark_fresh`

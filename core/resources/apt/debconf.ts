@@ -1,6 +1,6 @@
 /** Source: debconf-set-selections(1), debconf-devel(7) */
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
-import { declare, type Resource } from '../../declare/resource.ts'
+import { declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, Secret } from '../../secrets/secret.ts'
 import { withoutCredentials } from '../common/credentials.ts'
@@ -21,7 +21,8 @@ const DEBCONF_OPTIONS = {
 
 export type DebconfOptions = OptionsOf<typeof DEBCONF_OPTIONS>
 
-type Want = Readonly<{ type: string; value: string | Secret; package: string }>
+/** `isLate`: the host declares the package before this answer. */
+type Want = Readonly<{ type: string; value: string | Secret; package: string; isLate?: true }>
 
 /** `value` is undefined if debconf does not know the question. */
 type Have = Readonly<{ isInstalled: boolean; value: string | undefined }>
@@ -30,7 +31,7 @@ type Have = Readonly<{ isInstalled: boolean; value: string | undefined }>
 const PRINT_ANSWER = `use Debconf::Db; use Debconf::Question; Debconf::Db->load(readonly => "true");
 $question = Debconf::Question->get($ARGV[0]); print "=", $question->value if $question`
 
-const debconfType = fromScripts<Want, Have>({
+const scripted = fromScripts<Want, Have>({
   name: 'debconf',
   probe: (question, want) => `dpkg-query -Wf '\${db:Status-Status}' ${quote(want.package)} 2>/dev/null || :
 echo; perl -e ${quote(PRINT_ANSWER)} -- ${quote(question)}`,
@@ -50,6 +51,34 @@ echo; perl -e ${quote(PRINT_ANSWER)} -- ${quote(question)}`,
   apply: (question, want) =>
     `debconf-set-selections ${heredoc(`${want.package} ${question} ${want.type} ${revealed(want.value)}`)}`,
 })
+
+const debconfType: ResourceType<Want, Have> = {
+  ...scripted,
+  warnings: (want, have) =>
+    (have.isInstalled || want.isLate) && scripted.diff(want, have, { triggersRestart: () => false }).length > 0
+      ? [
+          {
+            name: 'late-answer',
+            message: `${want.package} is installed before this answer is set, so the answer does not change its configuration`,
+            hint: have.isInstalled
+              ? 'declare the file that holds the setting, because many packages prefer it to an answer, even in dpkg-reconfigure'
+              : 'declare the answer before the package',
+          },
+        ]
+      : [],
+  paths: {
+    among: (answer, all) => {
+      const earlier = all.slice(
+        0,
+        all.findIndex(({ type, id }) => type === answer.type && id === answer.id),
+      )
+      const isLate = earlier.some(
+        ({ type, id, want }) => type.name === 'package' && id === answer.want.package && want.state !== 'absent',
+      )
+      return isLate ? { ...answer.want, isLate } : answer.want
+    },
+  },
+}
 
 /** The answer to a question that a package asks when it is installed. @throws DeclarationError */
 export const debconf = (question: string, options: DebconfOptions): Resource<Want> => {

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
+import { absent, line, type Resource } from '../../../core/index.ts'
 import { caravanRoot } from '../../../core/local/project.ts'
 import {
   aptRepository,
@@ -296,11 +297,19 @@ needs('private-host')('fails the plan when a foreign file has the same repositor
       world.options,
     )
     const [have] = (await observe([aptRepository('example', options)], world.options)) as RepositoryHave[]
-    t.is(have?.twice, found ? path : undefined, title)
+    t.deepEqual(have?.twice, found ? [path] : undefined, title)
   }
-  t.throws(() => aptRepositoryType.diff(want, { ...have, twice: '/x.list' }, { triggersRestart: () => false }), {
+  const after = (...earlier: readonly Resource[]) =>
+    aptRepositoryType.diff(
+      want,
+      { ...have, twice: ['/x.list', '/y.list'] },
+      { triggersRestart: () => false, follows: (is) => earlier.some(is) },
+    )
+  t.throws(() => after(absent('/y.list')), {
     message: '/x.list has this repository too, and apt rejects a repository with two keys',
   })
+  t.throws(() => after(absent('/x.list')), { message: /^\/y.list has/ })
+  t.notThrows(() => after(absent('/x.list'), line('/y.list', { line: 'deb x', absent: true })))
 })
 
 test('also reads a key from a file on the controller', (t) => {
