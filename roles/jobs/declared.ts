@@ -12,7 +12,7 @@ import { CrateVars, passwordOf } from '../crate/index.ts'
 import { asManager } from '../nomad/index.ts'
 import { adviceFor } from './advice.ts'
 import { installedSteps } from './deploy-keys.ts'
-import { fingerprintOf } from './resource/deploy-key.ts'
+import { grantOf } from './resource/deploy-key.ts'
 import { type InventoryJob, inventoryJob } from './resource/inventory-job.ts'
 import { surroundingsOf } from './surroundings.ts'
 import { earlierThan, type Job, type Jobs, prerequisitesOf, sourcesOf } from './vars.ts'
@@ -30,7 +30,7 @@ export const optionsOf = (id: string, job: Job, { host, hosts, cluster }: Place)
     file,
     vars,
     retry,
-    keys: deployKeys.map(fingerprintOf),
+    keys: deployKeys.map(grantOf),
     within: Number.parseInt(within, 10) * (within.endsWith('m') ? 60 : 1),
     advise: adviceFor(id, file, surroundings),
     seesUndeclared: surroundings.sites.length > 0,

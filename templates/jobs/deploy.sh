@@ -1,10 +1,11 @@
 #!/bin/sh
 # Written by Caravan.
-# The forced command of deploy keys. It runs as root. Its argument is the key's fingerprint, from authorized_keys.
+# The forced command of deploy keys. It runs as root. Its arguments come from authorized_keys: the key's fingerprint, a
+# digest of the options that sshd has checked, and the client's address.
 # Its input comes from the client, and is not trusted: STEP JOB [IMAGE [INDEX]]
-# shellcheck disable=SC2154 # the job's file sets these variables
+# shellcheck disable=SC2034,SC2154,SC2317,SC2329 # the job's file sets and uses these names
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
-deploy_key=$1
+deploy_key=$1 checked_options=$2 address=$3
 
 stop() {
   printf '%s\n' "$2" >&2
@@ -13,6 +14,19 @@ stop() {
 unavailable() { stop 69 "$1"; }
 refuse() { stop 77 "$1"; }
 matches() { printf '%s\n' "$1" | grep -qxE "$2"; }
+
+# YYYYMMDD[HHMM[SS]], in UTC with a Z. Source: sshd(8), expiry-time
+is_before() {
+  case $1 in *[Zz] | *[Uu][Tt][Cc]) now=$(date -u +%Y%m%d%H%M%S) ;; *) now=$(date +%Y%m%d%H%M%S) ;; esac
+  matches "$1" '[0-9]{8}([0-9]{4}([0-9]{2})?)?([Zz]|[Uu][Tt][Cc])?' &&
+    [ "$now" -le "$(printf %.14s "${1%%[!0-9]*}000000")" ]
+}
+# Match Address has the patterns of from="…", so sshd can judge them. Source: sshd_config(5), Match
+comes_from() {
+  matches "$address" '[0-9A-Fa-f:.]+' || return
+  { /usr/sbin/sshd -T | grep '^hostkey '; printf 'Match Address "%s"\nMaxSessions 1\n' "$1"; } 2>/dev/null |
+    /usr/sbin/sshd -T -f /dev/stdin -C "user=root,host=$address,addr=$address" 2>/dev/null | grep -qx 'maxsessions 1'
+}
 
 usage='a deploy key runs no commands: use npx caravan job with --deploy-key'
 request=$(head -c 1000)
@@ -25,10 +39,13 @@ case $#:$step in 2:health | 2:history | 2:digest | 3:probe-* | 4:apply-* | 4:ret
 matches "$id $index" '([A-Za-z0-9-]+/)?[A-Za-z0-9][A-Za-z0-9_.-]* (0|[1-9][0-9]{0,17})' || refuse "$usage"
 
 keys=
+# the file of an earlier release does not define it
+meets_options() { :; }
 file=/etc/caravan-deploy/jobs/$(printf %s "$id" | tr / +)
 # shellcheck source=/dev/null
 [ ! -f "$file" ] || . "$file"
 case " $keys " in *" ${deploy_key:-none} "*) ;; *) refuse "this key may not deploy the job $id" ;; esac
+meets_options || refuse "this key has expired for the job $id, or may not deploy it from $address"
 case " $steps " in *" $step "*) ;; *) refuse "the job $id has no step $step here: an admin must run npx caravan site" ;; esac
 if [ -n "$image" ]; then
   tag=${image#"$repository"}

@@ -73,7 +73,7 @@ const setUp = async (t: ExecutionContext) => {
     const { TaskGroups } = await api('job/shop?namespace=staging')
     t.deepEqual(TaskGroups[0].Tasks[0].Config.args.slice(2), [`${REPOSITORY}:${tag}`, colour])
   }
-  return { ...server, t, other, declare, ends, runs }
+  return { ...server, t, ci, other, declare, ends, runs }
 }
 
 type Scene = Awaited<ReturnType<typeof setUp>>
@@ -172,6 +172,23 @@ const choosesServers = async ({ declare, ends, admin, pipeline, host, other }: S
   await ends(pipeline(`status ${SHOP}`), 1, /host key/)
 }
 
+const limitsEachJob = async ({ t, declare, ends, admin, ssh, ci }: Scene) => {
+  for (const [ofShop, ofBlog, allowed] of [
+    ['expiry-time="20200101"', '', [false, true]],
+    ['from="127.0.0.1"', 'from="127.0.0.0/8",expiry-time="209901010000Z"', [true, true]],
+    ['', 'from="127.*,!127.0.0.1"', [true, false]],
+  ] as const) {
+    declare({ tag: '3', deployKeys: [`${ofShop} ${ci}`], ofBlog: [`${ofBlog} ${ci}`] })
+    await ends(admin('site --yes'), 0)
+    const codes = [(await ssh(`digest ${SHOP}`)).code, (await ssh('digest blog')).code]
+    t.deepEqual(
+      codes,
+      allowed.map((may) => (may ? 0 : 77)),
+      `${ofShop} and ${ofBlog}`,
+    )
+  }
+}
+
 const revokesKeys = async ({ t, declare, ends, admin, pipeline, ssh, run }: Scene) => {
   await run('cp -a /etc/caravan-deploy earlier')
   declare({ tag: '3', deployKeys: [] })
@@ -208,6 +225,7 @@ test('releases and rolls back a job with a deploy key, and refuses that key ever
   await rollsBackOnlyTheImage(scene)
   await reportsFailures(scene)
   await refusesEverythingElse(scene)
+  await limitsEachJob(scene)
   await yieldsToAdmins(scene)
   await choosesServers(scene)
   await revokesKeys(scene)

@@ -11,6 +11,7 @@ import { askImageHistory } from '../../../hashicorp/nomad/image-history.ts'
 import { ASK_JOB, accessTo, nameIn } from '../../../hashicorp/nomad/namespace.ts'
 import { registerJob } from '../../../hashicorp/nomad/register-job.ts'
 import { IMAGE } from '../../../hashicorp/nomad/released-image.ts'
+import { conditionOf, fingerprintIn } from './deploy-key.ts'
 import { describeJob, healthOf, inventoryJob, type JobOptions, keysDigestOf, type Source } from './inventory-job.ts'
 import { recordRelease } from './release.ts'
 import { markOf } from './variables.ts'
@@ -71,7 +72,8 @@ const contentOf = (id: string, options: JobOptions): string => {
   const { want, done, digest } = describeJob(id, { ...options, access: AS_SERVER, requested: undefined })
   const steps = Object.entries(stepsOf(id, options))
   return `# Written by Caravan.
-keys=${quote(options.keys?.join(' ') ?? '')}
+keys=${quote(options.keys?.map(fingerprintIn).join(' ') ?? '')}
+meets_options() { ${options.keys?.map(conditionOf).join(' || ') || 'false'}; }
 steps=${quote(steps.map(([step]) => step).join(' '))}
 repository=${quote(repositoryOf(String(options.vars.image)))}
 tag_and_digest=${quote(TAG_AND_DIGEST)}

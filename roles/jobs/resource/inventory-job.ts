@@ -49,7 +49,7 @@ export type JobOptions = Source &
     /** Seconds. */
     within: number
     retry: boolean
-    /** The fingerprints of its deploy keys. */
+    /** Its deploy keys, from `grantOf`. */
     keys?: readonly string[]
     advise: Advise
     /** True: `advise` also gets the running jobs that are not declared. */
