@@ -82,7 +82,7 @@ echo all`
 const dataDirectory = ({ host, vars: { volume: name } }: Input): string => {
   if (name === undefined) return '/var/lib/caravan-monitoring'
   const volume = varsOf(host, StorageVars).volumes[name]
-  if (host.slot === undefined || volume?.mode !== '0755' || ![0, 'root'].includes(volume.owner))
+  if (host.slot === undefined || volume?.mode !== '0755' || ![0, 'root'].includes(volume.owner ?? ''))
     throw new CaravanError(`monitoring.volume needs a volume "${name}" that root owns, on a host with a slot`, {
       hint: `in vars.storage.volumes: ${name}: { owner: root, group: root, mode: "0755" }`,
     })

@@ -12,7 +12,7 @@ import {
   template,
 } from '../../core/index.ts'
 import { CA_FILE } from '../shared/nomad-api.ts'
-import { volumesKeepData } from '../storage/index.ts'
+import { volumeDirectory, volumesKeepData } from '../storage/index.ts'
 import { AFTER_BOOT } from './after-boot.ts'
 import { hasIdentities } from './consul.ts'
 import { totalCompute } from './cpu.ts'
@@ -162,4 +162,6 @@ export const keptVolumes = (input: Input): Resource => volumesKeepData(input.hos
 
 /** These directories may be anywhere, even on a shared mount, so they are never purged. */
 export const volumeDirectories = (input: Input): readonly Resource[] =>
-  volumesOf(input).map(({ path, owner, group, mode }) => directory(path, { owner, group, mode, parents: true }))
+  volumesOf(input).map(({ path, owner, group, mode }) =>
+    volumeDirectory(path, { owner, group, mode }, { owner: 'root', group: 'root', mode: '0755' }),
+  )

@@ -8,12 +8,12 @@ const name = z.string().regex(/^[A-Za-z0-9.-]+$/, 'must be a DNS name')
 const hostVolume = z.strictObject({
   path: z.string().regex(/^\/[^\p{Cc}]+$/u, 'must be an absolute path'),
   readOnly: z.boolean().default(false),
-  owner: account.default('root'),
-  group: account.default('root'),
+  owner: account.optional(),
+  group: account.optional(),
   mode: z
     .string()
     .regex(/^0[0-7]{3}$/, "must be octal such as '0750'")
-    .default('0755'),
+    .optional(),
 })
 
 const schema = z.strictObject({

@@ -17,11 +17,15 @@ import {
 import { keepsData, type Offered } from './data.ts'
 import { bareIsSealed, blankOnly, fillsDevice } from './device.ts'
 import { type Stored, storageHealth } from './health.ts'
+import { volumeDirectory } from './resource/volume-directory.ts'
 
 const VOLUMES = '/var/lib/nomad-volumes'
 
 /** @internal */
 export const STORAGE_FILE = '/etc/nomad.d/storage.hcl'
+
+/** The user of CrateDB's image. */
+const DEFAULTS = { owner: 1000, group: 1000, mode: '0750' }
 
 const dumped = z.strictObject({ dump: z.string().min(1), load: z.string().min(1), task: z.string().min(1).optional() })
 
@@ -35,12 +39,12 @@ const volume = z.strictObject({
     .string()
     .regex(/^(\/[A-Za-z0-9_][A-Za-z0-9._-]*)+$/, 'must be an absolute path of letters, digits, ., _ and -')
     .optional(),
-  owner: account.default(1000),
-  group: account.default(1000),
+  owner: account.optional(),
+  group: account.optional(),
   mode: z
     .string()
     .regex(/^0[0-7]{3}$/, 'must be octal text such as "0750"')
-    .default('0750'),
+    .optional(),
   backup: z.union([z.boolean(), dumped], 'must be true, or { dump: COMMAND, load: COMMAND } for a database').optional(),
 })
 
@@ -51,7 +55,7 @@ export const StorageVars = z
       .prefault({ 'crate-data': {} })
       .meta({
         description:
-          'Volumes by name, each of `device` (below /dev/disk/by-id/; default: a directory of the root disk), `fsType` (ext4), `path` (/var/lib/nomad-volumes/NAME), `owner` and `group` (1000), `mode` (0750), `backup` (true, or `{ dump, load, task }` for a database)',
+          'Volumes by name, each of `device` (below /dev/disk/by-id/; default: a directory of the root disk), `fsType` (ext4), `path` (/var/lib/nomad-volumes/NAME), `owner` and `group` (1000 while it is empty), `mode` (0750 while it is empty), `backup` (true, or `{ dump, load, task }` for a database)',
       }),
     abandon: z
       .array(z.string().regex(/^[\w-]+$/, 'must be the name of a volume without its slot, such as uploads'))
@@ -105,13 +109,15 @@ export const volumesKeepData = (host: Host, file: string, offered: readonly Offe
 
 /** @internal `path` is the directory of its data. */
 export type SavedVolume = Readonly<
-  Pick<Volume, 'name' | 'owner' | 'group' | 'mode'> & { path: string } & Partial<z.infer<typeof dumped>>
+  { name: string; owner: string | number; group: string | number; mode: string; path: string } & Partial<
+    z.infer<typeof dumped>
+  >
 >
 
 /** @internal The volumes of a host that have `backup`. */
 export const savedVolumesOf = (host: Host): readonly SavedVolume[] =>
   (host.slot === undefined ? [] : volumesOf(varsOf(host, StorageVars))).flatMap((volume) => {
-    const { name, owner, group, mode, backup } = volume
+    const { name, owner = DEFAULTS.owner, group = DEFAULTS.group, mode = DEFAULTS.mode, backup } = volume
     return backup ? [{ name, owner, group, mode, path: dataOf(volume), ...(backup !== true && backup) }] : []
   })
 
@@ -136,15 +142,10 @@ const storedAt = (volume: Volume): Stored => {
 }
 
 const prepared = (volume: Volume): readonly Resource[] => {
-  const data = directory(dataOf(volume), {
-    owner: volume.owner,
-    group: volume.group,
-    mode: volume.mode,
-    parents: true,
-    // a custom path may also hold foreign data, unless it has its own device
-    purge: volume.device !== undefined || volume.path === undefined,
-  })
-  const { device, fsType } = volume
+  const { device, fsType, owner, group, mode } = volume
+  // a custom path may also hold foreign data, unless it has its own device
+  const purge = device !== undefined || volume.path === undefined
+  const data = volumeDirectory(dataOf(volume), { owner, group, mode, purge }, DEFAULTS)
   if (device === undefined) return [data]
   const place = placeOf(volume)
   return [
@@ -165,3 +166,5 @@ const prepared = (volume: Volume): readonly Resource[] => {
 
 /** @internal */
 export { abandoning, holdsNoData, withoutSlot } from './data.ts'
+/** @internal */
+export { volumeDirectory }
