@@ -20,7 +20,7 @@ export type { Trial } from './laws/trial.ts'
 export { machines } from './machines.ts'
 
 /**
- * Lists how a resource type breaks the laws of frame, history and resumption, each with the steps that show it.
+ * Lists how a resource type breaks the laws of frame, history, resumption and effect, each with the steps that show it.
  * It runs the declarations on throwaway machines, and compares what plain tools show there. It takes root.
  */
 export const brokenLaws = async (trial: Trial, options: LawOptions = {}): Promise<readonly string[]> =>

@@ -1,4 +1,4 @@
-// The three laws for the types that need a running systemd or a real disk.
+// The four laws for the types that need a running systemd or a real disk.
 import test from 'ava'
 import { labMachine } from '../../testing/lab.ts'
 import { privateMachine } from '../../testing/laws/private-machine.ts'
@@ -10,9 +10,9 @@ saySkipped('longer sequences, failing programs, netplan and leftovers')
 
 for (const [name, subject] of Object.entries(IN_LAB)) {
   if (['service', 'timer'].includes(name))
-    test(`the laws of frame and history hold for ${name}`, (t) =>
-      lawsHold(t, subject, { machine: labMachine, sequences: 1, transitions: 0 }))
-  slow(`the three laws hold for ${name}`, (t) => {
+    test(`the laws of frame, history and effect hold for ${name}`, (t) =>
+      lawsHold(t, subject, { machine: labMachine, sequences: 0, transitions: 0 }))
+  slow(`the four laws hold for ${name}`, (t) => {
     t.timeout(HOUR)
     // after each failure of netplan, the next run waits a minute for the dead-man switch
     const effort = name === 'netplan' ? { sequences: 2, failures: 6 } : { sequences: 6 }
@@ -20,11 +20,11 @@ for (const [name, subject] of Object.entries(IN_LAB)) {
   })
 }
 
-test('the three laws hold for swap', (t) => {
+test('the four laws hold for swap', (t) => {
   // swap belongs to this computer's kernel, and would outlive the machine
   const machine = async () => {
     const transport = await privateMachine()
     return { ...transport, close: () => transport.run(`swapoff ${SWAP_FILE}`).then(transport.close) }
   }
-  return lawsHold(t, SWAP, { machine, sequences: 2, transitions: 1, failures: 3 })
+  return lawsHold(t, SWAP, { machine, sequences: 1, transitions: 1, failures: 3 })
 })

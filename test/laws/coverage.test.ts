@@ -1,5 +1,6 @@
 import test from 'ava'
 import * as caravan from '../../index.ts'
+import { gapsIn } from './gaps.ts'
 import { crateUserSubject, IN_LAB, SWAP } from './trials/booted.ts'
 import { ON_PRIVATE_MACHINE } from './trials/index.ts'
 
@@ -11,9 +12,31 @@ const OTHERS =
   passwordHash play privateIpOf publicNamesOf quote raftMultiplier safeText secretName secretText serversOf servesCertificate site stateOf
   status template tunnel underDeadMan varsOf versionSchema withApi z`.split(/\s+/)
 
-test('each exported resource type has a trial of the three laws', (t) => {
-  const crate = crateUserSubject(caravan.Secret.of('token', 'unused'))
+const crate = crateUserSubject(caravan.Secret.of('token', 'unused'))
+
+test('each exported resource type has a trial of the four laws', (t) => {
   const subjects = [...Object.values({ ...ON_PRIVATE_MACHINE, ...IN_LAB }), SWAP, crate]
   const known = new Set([...OTHERS, ...subjects.flatMap(({ exports }) => exports)])
   t.deepEqual([...known].sort(), Object.keys(caravan).sort(), 'add a trial to test/laws/trials/')
+})
+
+// `lawsHold` requires the same of each trial that it runs, but CI does not run all of these
+test('each trial of the lab has an effect and a story for each declaration, and a story for each edit', async (t) => {
+  for (const subject of [...Object.values(IN_LAB), SWAP, crate])
+    t.deepEqual(gapsIn(await subject.trial(t)), [], subject.exports.join())
+})
+
+test('lists a declaration without an effect, and what no story judges', (t) => {
+  const trial = {
+    foreign: '',
+    declarations: { tried: [], empty: [], rejected: [] },
+    edits: { early: '', late: '' },
+    effects: { tried: { id: 'root' }, empty: {}, rejected: { id: 'root' } },
+    stories: [['(early)', 'tried', 'empty', ['rejected', /busy/], '(late)']] as const,
+  }
+  t.deepEqual(gapsIn(trial), [
+    'the declaration "empty" has no effect',
+    'no story has the declaration "rejected"',
+    'no story has the edit "late" before a declaration',
+  ])
 })

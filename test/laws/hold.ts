@@ -1,22 +1,32 @@
 import type { ExecutionContext } from 'ava'
+import { limiter } from '../../core/remote/limiter.ts'
 import { brokenLaws } from '../../testing/index.ts'
 import type { LawOptions } from '../../testing/laws/judge.ts'
 import { privateMachine } from '../../testing/laws/private-machine.ts'
 import { needs } from '../programs/needs.ts'
 import { seed } from '../property.ts'
+import { gapsIn } from './gaps.ts'
 import type { Subject } from './subject.ts'
 import { ON_PRIVATE_MACHINE } from './trials/index.ts'
 
-/** Asserts that the three laws hold for a subject. */
+/** Asserts that the four laws hold for a subject, and that its trial leaves nothing to chance. */
 export const lawsHold = async (t: ExecutionContext, subject: Subject, options: LawOptions): Promise<void> => {
   const machine = () => privateMachine({ sharesNetwork: subject.sharesNetwork ?? false })
-  t.deepEqual(await brokenLaws(await subject.trial(t), { machine, seed, ...options }), [], `CARAVAN_SEED=${seed}`)
+  const trial = await subject.trial(t)
+  t.deepEqual(gapsIn(trial), [])
+  t.deepEqual(await brokenLaws(trial, { machine, seed, ...options }), [], `CARAVAN_SEED=${seed}`)
 }
+
+/** A trial mostly waits for one program after the other, so each lane keeps about one core busy. */
+const LANES = 2
 
 /** Declares a test for each trial that needs only a private machine. */
 export const testOnPrivateMachines = (options: LawOptions): void => {
+  const inTurn = limiter(LANES)
   for (const [name, subject] of Object.entries(ON_PRIVATE_MACHINE))
-    needs('private-host', 'apt', ...(subject.programs ?? [])).serial(`the three laws hold for ${name}`, (t) =>
-      lawsHold(t, subject, options),
-    )
+    needs(
+      'private-host',
+      'apt',
+      ...(subject.programs ?? []),
+    )(`the four laws hold for ${name}`, (t) => inTurn(() => lawsHold(t, subject, options)))
 }

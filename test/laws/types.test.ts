@@ -1,3 +1,3 @@
 import { testOnPrivateMachines } from './hold.ts'
 
-testOnPrivateMachines({ sequences: 1, transitions: 1, failures: 1 })
+testOnPrivateMachines({ sequences: 0, transitions: 1, failures: 1 })

@@ -20,7 +20,13 @@ export type Outcome = Readonly<{
   errors: readonly string[]
   /** Whether it began to apply anything. */
   began: boolean
+  /** The resources that it reported as changed, such as `file /etc/motd`. */
+  reported: readonly string[]
 }>
+
+/** The id in a resource's name. An archive's name continues with its source, which is left out. */
+export const idIn = (resource: string): string =>
+  resource.slice(resource.indexOf(' ') + 1).replace(/^(\/.*?) from .*/s, '$1')
 
 const HOST: Host = { ...controllerHost, name: 'machine', privateIp: '', ssh: { ...controllerHost.ssh } }
 
@@ -81,5 +87,8 @@ const outcomeOf = (events: readonly RunEvent[]): Outcome => {
       event.event === 'error' ? [event.error.message, event.error.hint].filter(Boolean).join('; try: ') : [],
     ),
     began: events.some(({ event }) => event === 'applying'),
+    reported: events.flatMap((event) =>
+      event.event === 'applied' && event.ok && event.kind === 'change' ? event.resource : [],
+    ),
   }
 }

@@ -10,8 +10,7 @@ export type Call = Readonly<{ program: string; nth: number }>
 const ROOM = '/run/caravan-laws'
 
 // It stands for each program, and counts the calls. Users other than root run it too.
-const WRAPPER = `#!/bin/sh
-program=\${0##*/} nth=0
+const WRAPPER = `program=\${0##*/} nth=0
 echo "$program" >>${ROOM}/calls
 while read -r called; do [ "$called" != "$program" ] || nth=$((nth + 1)); done <${ROOM}/calls
 read -r failing <${ROOM}/failing
@@ -20,12 +19,16 @@ exec "${ROOM}/real/$program" "$@"`
 
 /** Puts the wrapper in front of each word of the script that is a program. */
 const wrap = (script: string): string => `
+set --
 for word in ${words([...new Set(script.match(/(?<![\w$/.-])[a-z][a-z0-9.-]{0,30}(?![\w/=])/g))])}; do
   for directory in /usr/local/sbin /usr/local/bin /usr/sbin /usr/bin; do
     [ -f "$directory/$word" ] && [ ! -e "${ROOM}/bin/$word" ] || continue
-    ln -s "$directory/$word" ${ROOM}/real/ && ln -s ../wrapper "${ROOM}/bin/$word"
+    set -- "$@" "$directory/$word"
+    printf '%s\\n' '#!/bin/sh' '. ${ROOM}/wrapper' >"${ROOM}/bin/$word"
+    break
   done
-done`
+done
+[ $# = 0 ] || { ln -s "$@" ${ROOM}/real/; chmod 755 ${ROOM}/bin/*; }`
 
 export const withFailures = (plain: Transport) => {
   let isWatching = false
@@ -39,7 +42,7 @@ export const withFailures = (plain: Transport) => {
     /** Lists the calls that the apply scripts of `work` make. The call `failing` does nothing, and fails. */
     during: async (work: () => Promise<unknown>, failing?: Call): Promise<readonly Call[]> => {
       await plain.run(`umask 022; rm -rf ${ROOM}; mkdir -p ${ROOM}/bin ${ROOM}/real; cd ${ROOM}
-printf '%s\\n' ${words([WRAPPER])} >wrapper; chmod 755 wrapper
+printf '%s\\n' ${words([WRAPPER])} >wrapper
 echo ${words([failing === undefined ? '' : `${failing.program} ${failing.nth}`])} >failing
 : >calls; chmod 666 calls`)
       isWatching = true

@@ -1,6 +1,6 @@
 /** The law of the frame: all that changed was named by the plan, and whatever was destroyed was listed as a loss. */
 import type { PlannedEvent } from '../../core/events/schema.ts'
-import type { Outcome } from './engine.ts'
+import { idIn, type Outcome } from './engine.ts'
 import { type Difference, matches } from './snapshot.ts'
 import { type Line, lineOf } from './things.ts'
 import type { Trial } from './trial.ts'
@@ -43,8 +43,7 @@ const showsLine = (planned: PlannedEvent, { text, path }: Line): boolean =>
 
 const coversPath = (planned: PlannedEvent, difference: Difference, judged: Judged): boolean => {
   const { thing: path, property, to } = difference
-  // an archive's id continues with its source
-  const id = idOf(planned).replace(/ from .*/s, '')
+  const id = idOf(planned)
   const isNew = property === 'exists' && to === 'yes'
   if (path === id) return ['exists', 'content', 'kind'].includes(property) || namesProperty(planned, difference, judged)
   if (isNew && id.startsWith(`${path}/`)) return true
@@ -76,7 +75,7 @@ const isListedLoss = ({ thing: path, property, to }: Difference, { outcome }: Ju
 const withParents = (path: string): readonly string[] =>
   path === '' ? [] : [path, ...withParents(path.slice(0, path.lastIndexOf('/')))]
 
-const idOf = ({ resource }: PlannedEvent): string => resource.slice(resource.indexOf(' ') + 1)
+const idOf = ({ resource }: PlannedEvent): string => idIn(resource)
 
 /** The changes as `--diff` shows them, without the lines that stay. */
 const textOf = ({ changes }: PlannedEvent): string =>

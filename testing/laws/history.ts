@@ -1,8 +1,12 @@
 /** The law of history: any sequence of declarations and foreign edits ends as the last one does on a new machine. */
 import { type Court, type MachineInTrial, onNewMachine } from './machine-in-trial.ts'
 import { differences, matches, type Snapshot } from './snapshot.ts'
+import type { Effect } from './trial.ts'
 
-export type Step = Readonly<{ declaration: string } | { edit: string }>
+/** `error`: with which the run must fail. */
+type Run = Readonly<{ declaration: string; error: RegExp | undefined; mustSucceed?: true }>
+type Edit = Readonly<{ edit: string; mustSucceed?: true }>
+export type Step = Run | Edit | Readonly<{ effect: Effect }>
 
 /** What a declaration makes of a new machine, and the things that it changes there. */
 type Reference = Readonly<{ snapshot: Snapshot; touched: ReadonlySet<string> }>
@@ -15,25 +19,35 @@ export const historyLaw = (court: Court) => {
 
   return async (steps: readonly Step[]): Promise<void> => {
     const [first] = steps
-    const opening = first !== undefined && 'declaration' in first ? first.declaration : undefined
-    for (const step of steps)
-      if ('declaration' in step && step.declaration !== opening && !references.has(step.declaration))
-        await onNewMachine(court, (machine) => takeReference(machine, step.declaration))
+    const opening = first !== undefined && isCompared(first) ? first.declaration : undefined
+    for (const { declaration } of steps.filter(isCompared))
+      if (declaration !== opening && !references.has(declaration))
+        await onNewMachine(court, (machine) => takeReference(machine, declaration))
     await onNewMachine(court, async (machine) => {
       for (const step of steps) {
-        if ('edit' in step) await machine.edit(step.edit)
+        if ('edit' in step) await edit(machine, step)
+        else if ('effect' in step) await machine.ask(step.effect)
+        else if (step.error !== undefined) await machine.converge(step.declaration, step.error)
         else if (step === first) await takeReference(machine, step.declaration)
-        else if (await converges(machine, step.declaration)) compare(court, machine, references.get(step.declaration))
+        else if (await converges(machine, step)) compare(court, machine, references.get(step.declaration))
       }
     })
   }
 }
 
-/** A plan may reject a declaration. An apply must not fail, because no program does. */
-const converges = async (machine: MachineInTrial, declaration: string): Promise<boolean> => {
+const isCompared = (step: Step): step is Run => 'declaration' in step && step.error === undefined
+
+const edit = async (machine: MachineInTrial, { edit, mustSucceed }: Edit): Promise<void> => {
+  if (!(await machine.edit(edit)) && mustSucceed) machine.breach('history', `the edit "${edit}" of a story fails`)
+}
+
+/** A plan may reject a declaration of a random sequence. An apply must not fail, because no program does. */
+const converges = async (machine: MachineInTrial, { declaration, mustSucceed }: Run): Promise<boolean> => {
   const { errors, began } = await machine.converge(declaration)
-  if (errors.length > 0 && began) machine.breach('history', `the run fails after its plan passed: ${errors[0]}`)
-  return errors.length === 0
+  if (errors.length === 0) return true
+  if (began) machine.breach('history', `the run fails after its plan passed: ${errors[0]}`)
+  else if (mustSucceed) machine.breach('history', `the plan rejects a step of a story: ${errors[0]}`)
+  return false
 }
 
 const firstRun = async (

@@ -1,16 +1,17 @@
-/** Generates the sequences for the three laws, and collects the breaches. */
+/** Generates the sequences for the laws, and collects the breaches. */
 import fc from 'fast-check'
 import { historyLaw, type Step } from './history.ts'
-import type { Court } from './machine-in-trial.ts'
+import { type Court, errorOf } from './machine-in-trial.ts'
 import { privateMachine } from './private-machine.ts'
 import { resumeLaw, type Transition } from './resume.ts'
+import { stepsOf } from './story.ts'
 import type { Breach, NewMachine, Trial } from './trial.ts'
 
 /** Options of `brokenLaws`. */
 export type LawOptions = Readonly<{
   /** Default: a private copy of this computer's system, without systemd running. */
   machine?: NewMachine
-  /** The number of sequences of declarations and edits. Default 10. */
+  /** The number of random sequences of declarations and edits, besides the trial's stories. Default 10. */
   sequences?: number
   /** The number of changes from one declaration to another in which programs fail. Default 2. */
   transitions?: number
@@ -22,6 +23,9 @@ export type LawOptions = Readonly<{
 
 export const judge = async (trial: Trial, options: LawOptions): Promise<readonly string[]> => {
   const { machine = privateMachine, sequences = 10, transitions = 2, failures = Infinity, seed = 1 } = options
+  for (const name of Object.keys(trial.effects ?? {}))
+    if (!Object.hasOwn(trial.declarations, name))
+      throw new Error(`the trial has an effect, but no declaration "${name}"`)
   const shortest = new Map<string, Breach>()
   const report = (breach: Breach): void => {
     const key = `${breach.law} ${breach.problem}`
@@ -32,7 +36,8 @@ export const judge = async (trial: Trial, options: LawOptions): Promise<readonly
     fc.sample(fc.noBias(arbitrary), { seed, numRuns })
 
   const trySequence = historyLaw(court)
-  for (const steps of sample(sequenceOf(trial), sequences)) await trySequence(steps)
+  const stories = (trial.stories ?? []).map((story) => stepsOf(trial, story))
+  for (const steps of [...stories, ...sample(sequenceOf(trial), sequences)]) await trySequence(steps)
   for (const transition of sample(transitionOf(trial), transitions))
     await resumeLaw(court, transition, (calls) => {
       const length = Math.min(failures, calls.length)
@@ -41,9 +46,8 @@ export const judge = async (trial: Trial, options: LawOptions): Promise<readonly
   return [...shortest.values()].map(({ law, problem, steps }) => `${law}: ${problem} [${steps.join(' → ')}]`)
 }
 
-/** Two different declarations, if the trial has two. */
-const pairOf = ({ declarations }: Trial): fc.Arbitrary<readonly [string, string]> => {
-  const names = Object.keys(declarations)
+/** Two different names, if there are two. */
+const pairOf = (names: string[]): fc.Arbitrary<readonly [string, string]> => {
   const length = Math.min(2, names.length)
   return fc
     .shuffledSubarray(names, { minLength: length, maxLength: length })
@@ -55,16 +59,16 @@ const sequenceOf = (trial: Trial): fc.Arbitrary<readonly Step[]> => {
   const names = Object.keys(trial.edits ?? {})
   const edits = fc.shuffledSubarray(names, { maxLength: Math.min(2, names.length) })
   return fc
-    .tuple(pairOf(trial), fc.oneof(fc.constant([]), edits), edits, edits)
+    .tuple(pairOf(Object.keys(trial.declarations)), fc.oneof(fc.constant([]), edits), edits, edits)
     .map(([[first, second], ...editsBefore]) =>
       [first, second, first].flatMap((declaration, index) => [
         ...(editsBefore[index] ?? []).map((edit) => ({ edit })),
-        { declaration },
+        { declaration, error: errorOf(trial, declaration) },
       ]),
     )
 }
 
 const transitionOf = (trial: Trial): fc.Arbitrary<Transition> =>
   fc
-    .tuple(pairOf(trial), fc.boolean())
+    .tuple(pairOf(Object.keys(trial.declarations).filter((name) => !errorOf(trial, name))), fc.boolean())
     .map(([[from, to], isNew]) => ({ from: isNew || from === to ? undefined : from, to }))

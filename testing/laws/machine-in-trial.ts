@@ -1,16 +1,23 @@
 import { ENVIRONMENT } from '../../core/converge/frames.ts'
+import { emptyChanges, notRejected, unmet } from './effect.ts'
 import { engineOn, type Outcome } from './engine.ts'
 import { withFailures } from './failing-programs.ts'
 import { outsideFrame } from './frame.ts'
-import { differences, type Snapshot, takeSnapshot } from './snapshot.ts'
-import type { Breach, NewMachine, Trial } from './trial.ts'
+import { allDifferences, differences, matches, type Snapshot, takeSnapshot } from './snapshot.ts'
+import type { Breach, Effect, NewMachine, Trial } from './trial.ts'
 
 /** What all machines of a trial share. */
 export type Court = Readonly<{ trial: Trial; newMachine: NewMachine; report: (breach: Breach) => void }>
 
+/** The error with which each run of a declaration must fail, if the trial names one. */
+export const errorOf = ({ effects }: Trial, declaration: string): RegExp | undefined => {
+  const effect = effects?.[declaration]
+  return effect instanceof RegExp ? effect : undefined
+}
+
 export type MachineInTrial = Awaited<ReturnType<typeof furnish>>
 
-/** Works on a new machine with the trial's foreign things. The law of the frame judges each run on it. */
+/** Works on a new machine with the trial's foreign things. The laws of frame and effect judge each run on it. */
 export const onNewMachine = async <Result>(court: Court, work: (machine: MachineInTrial) => Promise<Result>) => {
   const transport = await court.newMachine()
   try {
@@ -42,12 +49,13 @@ const furnish = async ({ trial, report }: Court, transport: Awaited<ReturnType<N
     const before = now
     const wereOurs = new Set(ours)
     now = await takeSnapshot(shell, trial)
-    const changed = differences(before, now, trial)
+    const traces = allDifferences(before, now)
+    const changed = traces.filter((difference) => !matches(trial.volatile, difference))
     for (const { thing, property } of changed) {
       if (writer === 'run' && ['exists', 'content', 'kind'].includes(property)) ours.add(thing)
       if (writer === 'person' && property !== 'ending') ours.delete(thing)
     }
-    return { changed, isForeign: (thing: string) => !wereOurs.has(thing) }
+    return { changed, traces, isForeign: (thing: string) => !wereOurs.has(thing) }
   }
 
   const runOnce = async (name: string, title: string): Promise<Outcome & Awaited<ReturnType<typeof look>>> => {
@@ -57,9 +65,19 @@ const furnish = async ({ trial, report }: Court, transport: Awaited<ReturnType<N
   }
 
   const runInFrame = async (name: string, title: string): Promise<Outcome> => {
-    const { changed, isForeign, ...outcome } = await runOnce(name, title)
+    const { changed, traces, isForeign, ...outcome } = await runOnce(name, title)
     for (const problem of outsideFrame({ outcome, changed, isForeign, trial })) breach('frame', problem)
+    if (trial.effects !== undefined) for (const problem of emptyChanges(outcome, traces)) breach('effect', problem)
     return outcome
+  }
+
+  const ask = async (effect: Effect): Promise<void> => {
+    for (const problem of await unmet(shell, effect)) breach('effect', problem)
+  }
+
+  const askAbout = async (declaration: string): Promise<void> => {
+    const effect = trial.effects?.[declaration] ?? {}
+    if (!(effect instanceof RegExp)) await ask(effect)
   }
 
   return {
@@ -70,15 +88,29 @@ const furnish = async ({ trial, report }: Court, transport: Awaited<ReturnType<N
     isOurs: (thing: string) => ours.has(thing),
     /** One run, which no law judges. */
     runOnce,
-    /** Runs a declaration, and once more if the run asks for that. Returns the last outcome. */
-    converge: async (name: string): Promise<Outcome> => {
+    ask,
+    /** Asks for the effect of a declaration. */
+    askAbout,
+    /**
+     * Runs a declaration, and once more if the run asks for that. Returns the last outcome.
+     * @param error with which it must fail
+     */
+    converge: async (name: string, error = errorOf(trial, name)): Promise<Outcome> => {
+      const before = now
       const first = await runInFrame(name, name)
-      return first.errors.some((error) => /try: .*run again/.test(error)) ? runInFrame(name, `${name} again`) : first
+      const isRepeated = first.errors.some((message) => /try: .*run again/.test(message))
+      const last = isRepeated ? await runInFrame(name, `${name} again`) : first
+      if (error !== undefined)
+        for (const problem of notRejected(last, differences(before, now, trial), error)) breach('effect', problem)
+      else if (last.errors.length === 0) await askAbout(name)
+      return last
     },
-    edit: async (name: string): Promise<void> => {
+    /** Returns whether the edit succeeded. */
+    edit: async (name: string): Promise<boolean> => {
       steps.push(`(${name})`)
-      await shell(`set +e\n(\n${trial.edits?.[name]}\n) >/dev/null 2>&1 || :`)
+      const code = await shell(`set +e\n(\n${trial.edits?.[name]}\n) >/dev/null 2>&1\necho $?`)
       await look('person')
+      return code.trim() === '0'
     },
   }
 }

@@ -35,6 +35,7 @@ export const resumeLaw = async (
         machine.breach('resume', problem)
       const { errors } = await machine.runOnce(to, to)
       if (errors.length > 0) return machine.breach('resume', `the next run fails: ${errors[0]}`)
+      await machine.askAbout(to)
       for (const { thing, property, from, to } of differences(undisturbed.snapshot, machine.now(), court.trial))
         machine.breach('resume', `${thing}: ${property} is ${to}, and ${from} without the failure`)
     })

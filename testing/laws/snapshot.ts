@@ -29,8 +29,11 @@ ${list}`
 
 type Entry = Readonly<Record<'path' | 'kind' | 'mode' | 'owner' | 'group' | 'version' | 'target', string>>
 
-/** Contents by path, inode, size and time of change, so that each version of a file is read once. */
-const contents = new Map<string, string>()
+/**
+ * Contents by path, inode, size and time of change, so that each version of a file is read once. Each trial has its own,
+ * because machines that run at the same time can give two contents the same version.
+ */
+const contentsByTrial = new WeakMap<Trial, Map<string, string>>()
 
 /** @param shell runs a script as root on the machine */
 export const takeSnapshot = async (shell: (script: string) => Promise<string>, trial: Trial): Promise<Snapshot> => {
@@ -45,7 +48,9 @@ export const takeSnapshot = async (shell: (script: string) => Promise<string>, t
   const tables = [...ACCOUNTS, PACKAGES, ...(trial.shared ?? [])]
   // a volatile file may be gone before it is read
   const isCompared = ({ path }: Entry) => tables.includes(path) || !trial.volatile?.test(`${path}: content`)
-  const contentOf = await readFiles(shell, entries.filter(isCompared), tables)
+  const contents = contentsByTrial.get(trial) ?? new Map()
+  contentsByTrial.set(trial, contents)
+  const contentOf = await readFiles(shell, entries.filter(isCompared), { tables, contents })
   const byPath = new Map(entries.map((entry) => [entry.path, entry]))
   const textOf = (path: string): string => contentOf(byPath.get(path))
   const accounts = accountsIn(textOf('/etc/passwd'), textOf('/etc/shadow'), textOf('/etc/group'))
@@ -68,11 +73,11 @@ export const takeSnapshot = async (shell: (script: string) => Promise<string>, t
   ])
 }
 
-/** Returns a function that gives the text of a table, and the checksum of any other file. */
+/** Returns a function that gives the text of a table and the checksum of another entry. Any other file has its version. */
 const readFiles = async (
   shell: (script: string) => Promise<string>,
   entries: readonly Entry[],
-  tables: readonly string[],
+  { tables, contents }: Readonly<{ tables: readonly string[]; contents: Map<string, string> }>,
 ): Promise<(entry: Entry | undefined) => string> => {
   const isTable = ({ path }: Entry): boolean => tables.includes(path)
   const keyOf = (entry: Entry): string => `${isTable(entry)} ${entry.version} ${entry.path}`
@@ -89,7 +94,7 @@ const readFiles = async (
     for (const [index, entry] of [...texts, ...others].entries())
       contents.set(keyOf(entry), fields[index]?.slice(0, isTable(entry) ? undefined : 12) ?? '')
   }
-  return (entry) => (entry?.kind === 'f' ? (contents.get(keyOf(entry)) ?? '') : '')
+  return (entry) => (entry?.kind === 'f' ? (contents.get(keyOf(entry)) ?? entry.version) : '')
 }
 
 const rowsOf = (text: string, separator: string): readonly (readonly [name: string, rest: string])[] =>
@@ -101,23 +106,31 @@ const rowsOf = (text: string, separator: string): readonly (readonly [name: stri
       return [name, rest.join(separator)]
     })
 
+/** All differences between two snapshots. */
+export const allDifferences = (before: Snapshot, after: Snapshot): readonly Difference[] => {
+  const found: Difference[] = []
+  for (const [thing, old] of before) {
+    const now = after.get(thing)
+    if (now === undefined) found.push({ thing, property: 'exists', from: 'yes', to: 'no' })
+    else
+      for (const property in now)
+        if (property in old && !isEqual(old, now, property))
+          found.push({ thing, property, from: old[property] ?? '', to: now[property] ?? '' })
+  }
+  for (const thing of after.keys())
+    if (!before.has(thing)) found.push({ thing, property: 'exists', from: 'no', to: 'yes' })
+  return found
+}
+
 /** All differences between two snapshots, but for what is volatile. */
 export const differences = (before: Snapshot, after: Snapshot, { volatile }: Trial): readonly Difference[] =>
-  [...new Set([...before.keys(), ...after.keys()])]
-    .flatMap((thing): readonly Difference[] => {
-      const [old, now] = [before.get(thing), after.get(thing)]
-      if (old === undefined || now === undefined)
-        return [{ thing, property: 'exists', from: old ? 'yes' : 'no', to: now ? 'yes' : 'no' }]
-      return Object.entries(now).flatMap(([property, to]) =>
-        isEqual(old, now, property) ? [] : { thing, property, from: old[property] ?? '', to },
-      )
-    })
-    .filter((difference) => !matches(volatile, difference))
+  allDifferences(before, after).filter((difference) => !matches(volatile, difference))
 
 /** An owner or group is the same if its name or its number is. Numbers differ between machines, and accounts come and go. */
 const isEqual = (old: Thing[1], now: Thing[1], property: string): boolean =>
+  old[property] === now[property] ||
   property.endsWith(' number') ||
-  [property, `${property} number`].some((name) => old[name] !== undefined && old[name] === now[name])
+  (old[`${property} number`] !== undefined && old[`${property} number`] === now[`${property} number`])
 
 /** Whether a pattern of the trial covers a difference. */
 export const matches = (pattern: RegExp | undefined, { thing, property }: Difference): boolean =>

@@ -29,14 +29,24 @@ export const accountsIn = (passwd: string, shadow: string, group: string) => {
   return { things, user: nameIn(users), group: groupName }
 }
 
+const PACKAGE_FIELDS = /^(Package|Status|Version): (.*)/gm
+
+/** The last result, because the text is long and seldom changes. */
+let lastPackages: Readonly<{ status: string; things: readonly Thing[] }> = { status: '', things: [] }
+
 /** Source: dpkg(1), "Information about packages" */
-export const packagesIn = (status: string): readonly Thing[] =>
-  status.split('\n\n').flatMap((paragraph): readonly Thing[] => {
-    const field = (name: string): string => new RegExp(`^${name}: (.*)`, 'm').exec(paragraph)?.[1] ?? ''
-    const [selection, , state = 'not-installed'] = field('Status').split(' ')
-    if (state === 'not-installed' || state === 'config-files') return []
-    return [[`package ${field('Package')}`, { state, version: field('Version'), hold: `${selection === 'hold'}` }]]
-  })
+export const packagesIn = (status: string): readonly Thing[] => {
+  if (status !== lastPackages.status) lastPackages = { status, things: status.split('\n\n').flatMap(packageIn) }
+  return lastPackages.things
+}
+
+const packageIn = (paragraph: string): readonly Thing[] => {
+  const fields = Object.fromEntries([...paragraph.matchAll(PACKAGE_FIELDS)].map(([, name, value]) => [name, value]))
+  const { Package = '', Status = '', Version = '' } = fields
+  const [selection, , state = 'not-installed'] = Status.split(' ')
+  if (state === 'not-installed' || state === 'config-files') return []
+  return [[`package ${Package}`, { state, version: Version, hold: `${selection === 'hold'}` }]]
+}
 
 /** The paragraphs of `systemctl show`. */
 export const unitsIn = (shown: string): readonly Thing[] =>
@@ -46,13 +56,16 @@ export const unitsIn = (shown: string): readonly Thing[] =>
     return field('Id') === '' ? [] : [[`unit ${field('Id')}`, unit]]
   })
 
-/** Each distinct line of a file that is not empty. */
+/** Each distinct line of a file that is not empty. A last line without a newline has no ending. */
 export const linesIn = (path: string, text: string): readonly Thing[] =>
-  [...Map.groupBy(text.split('\n'), (line) => line.replace(/\r$/, ''))]
+  [...Map.groupBy(text.split(/(?<=\n)/), (line) => line.replace(/\r?\n?$/, ''))]
     .filter(([line]) => line !== '')
-    .map(([line, copies]) => [
+    .map(([line, [first = '', ...copies]]) => [
       `line ${JSON.stringify(line)} of ${path}`,
-      { count: `${copies.length}`, ending: copies[0]?.endsWith('\r') ? 'CRLF' : 'LF' },
+      {
+        count: `${copies.length + 1}`,
+        ...(first.endsWith('\n') && { ending: first.endsWith('\r\n') ? 'CRLF' : 'LF' }),
+      },
     ])
 
 export type Line = Readonly<{ text: string; path: string }>

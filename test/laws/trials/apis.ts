@@ -12,6 +12,7 @@ import {
 import { realNomad } from '../../hashicorp/nomad/real-nomad.ts'
 import { project } from '../../hetzner/project.ts'
 import { realConsul } from '../../roles/real-consul.ts'
+import { all, fails, works } from '../effects.ts'
 import { NEIGHBOURS, type Subject } from '../subject.ts'
 
 const MANAGEMENT = '5ec2e700-0000-4000-8000-000000000001'
@@ -52,6 +53,8 @@ export const APIS: Readonly<Record<string, Subject>> = {
         want: { Name: 'web' },
         apply: () => ({ method: 'PUT', path: '/v1/acl/policy', body: { Name: 'web', Rules: 'acl = "read"' } }),
       })
+      const asTeam = (path: string) =>
+        `curl -sS --fail-with-body -H 'X-Consul-Token: ${TOKEN.reveal()}' ${url}/v1/acl/${path}`
       return {
         foreign: `${NEIGHBOURS}${acl}
 for id in $(acl tokens | jq -r '.[] | select(.Description == "team") | .AccessorID'); do acl token/$id -X DELETE; done
@@ -62,6 +65,19 @@ acl policy -X PUT -d '{"Name": "theirs"}'`,
           writer: [policy('write'), ...consulTokens('team', { api, secret: TOKEN, other: undefined })],
           'no token': [byHttp, noConsulToken('team', api, TOKEN)],
         },
+        effects: {
+          reader: all(
+            works(asTeam('policies')),
+            fails(`${asTeam('policy')} -X PUT -d '{"Name": "more"}'`, 'Permission denied'),
+          ),
+          writer: all(
+            { [`${asTeam('token/self')} | jq -r .Description`]: 'team' },
+            fails(asTeam('policies'), 'Permission denied'),
+            { [`${acl}; acl policy/name/web | jq -r .Rules`]: 'acl = "write"' },
+          ),
+          'no token': all(fails(asTeam('token/self'), 'ACL not found'), works(`${acl}; acl policy/name/web`)),
+        },
+        stories: [['reader', 'writer', '(no policy)', 'no token', 'reader']],
         edits: { 'no policy': `${acl}; acl policy/$(acl policy/name/web | jq -r .ID) -X DELETE` },
         list: `${acl}
 acl policies | jq -r '.[] | "policy \\(.Name)\\t\\(.Hash)"'
@@ -84,9 +100,15 @@ acl tokens | jq -r '.[] | "token \\(.Description)\\t\\([.Policies[]?.Name])"'`,
       const register = (name: string, meta: string) =>
         `jq -n '{JobHCL: ${JSON.stringify(jobOf(name, meta))}}' | curl -fsS -d @- ${url}/v1/jobs/parse |
   jq '{Job: .}' | curl -fsS -d @- ${url}/v1/jobs`
+      const runs = (meta: string) => ({
+        [`curl -fsS ${url}/v1/job/shop | jq -c '[.Stop, .Meta // {}]'`]: `[false,${meta}]`,
+        [`curl -fsS ${url}/v1/job/shop/allocations | jq -r 'max_by(.CreateIndex).TaskStates.t.State'`]: 'running',
+      })
       return {
         foreign: `${NEIGHBOURS}\ncurl -sS -X DELETE '${url}/v1/job/shop?purge=true'\n${register('theirs', '')}`,
         declarations: { plain: job(''), marked: job('release = "2"') },
+        effects: { plain: runs('{}'), marked: runs('{"release":"2"}') },
+        stories: [['plain', '(stopped)', 'plain', '(changed)', 'marked']],
         edits: { stopped: `curl -X DELETE ${url}/v1/job/shop`, changed: register('shop', 'owner = "bob"') },
         list: `curl -fsS '${url}/v1/jobs?meta=true' | jq -r '.[] | "job \\(.ID)\\t\\(.Stop) \\(.Meta // {})"'`,
       }
@@ -104,11 +126,17 @@ acl tokens | jq -r '.[] | "token \\(.Description)\\t\\([.Policies[]?.Name])"'`,
         const rules = ports.map((port) => ({ protocol: 'tcp', port, from: ['0.0.0.0/0'], what: port }) as const)
         return [hetznerFirewall('prod', { rules, hosts: [], cluster: 'prod' })]
       }
+      const admits = (...ports: readonly string[]) => ({
+        [`${api}; api 'firewalls?name=prod' | jq -r '.firewalls[].rules[] | [.direction, .protocol, .port, .source_ips[]] | join(" ")'`]:
+          ports.map((port) => `in tcp ${port} 0.0.0.0/0`).join('\n'),
+      })
       return {
         foreign: `${NEIGHBOURS}${api}
 for id in $(api firewalls | jq '.firewalls[].id'); do api firewalls/$id -X DELETE; done
 api firewalls -d '{"name": "theirs"}'`,
         declarations: { closed: firewall('22'), open: firewall('22', '443') },
+        effects: { closed: admits('22'), open: admits('22', '443') },
+        stories: [['open', 'closed', '(emptied)', 'closed']],
         edits: {
           emptied: `${api}; api firewalls/$(api 'firewalls?name=prod' | jq '.firewalls[].id')/actions/set_rules -d '{"rules": []}'`,
         },

@@ -1,5 +1,6 @@
 /** The trials that need a running systemd, a real disk or CrateDB. test/lab/ and test/crate/ run them. */
 import { crateUser, file, insideTask, leftovers, netplan, Secret, service, swap, timer } from '../../../index.ts'
+import { all, bytes, fails, missing, owned, works } from '../effects.ts'
 import { NEIGHBOURS, type Subject } from '../subject.ts'
 
 /** A foreign service, as a package brings it. Each start and reload copies its configuration, to show what it has read. */
@@ -25,6 +26,33 @@ const configured = (content: string, on: 'restartOn' | 'reloadOn') => {
   return [config, service('shop', { enabled: true, running: true, [on]: [config] })]
 }
 
+/** The unit as systemd has it now, and at the next boot. */
+const unitIs = (unit: string, active: string, enabled: string) => ({
+  [`systemctl show -P ActiveState ${unit}; systemctl show -P UnitFileState ${unit}`]: `${active}\n${enabled}`,
+})
+
+const serves = (content: string) => all(unitIs('shop', 'active', 'enabled'), bytes('/srv/app/loaded', content))
+
+/** The timer waits for this time, and its job runs as this user. */
+const scheduled = (time: string, user: string) =>
+  all(
+    unitIs('tidy.timer', 'active', 'enabled'),
+    works(`systemctl show -P NextElapseUSecRealtime tidy.timer | grep -F '${time}'`),
+    {
+      'systemctl show -P User tidy.service | grep . || echo root': user,
+    },
+  )
+
+/** Twelve hours from now, so that it is not due during the trial. */
+const HOUR = `${(new Date().getUTCHours() + 12) % 24}`.padStart(2, '0')
+
+/** The kernel swaps to the file now and after a boot. Its first page is the header. */
+const swaps = (mebibytes: number) =>
+  all(owned(SWAP_FILE, 'root:root 600'), {
+    [`swapon --show=NAME,SIZE --bytes --noheadings --raw | grep ^${SWAP_FILE}`]: `${SWAP_FILE} ${mebibytes * 2 ** 20 - 4096}`,
+    'findmnt -sno SOURCE -t swap': SWAP_FILE,
+  })
+
 const JOB = 'date >>/srv/app/ran'
 
 export const IN_LAB: Readonly<Record<string, Subject>> = {
@@ -37,6 +65,8 @@ export const IN_LAB: Readonly<Record<string, Subject>> = {
         reloaded: configured('two\n', 'reloadOn'),
         off: [service('shop', { enabled: false, running: false })],
       },
+      effects: { restarted: serves('one\n'), reloaded: serves('two\n'), off: unitIs('shop', 'inactive', 'disabled') },
+      stories: [['restarted', 'reloaded', '(tried by hand)', 'restarted', 'off', 'reloaded', '(stopped)', 'reloaded']],
       edits: {
         stopped: 'systemctl disable --now shop',
         'tried by hand': 'echo mine >/srv/app/shop.conf; systemctl restart shop',
@@ -51,12 +81,17 @@ export const IN_LAB: Readonly<Record<string, Subject>> = {
       foreign: PACKAGED,
       declarations: {
         never: timer('tidy', { at: '2099-01-01', run: JOB }),
-        // twelve hours from now, so that it is not due during the trial
-        daily: timer('tidy', { at: `${(new Date().getUTCHours() + 12) % 24}:00 UTC`, run: JOB, user: 'alice' }),
+        daily: timer('tidy', { at: `${HOUR}:00 UTC`, run: JOB, user: 'alice' }),
         absent: timer('tidy', { absent: true }),
         'named as a service': timer('shop', { at: '2099-01-01', run: JOB }),
       },
-      refusable: ['named as a service'],
+      effects: {
+        never: scheduled('2099-01-01', 'root'),
+        daily: scheduled(`${HOUR}:00:00`, 'alice'),
+        absent: fails('systemctl cat tidy.timer', 'No files found'),
+        'named as a service': /shop\.service/,
+      },
+      stories: [['never', '(three days later)', 'daily', '(stopped)', 'daily', 'named as a service', 'absent']],
       edits: {
         'three days later': "chmod 777 /srv/app; touch -cd '3 days ago' /var/lib/systemd/timers/stamp-tidy.timer",
         stopped: 'systemctl stop tidy.timer',
@@ -86,6 +121,16 @@ echo new >/srv/app/shop.conf; echo >/srv/app/marker; echo >/srv/app/old.conf; sy
         ],
         foreign: [leftovers('of shop', { marker: '/srv/app/missing', units: ['shop.service'] })],
       },
+      effects: {
+        off: all(
+          missing('/srv/app/marker'),
+          missing('/srv/app/old.conf'),
+          unitIs('old', 'inactive', ''),
+          serves('new\n'),
+        ),
+        foreign: unitIs('shop', 'active', 'enabled'),
+      },
+      stories: [['foreign', 'off', 'foreign']],
       implied:
         /^(\/srv\/app\/loaded|unit old\.service|\/etc\/systemd\/system\/multi-user\.target\.wants\/old\.service): /,
       volatile: ON_DEMAND,
@@ -99,6 +144,11 @@ echo new >/srv/app/shop.conf; echo >/srv/app/marker; echo >/srv/app/old.conf; sy
         ours: [netplan('eth0', { nameservers: ['127.0.0.2'] })],
         none: [netplan('eth0', { nameservers: [] })],
       },
+      effects: {
+        ours: { "resolvectl dns eth0 | cut -d : -f 2 | awk '{ print $1 }'": '127.0.0.2' },
+        none: { "resolvectl dns eth0 | awk '/127.0.0.2/'": '', ...missing('/etc/netplan/60-caravan.yaml') },
+      },
+      stories: [['ours', 'none', 'ours']],
       list: 'printf "interface eth0\\t%s\\n" "$(resolvectl dns eth0 | cut -d : -f 2)"',
       implied: /^\/etc\/netplan\/60-caravan\.yaml: /,
       volatile: ON_DEMAND,
@@ -115,6 +165,8 @@ export const SWAP: Subject = {
 echo '# theirs' >/etc/fstab; mkdir /mnt/disk; truncate -s 32M /run/disk; mkfs.ext4 -qb 4096 /run/disk; mount /run/disk /mnt/disk`,
     shared: ['/etc/fstab'],
     declarations: { small: swap(SWAP_FILE, { size: '1M' }), large: swap(SWAP_FILE, { size: '2M' }) },
+    effects: { small: swaps(1), large: swaps(2) },
+    stories: [['small', 'large', '(off)', 'large', 'small']],
     edits: { off: `swapoff ${SWAP_FILE}` },
     list: `awk '$1 == "${SWAP_FILE}" { print "swap " $1 "\\t" $3 }' /proc/swaps`,
     volatile: /^\/mnt\/disk\/swap: content/,
@@ -133,12 +185,18 @@ export const crateUserSubject = (token: Secret): Subject => {
   const shop = (...schemas: readonly string[]) => [
     crateUser('laws', { ...place, password: Secret.of('password', 'open-sesame'), schemas }),
   ]
+  const mayUse = (...schemas: readonly string[]) => ({
+    [`${SQL}\nsql "SELECT DISTINCT class, ident FROM sys.privileges WHERE grantee = 'laws' AND state = 'GRANT' ORDER BY 2"`]:
+      JSON.stringify({ cols: ['class', 'ident'], rows: schemas.map((name) => ['SCHEMA', name]) }).slice(0, -1),
+  })
   return {
     exports: ['crateUser'],
     trial: () => ({
       foreign: `${SQL}
 sql 'DROP USER IF EXISTS laws'; sql 'DROP USER IF EXISTS theirs'; sql 'CREATE USER theirs'; sql 'GRANT DQL TO theirs'`,
       declarations: { orders: shop('orders'), both: shop('orders', 'stock') },
+      effects: { orders: mayUse('orders'), both: mayUse('orders', 'stock') },
+      stories: [['both', 'orders', '(granted)', 'orders', '(dropped)', 'both']],
       edits: { granted: `${SQL}\nsql 'GRANT AL TO laws'`, dropped: `${SQL}\nsql 'DROP USER laws'` },
       list: `${SQL}
 for name in admin laws theirs; do

@@ -11,6 +11,7 @@ import {
   ready,
   Secret,
 } from '../../../index.ts'
+import { all, bytes, missing } from '../effects.ts'
 import { NEIGHBOURS, type Subject } from '../subject.ts'
 
 const built = (version: string) => {
@@ -48,6 +49,11 @@ export const COMMANDS: Readonly<Record<string, Subject>> = {
     trial: () => ({
       foreign: NEIGHBOURS,
       declarations: { first: built('one'), second: built('two') },
+      effects: {
+        first: all(bytes('/srv/app/built', 'one\n'), bytes('/srv/app/index', 'one\n'), missing('/srv/nas/rows')),
+        second: all(bytes('/srv/app/built', 'two\n'), bytes('/srv/app/index', 'two\n'), missing('/srv/nas/rows')),
+      },
+      stories: [['first', 'second', '(edited)', 'first']],
       edits: { edited: 'echo mine >/srv/app/source' },
       implied: /^\/srv\/app\/(built|index): /,
     }),
@@ -57,6 +63,11 @@ export const COMMANDS: Readonly<Record<string, Subject>> = {
     trial: () => ({
       foreign: NEIGHBOURS,
       declarations: { reader: seeded('reader'), writer: seeded('writer') },
+      effects: {
+        reader: all(bytes('/srv/app/shop.role', 'reader\n'), bytes('/srv/app/rows', 'row\n')),
+        writer: all(bytes('/srv/app/shop.role', 'writer\n'), bytes('/srv/app/rows', 'row\n')),
+      },
+      stories: [['reader', 'writer', 'reader']],
       implied: /^\/srv\/app\/(shop\.\w+: |rows: exists)/,
     }),
   },
@@ -86,6 +97,20 @@ export const COMMANDS: Readonly<Record<string, Subject>> = {
           }),
         ],
       },
+      effects: {
+        checks: { "find /srv/app -name '*.conf'": '', ...bytes('/srv/app/report.pdf', 'report\n') },
+        agent: all(missing('/srv/nas/raft'), bytes('/srv/nas/photo.jpg', 'photo\n')),
+      },
+      stories: [
+        [
+          'checks',
+          'agent',
+          '(a foreign file)',
+          ['checks', /theirs\.conf/],
+          '(foreign data)',
+          ['agent', /raft|srv\/nas/],
+        ],
+      ],
       edits: {
         'a foreign file': 'echo >/srv/app/theirs.conf',
         'foreign data': 'mkdir /srv/nas/raft; echo >/srv/nas/raft/db',

@@ -1,4 +1,5 @@
 import { mariadbDatabase, mariadbUser, postgresDatabase, postgresUser, Secret } from '../../../index.ts'
+import { all, fails, works } from '../effects.ts'
 import { NEIGHBOURS, type Subject } from '../subject.ts'
 
 /** Starts a new PostgreSQL with a foreign user and database. The databases of this computer are hidden. */
@@ -25,6 +26,12 @@ const inPostgres = (sql: string) => `runuser -u postgres -- psql -XAtq -F "$(pri
 const opens = (login: string) =>
   `for word in 'open sesame' 'let me in'; do ! ${login} >/dev/null 2>&1 || printf %s "$word"; done`
 
+/** The application connects over TCP, and runs a statement. */
+const psql = (word: string, sql: string) => `PGPASSWORD='${word}' psql -XAtq -h 127.0.0.1 -U shop -d shop -c "${sql}"`
+const mariadb = (word: string, sql: string) => `MYSQL_PWD='${word}' mariadb -BN -u shop shop -e "${sql}"`
+
+const CREATE_TABLE = 'BEGIN; CREATE TABLE orders (); ROLLBACK'
+
 export const DATABASES: Readonly<Record<string, Subject>> = {
   PostgreSQL: {
     exports: ['postgresDatabase', 'postgresUser'],
@@ -38,6 +45,17 @@ export const DATABASES: Readonly<Record<string, Subject>> = {
           postgresDatabase('shop', { owner: 'theirs' }),
         ],
       },
+      effects: {
+        plain: all(
+          works(psql('open sesame', CREATE_TABLE)),
+          fails(psql('open sesame', 'CREATE DATABASE more'), 'permission denied'),
+        ),
+        mighty: all(
+          { [psql('let me in', 'SELECT rolcreatedb, rolsuper FROM pg_roles WHERE rolname = user')]: 't|f' },
+          fails(psql('let me in', 'BEGIN; CREATE SCHEMA more; ROLLBACK'), 'permission denied'),
+        ),
+      },
+      stories: [['mighty', 'plain', '(promoted)', '(dropped)', 'plain']],
       edits: {
         promoted: inPostgres("ALTER USER shop SUPERUSER PASSWORD 'mine'"),
         dropped: inPostgres('DROP DATABASE shop'),
@@ -62,6 +80,24 @@ printf 'login shop\\t'; ${opens('PGPASSWORD=$word psql -h 127.0.0.1 -U shop -d p
           mariadbUser('shop', { password: second, privileges: { 'shop.*': ['SELECT'], '*.*': ['PROCESS'] } }),
         ],
       },
+      effects: {
+        owner: all(
+          {
+            [mariadb(
+              'open sesame',
+              'CREATE TABLE orders (id INT); DROP TABLE orders; SELECT @@character_set_database',
+            )]: 'latin1',
+          },
+          fails(mariadb('open sesame', 'USE theirs'), 'Access denied'),
+        ),
+        reader: all(
+          { [mariadb('let me in', 'SELECT @@collation_database')]: 'utf8mb4_bin' },
+          works(mariadb('let me in', 'SHOW ENGINE INNODB STATUS')),
+          fails(mariadb('let me in', 'CREATE TABLE orders (id INT)'), 'command denied'),
+          fails(mariadb('let me in', 'SELECT user FROM mysql.db'), 'command denied'),
+        ),
+      },
+      stories: [['owner', 'reader', '(promoted)', 'reader', '(dropped)', 'owner']],
       edits: {
         promoted: "mariadb -e 'GRANT ALL ON *.* TO shop@localhost; GRANT SELECT (user) ON mysql.db TO shop@localhost'",
         dropped: "mariadb -e 'DROP USER shop@localhost'",

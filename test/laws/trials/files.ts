@@ -12,6 +12,7 @@ import {
   symlink,
 } from '../../../index.ts'
 import { authority } from '../../../testing/authority.ts'
+import { all, as, bytes, fails, holds, missing, owned, works } from '../effects.ts'
 import { NEIGHBOURS, type Subject } from '../subject.ts'
 
 const CONFIG = '/srv/app/app.conf'
@@ -25,8 +26,54 @@ cp ${CONFIG} ${THEIRS}; chown alice:web ${THEIRS}; chown root:web ${CONFIG}; chm
 const SHARED_EDITS = {
   'saved on Windows': `sed -i 's/\\r*$/\\r/' ${BOTH.join(' ')}`,
   'a line more': `for file in ${BOTH.join(' ')}; do printf 'extra=1' >>$file; echo >>$file; done`,
-  'no last newline': `for file in ${BOTH.join(' ')}; do text=$(cat $file); printf %s "$text" >$file; done`,
+  'no last newline': `for file in ${BOTH.join(' ')}; do sed -zi 's/\\r\\?\\n$//' $file; done`,
   'another mode': `chmod 660 ${BOTH.join(' ')}`,
+}
+
+/** Both shared files have these lines, whatever their line ends, and without those that `SHARED_EDITS` adds. */
+const lines = (...wanted: readonly string[]) =>
+  all(...BOTH.map((path) => ({ [`tr -d '\\r' <${path} | grep -v ^extra=`]: wanted.join('\n') })), {
+    [`stat -c %U:%G ${BOTH.join(' ')}`]: 'root:web\nalice:web',
+  })
+
+const port = (number: number) => ({
+  [`cat ${BOTH.join(' ')} | tr -d '\\r' | grep -a ^port=`]: `port=${number}\nport=${number}`,
+  [`stat -c %U:%G ${BOTH.join(' ')}`]: 'root:web\nalice:web',
+})
+
+/** The lines of a block with its markers, in both shared files. */
+const blocks = (wanted: string) =>
+  all(
+    ...BOTH.map((path) => ({
+      [`tr -d '\\r' <${path} | sed -n '/^# BEGIN caravan ours$/,/^# END caravan ours$/p'`]: wanted,
+    })),
+  )
+
+const OURS = ['# BEGIN caravan ours', '# END caravan ours']
+const ANSIBLE = ['# BEGIN ANSIBLE MANAGED BLOCK', '# END ANSIBLE MANAGED BLOCK']
+const between = ([begin, end]: readonly string[], content: string): string => `${begin}\n${content}\n${end}`
+
+/** The file as a parser reads it, with sorted keys. */
+const parsed = (path: string, wanted: string) => ({ [`jq -cS . ${path}`]: wanted })
+
+/** All uploads have this owner. The target of their link and their mount do not. */
+const uploadsOf = (owner: string) => ({
+  "find /srv/app/uploads -name nas -prune -o -printf '%u:%g\\n' | sort -u": owner,
+  'stat -c %U:%G /srv/nas /srv/nas/photo.jpg': 'root:root\nroot:root',
+})
+
+const PEM = '/srv/app/tls.pem'
+
+/** A TLS client that trusts the CA accepts the certificate for this name alone, and the key fits it. */
+const validFor = (name: string, other: string) => {
+  const verify = (host: string) =>
+    `openssl verify -CAfile /srv/app/ca.pem -purpose sslserver -verify_hostname ${host} ${PEM}`
+  return all(
+    works(verify(name)),
+    fails(verify(other), 'hostname mismatch'),
+    works(`[ "$(openssl pkey -pubout -in ${PEM})" = "$(openssl x509 -noout -pubkey -in ${PEM})" ]`),
+    works(`openssl x509 -noout -checkend ${360 * 86400} -in ${PEM}`),
+  )
 }
 
 const KEPT = '/srv/app/kept.conf'
@@ -53,7 +100,22 @@ export const FILES: Readonly<Record<string, Subject>> = {
           kept(Secret.of('password', 'three\n')),
         ],
         large: [file(CONFIG, { content: Buffer.alloc(1100 * 1024, 'x') }), kept('four\n')],
+        invalid: [file(CONFIG, { content: '', validate: 'test -s "$1"' })],
       },
+      effects: {
+        plain: all(...BOTH.map((path) => holds(path, 'one\n', 'root:root 644')), holds(KEPT, 'one\n', 'alice:web 640')),
+        owned: all(...BOTH.map((path) => holds(path, 'two\n', 'alice:web 640')), holds(KEPT, 'two\n', 'alice:web 640')),
+        secret: all(
+          holds(CONFIG, 'three\n', 'root:root 600'),
+          holds(KEPT, 'three\n', 'alice:web 640'),
+          fails(as('bob', `cat ${CONFIG}`), 'Permission denied'),
+        ),
+        large: { [`wc -c <${CONFIG}; tr -d x <${CONFIG}`]: `${1100 * 1024}`, ...owned(CONFIG, 'root:root 644') },
+        invalid: /valid/,
+      },
+      stories: [
+        ['owned', '(edited)', '(a hard link)', 'owned', 'invalid', '(a link)', 'secret', 'large', '(removed)', 'plain'],
+      ],
       edits: {
         edited: `echo edited >>${CONFIG}; chmod 600 ${THEIRS}`,
         'a link': `ln -sf report.pdf ${CONFIG}`,
@@ -72,6 +134,19 @@ export const FILES: Readonly<Record<string, Subject>> = {
           directory(path, { parents: true, owner: 'alice', group: 'web', mode: '2775' }),
         ),
       },
+      effects: {
+        plain: all(
+          owned('/srv/app', 'root:root 755'),
+          owned('/opt/a/b/c', 'root:root 755'),
+          owned('/opt/a', 'root:root 755'),
+        ),
+        shared: all(
+          owned('/srv/app', 'alice:web 2775'),
+          owned('/opt/a/b/c', 'alice:web 2775'),
+          owned('/opt/a/b', 'root:root 755'),
+        ),
+      },
+      stories: [['shared', '(filled)', 'plain', '(closed)', '(removed)', 'plain']],
       edits: { filled: 'echo mine >/opt/a/b/c/mine', closed: 'chmod 700 /srv/app', removed: 'rm -r /opt/a' },
     }),
   },
@@ -84,6 +159,12 @@ export const FILES: Readonly<Record<string, Subject>> = {
         second: [symlink('/srv/app/current', '/srv/app/v2')],
         dangling: [symlink('/srv/app/current', 'v3')],
       },
+      effects: {
+        first: { 'readlink /srv/app/current': 'v1', ...bytes('/srv/app/current/code', 'one\n') },
+        second: { 'readlink /srv/app/current': '/srv/app/v2', ...owned('/srv/app/current', 'root:root 777') },
+        dangling: { 'readlink /srv/app/current': 'v3' },
+      },
+      stories: [['first', 'second', '(a file)', 'dangling', '(turned)', 'first']],
       edits: {
         'a file': 'rm /srv/app/current; echo mine >/srv/app/current',
         turned: 'ln -sfn ../nas /srv/app/current',
@@ -99,6 +180,12 @@ export const FILES: Readonly<Record<string, Subject>> = {
         link: [absent('/srv/old/link')],
         'a file': [absent('/srv/app/report.pdf')],
       },
+      effects: {
+        whole: all(missing('/srv/old'), bytes('/srv/nas/photo.jpg', 'photo\n')),
+        link: all(missing('/srv/old/link'), bytes('/srv/nas/photo.jpg', 'photo\n')),
+        'a file': missing('/srv/app/report.pdf'),
+      },
+      stories: [['link', '(filled)', 'whole', '(mounted)', ['whole', /mount/], 'a file']],
       edits: {
         filled: 'mkdir -p /srv/old/more; echo more >/srv/old/more/data',
         mounted: 'mkdir -p /srv/old/nas; mount --bind /srv/nas /srv/old/nas',
@@ -118,7 +205,30 @@ export const FILES: Readonly<Record<string, Subject>> = {
           line(path, { match: /^port=\d+$/, line: 'port=2' }),
           line(path, { match: /^old=yes$/, absent: true }),
         ]),
+        invalid: [line(CONFIG, { match: /^port=\d+$/, line: 'port=0', validate: '! grep -q port=0 "$1"' })],
       },
+      effects: {
+        second: port(2),
+        third: port(3),
+        every: port(4),
+        removed: lines('# theirs', 'port=2', 'name=shop'),
+        invalid: /valid/,
+      },
+      stories: [
+        [
+          'second',
+          holds(CONFIG, '# theirs\nport=2\nold=yes\nname=shop\n', 'root:web 664'),
+          '(a line more)',
+          '(no last newline)',
+          'third',
+          'invalid',
+          '(another mode)',
+          '(saved on Windows)',
+          'every',
+          'removed',
+          { [`head -n 3 ${THEIRS}`]: '# theirs\r\nport=2\r\nname=shop\r', ...owned(THEIRS, 'alice:web 660') },
+        ],
+      ],
       edits: SHARED_EDITS,
       // a line ends as the others of its file do
       leftovers: /: ending$/,
@@ -144,6 +254,29 @@ printf '%s\\n' first '# BEGIN ANSIBLE MANAGED BLOCK' limit=0 '# END ANSIBLE MANA
           block(OF_ANSIBLE, { marker, absent: true }),
         ],
       },
+      effects: {
+        short: all(blocks(between(OURS, 'limit=1')), {
+          [`grep -v -e first -e last ${OF_ANSIBLE}`]: between(ANSIBLE, 'limit=1'),
+        }),
+        long: all(blocks(between(OURS, 'limit=2\nsize=3')), {
+          [`grep -v -e first -e last ${OF_ANSIBLE}`]: between(ANSIBLE, 'limit=2'),
+        }),
+        absent: all(lines('# theirs', 'port=1', 'old=yes', 'name=shop'), bytes(OF_ANSIBLE, 'first\nlast\n')),
+      },
+      stories: [
+        [
+          'long',
+          lines('# theirs', 'port=1', between(OURS, 'limit=2\nsize=3'), 'old=yes', 'name=shop'),
+          '(a line more)',
+          '(another mode)',
+          'short',
+          '(saved on Windows)',
+          'absent',
+          '(no last newline)',
+          'short',
+          lines('# theirs', 'port=1', 'old=yes', 'name=shop', between(OURS, 'limit=1')),
+        ],
+      ],
       edits: SHARED_EDITS,
       // an absent block stands for its markers too
       implied: /^line "# (BEGIN|END) ANSIBLE MANAGED BLOCK" .*: exists$/,
@@ -152,6 +285,7 @@ printf '%s\\n' first '# BEGIN ANSIBLE MANAGED BLOCK' limit=0 '# END ANSIBLE MANA
   },
   json: {
     exports: ['json'],
+    programs: ['jq'],
     trial: () => ({
       foreign: `${NEIGHBOURS}
 echo '{"theirs": 1, "log": {"level": "info"}}' | tee /srv/app/a.json >/home/alice/a.json
@@ -164,6 +298,25 @@ chown alice:web /home/alice/a.json; chmod 640 /srv/app/a.json /home/alice/a.json
           json('/home/alice/a.json', { merge: { debug: false }, owner: 'alice' }),
         ],
       },
+      effects: {
+        on: parsed('/srv/app/a.json', '{"debug":true,"log":{"level":"info","size":1},"theirs":1}'),
+        off: parsed('/srv/app/a.json', '{"debug":false,"log":{"level":"info"},"theirs":1}'),
+        theirs: all(
+          parsed('/home/alice/a.json', '{"debug":false,"log":{"level":"info"},"theirs":1}'),
+          owned('/home/alice/a.json', 'alice:web 640'),
+        ),
+      },
+      stories: [
+        [
+          'on',
+          '(another mode)',
+          'off',
+          '(saved on Windows)',
+          'on',
+          'theirs',
+          owned('/srv/app/a.json', 'root:root 600'),
+        ],
+      ],
       edits: { 'another mode': 'chmod 600 /srv/app/a.json', 'saved on Windows': "sed -i 's/$/\\r/' /srv/app/a.json" },
       list: `tr -d ' \\r\\n' </srv/app/a.json | grep -oE '"[a-z]+":[^,{}]+' | sed -E 's/^"([a-z]+)":/key \\1\\t/'`,
       implied: /^key (debug|size): /,
@@ -179,6 +332,15 @@ chown alice:web /home/alice/a.json; chmod 640 /srv/app/a.json /home/alice/a.json
         bob: [permissions('/srv/app/uploads', { owner: 'bob', group: 'bob', recursive: true })],
         mode: [permissions('/srv/app/report.pdf', { mode: '0600' })],
       },
+      effects: {
+        alice: uploadsOf('alice:web'),
+        bob: uploadsOf('bob:bob'),
+        mode: all(
+          holds('/srv/app/report.pdf', 'report\n', 'root:root 600'),
+          fails(as('bob', 'cat /srv/app/report.pdf'), 'Permission denied'),
+        ),
+      },
+      stories: [['alice', '(filled)', 'alice', '(mounted)', 'bob', 'mode']],
       edits: {
         filled: 'echo b >/srv/app/uploads/b',
         mounted: 'mkdir /srv/app/uploads/nas; mount --bind /srv/nas /srv/app/uploads/nas',
@@ -190,13 +352,18 @@ chown alice:web /home/alice/a.json; chmod 640 /srv/app/a.json /home/alice/a.json
   certificate: {
     exports: ['certificate'],
     trial: () => ({
-      foreign: NEIGHBOURS,
+      foreign: `${NEIGHBOURS}\necho '${authority.trusted}' >/srv/app/ca.pem`,
       declarations: {
         plain: [certificate('/srv/app/tls.pem', { subject: 'a', names: ['a'], ca: authority })],
         shared: [
           certificate('/srv/app/tls.pem', { subject: 'b', names: ['b'], ca: authority, group: 'web', mode: '0640' }),
         ],
       },
+      effects: {
+        plain: all(validFor('a', 'b'), owned(PEM, 'root:root 600')),
+        shared: all(validFor('b', 'a'), owned(PEM, 'root:web 640')),
+      },
+      stories: [['plain', '(opened)', 'plain', 'shared', '(emptied)', 'shared']],
       edits: { emptied: ': >/srv/app/tls.pem', opened: 'chmod 644 /srv/app/tls.pem' },
       list: `[ ! -s /srv/app/tls.pem ] || printf 'subject /srv/app/tls.pem\\t%s\\n' "$(openssl x509 -noout -subject -in /srv/app/tls.pem)"`,
       volatile: /^\/srv\/app\/tls\.pem: content/,
@@ -212,6 +379,20 @@ chown alice:web /home/alice/a.json; chmod 640 /srv/app/a.json /home/alice/a.json
         first: [haproxyConfig('/srv/app/haproxy.cfg', { content: haproxy(80) })],
         second: [haproxyConfig('/srv/app/haproxy.cfg', { content: haproxy(8080), group: 'web', mode: '0640' })],
       },
+      effects: {
+        first: { "grep -E 'maxconn|bind' /srv/app/haproxy.cfg": '  maxconn 100\n  bind :80' },
+        second: { "grep -E 'maxconn|bind' /srv/app/haproxy.cfg": '  maxconn 100\n  bind :8080' },
+      },
+      stories: [
+        [
+          'first',
+          'second',
+          owned('/srv/app/haproxy.cfg', 'root:web 640'),
+          '(a backend)',
+          'first',
+          { 'grep -A 1 ^backend /srv/app/haproxy.cfg': 'backend theirs\n  balance first' },
+        ],
+      ],
       edits: {
         'a backend':
           "[ -f /srv/app/haproxy.cfg ] && printf '\\nbackend theirs\\n  balance first\\n' >>/srv/app/haproxy.cfg",

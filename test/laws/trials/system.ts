@@ -15,11 +15,49 @@ import {
   sysctl,
   user,
 } from '../../../index.ts'
+import { all, as, bytes, fails, missing, owned, works } from '../effects.ts'
 import { NEIGHBOURS, type Subject, sources } from '../subject.ts'
 
-const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl'
-const OTHER_KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAfuCHKVTjquxvt6CM6tdG4SLp1Btn/nOeHHE5UOzRdf'
 const KEYS = '/home/alice/.ssh/authorized_keys'
+
+/** Logs in as alice with a key, and prints who that is. The client talks to an sshd of its own through a pipe. */
+const ssh = (key: string): string =>
+  `ssh -F none -o 'ProxyCommand /usr/sbin/sshd -i' -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \\
+  -o LogLevel=error -o KexAlgorithms=curve25519-sha256 -i /run/keys/${key} alice@machine whoami`
+
+/** The user shop has this number and login shell, and owns the home. */
+const logsIn = (shell: string) => ({
+  'getent passwd shop | cut -d : -f 3,6,7': `4100:/home/shop:${shell}`,
+  'stat -c %u /home/shop': '4100',
+})
+
+/** The files of both packages are there, and dpkg has this version and selection of `app`. */
+const installed = (version: number, held: string) =>
+  all(bytes('/opt/app/version', `${version}\n`), bytes('/opt/lib/version', '1\n'), {
+    "dpkg-query -s app | grep -E '^(Status|Version):' | xargs": `Status: ${held} ok installed Version: ${version}`,
+  })
+
+/** The answers, as a package's script gets them. */
+const answers = (name: string, word: string) => ({
+  "printf 'GET shop/%s\\n' name word theirs | debconf-communicate -f noninteractive shop": `0 ${name}\n0 ${word}\n0 true`,
+})
+
+/** The value now, and the one that a boot sets. */
+const ttl = (value: number) => ({
+  'cat /proc/sys/net/ipv4/ip_default_ttl': `${value}`,
+  "grep -sh . /etc/sysctl.d/*.conf | sed -n 's/^net.ipv4.ip_default_ttl *= *//p' | tail -n 1": `${value}`,
+})
+
+/** The kernel has this rule alone in the table. */
+const drops = (port: number) => ({
+  "nft list table inet web | grep -E 'chain|dport' | xargs": `chain in { tcp dport ${port} drop`,
+})
+
+/** The options now, and those that a boot uses. */
+const mounted = (live: string, saved: string) => ({
+  'findmnt -no FSTYPE,VFS-OPTIONS /mnt/cache | xargs': `tmpfs ${live}`,
+  'findmnt -sno SOURCE,FSTYPE,OPTIONS /mnt/cache | xargs': `tmpfs tmpfs ${saved}`,
+})
 
 // apt reads the files of all installed packages each time, so only dpkg stays installed
 const SMALL_APT = `
@@ -55,6 +93,11 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
     trial: () => ({
       foreign: `${NEIGHBOURS}\nhostname theirs; echo theirs >/etc/hostname`,
       declarations: { short: hostname('web-1'), long: hostname('mail.example.com') },
+      effects: {
+        short: { hostname: 'web-1', ...bytes('/etc/hostname', 'web-1\n') },
+        long: { hostname: 'mail.example.com', ...bytes('/etc/hostname', 'mail.example.com\n') },
+      },
+      stories: [['short', 'long', '(renamed)', 'long']],
       edits: { renamed: 'hostname mine' },
       list: `printf 'name of the kernel\\t%s\\n' "$(cat /proc/sys/kernel/hostname)"`,
     }),
@@ -64,6 +107,8 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
     trial: () => ({
       foreign: `${NEIGHBOURS}\necho 'shop shop/theirs boolean true' | debconf-set-selections`,
       declarations: { first: answered("it's # $(one)", 'open sesame'), second: answered('two, three', 'let me in') },
+      effects: { first: answers("it's # $(one)", 'open sesame'), second: answers('two, three', 'let me in') },
+      stories: [['first', 'second', '(answered)', 'second']],
       edits: { answered: "echo 'shop shop/name string mine' | debconf-set-selections" },
       list: `cat /var/cache/debconf/config.dat /var/cache/debconf/passwords.dat |
   awk '/^Name: / { name = $2 } /^Value: / { print "answer " name "\\t" $0 }'`,
@@ -79,8 +124,30 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
         password: [user('shop', { uid: 4100, shell: '/bin/sh', password: Secret.of('password', 'open sesame') })],
         absent: [user('shop', { absent: true })],
       },
+      effects: {
+        plain: logsIn('/bin/sh'),
+        member: all(logsIn('/bin/bash'), works(`${as('shop', 'id -Gn')} | grep -w web`)),
+        password: all(logsIn('/bin/sh'), {
+          [`echo 'open sesame' | ${as('bob', 'su shop -c whoami')} 2>/dev/null`]: 'shop',
+        }),
+        absent: fails('id shop', 'no such user'),
+      },
+      stories: [
+        [
+          'plain',
+          '(in another group)',
+          '(at home)',
+          'member',
+          { 'id -Gn shop': 'shop bob web' },
+          '(another shell)',
+          'password',
+          'absent',
+          bytes('/home/shop/mine', 'mine\n'),
+        ],
+      ],
       edits: {
         'another shell': 'usermod -s /bin/false shop',
+        'in another group': 'usermod -aG bob shop',
         'at home': '[ -d /home/shop ] && echo mine >/home/shop/mine',
       },
       // a new user gets a group and a home
@@ -99,25 +166,46 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
         second: [group('shop', { gid: 4200 })],
         absent: [group('shop', { absent: true })],
       },
+      effects: {
+        first: { 'getent group shop': 'shop:x:4100:' },
+        second: { 'getent group shop': 'shop:x:4200:' },
+        absent: fails('setpriv --regid shop --clear-groups true', 'failed to parse'),
+      },
+      stories: [['first', 'second', 'absent', 'first', '(removed)', 'first']],
       edits: { removed: 'groupdel shop' },
     }),
   },
   authorizedKey: {
     exports: ['authorizedKey'],
-    trial: () => ({
-      foreign: `${NEIGHBOURS}
-mkdir -m 700 /home/alice/.ssh; echo '${OTHER_KEY} laptop' >${KEYS}; chmod 600 ${KEYS}; chown -R alice: /home/alice`,
-      shared: [KEYS],
-      declarations: {
-        plain: [authorizedKey('alice', `${KEY} ci`)],
-        limited: [authorizedKey('alice', `no-pty ${KEY} ci`)],
-        absent: [authorizedKey('alice', `${KEY} ci`, { absent: true })],
-      },
-      edits: { 'saved on Windows': `sed -i 's/\\r*$/\\r/' ${KEYS}`, 'no last newline': `printf '# mine' >>${KEYS}` },
-      // the resource names its key
-      implied: /^line ".*OMqqnkV/,
-      leftovers: /: ending$/,
-    }),
+    programs: ['sshd'],
+    trial: (t) => {
+      const at = sources(t, "for name in ci laptop host; do ssh-keygen -qt ed25519 -N '' -C $name -f $name; done")
+      const read = (name: string) => readFileSync(`${at}/${name}`, 'utf8').trim()
+      const key = read('ci.pub')
+      return {
+        foreign: `${NEIGHBOURS}
+mkdir -p /run/sshd /run/keys
+${['ci', 'laptop', 'host'].map((name) => `(umask 077; echo '${read(name)}' >/run/keys/${name})`).join('\n')}
+printf '%s\\n' 'HostKey /run/keys/host' 'KbdInteractiveAuthentication no' 'PasswordAuthentication no' >/etc/ssh/sshd_config
+mkdir -m 700 /home/alice/.ssh; echo '${read('laptop.pub')}' >${KEYS}; chmod 600 ${KEYS}; chown -R alice: /home/alice`,
+        shared: [KEYS],
+        declarations: {
+          plain: [authorizedKey('alice', key)],
+          limited: [authorizedKey('alice', `command="echo limited" ${key}`)],
+          absent: [authorizedKey('alice', key, { absent: true })],
+        },
+        effects: {
+          plain: { [ssh('ci')]: 'alice' },
+          limited: { [ssh('ci')]: 'limited' },
+          absent: all(fails(ssh('ci'), 'Permission denied'), { [ssh('laptop')]: 'alice' }),
+        },
+        stories: [['plain', '(saved on Windows)', 'limited', 'absent', '(no last newline)', 'plain']],
+        edits: { 'saved on Windows': `sed -i 's/\\r*$/\\r/' ${KEYS}`, 'no last newline': `printf '# mine' >>${KEYS}` },
+        // the resource names its key
+        implied: /^line ".* ci"/,
+        leftovers: /: ending$/,
+      }
+    },
   },
   packages: {
     exports: ['packages'],
@@ -132,6 +220,13 @@ echo 'deb [trusted=yes] file:/var/repository ./' >/etc/apt/sources.list`,
         'a file': packages([{ name: 'app', path: '/var/repository/app_2.deb', hold: false }]),
         absent: packages.absent(['app']),
       },
+      effects: {
+        held: installed(1, 'hold'),
+        newer: installed(2, 'install'),
+        'a file': installed(2, 'install'),
+        absent: all(missing('/opt/app/version'), bytes('/opt/theirs/version', '1\n')),
+      },
+      stories: [['held', 'newer', '(removed)', 'a file', 'absent']],
       edits: { removed: 'dpkg -r --force-hold app' },
       // a package brings its files and what it depends on, and the latter stays
       implied: /^(\/opt\/(app|lib)[^:]*|package lib): /,
@@ -153,11 +248,16 @@ gpg -q --batch --clearsign -o InRelease Release; gpg -q --export >key; gpgconf -
       const key = { content, fingerprint: fingerprintsOf(keyringOf(content)) }
       const packed = execFileSync('tar', ['-cz', 'Packages', 'InRelease'], { cwd: at }).toString('base64')
       const from = (name: string) => [aptRepository('shop', { uris: [`file:/var/${name}`], suites: ['./'], key })]
+      const offers = (name: string) => ({
+        "apt-get -qq update --error-on=any; apt-get --print-uris download app | cut -d ' ' -f 1": `'file:/var/${name}/./app_2.deb'`,
+      })
       return {
         foreign: `${NEIGHBOURS}${SMALL_APT}
 for name in stable testing; do mkdir /var/$name; echo ${packed} | base64 -d | tar -xzC /var/$name; done
 mkdir -p /etc/apt/keyrings; echo '# theirs' >/etc/apt/sources.list.d/theirs.list`,
         declarations: { stable: from('stable'), testing: from('testing') },
+        effects: { stable: offers('stable'), testing: offers('testing') },
+        stories: [['stable', 'testing', '(no key)', 'testing']],
         edits: { 'no key': 'rm /etc/apt/keyrings/shop*' },
         implied: /^\/etc\/apt\/(sources\.list\.d|keyrings)\/shop\.\w+: /,
       }
@@ -168,6 +268,8 @@ mkdir -p /etc/apt/keyrings; echo '# theirs' >/etc/apt/sources.list.d/theirs.list
     trial: () => ({
       foreign: `${NEIGHBOURS}\nmkdir -p /etc/sysctl.d`,
       declarations: { low: [sysctl('net.ipv4.ip_default_ttl', 50)], high: [sysctl('net.ipv4.ip_default_ttl', 90)] },
+      effects: { low: ttl(50), high: ttl(90) },
+      stories: [['high', 'low', '(changed)', 'low', '(forgotten)', 'low']],
       edits: { changed: 'echo 70 >/proc/sys/net/ipv4/ip_default_ttl', forgotten: 'rm /etc/sysctl.d/*ttl*' },
       list: `cd /proc/sys/net/ipv4; grep . ip_default_ttl ip_forward | sed 's/^/setting net.ipv4./; s/:/\\t/'`,
       implied: /^\/etc\/sysctl\.d\/[^:]*caravan[^:]*ttl[^:]*: /,
@@ -179,6 +281,8 @@ mkdir -p /etc/apt/keyrings; echo '# theirs' >/etc/apt/sources.list.d/theirs.list
       foreign: `${NEIGHBOURS}\nmkdir -p /etc/modules-load.d`,
       // built into every kernel, because a machine must load nothing into this computer's
       declarations: { loaded: [kernelModule('printk')] },
+      effects: { loaded: { 'grep -rhx --include=*.conf printk /etc/modules-load.d': 'printk' } },
+      stories: [['loaded', '(emptied)', 'loaded']],
       edits: { emptied: 'for file in /etc/modules-load.d/*printk*; do [ -f $file ] && : >$file; done' },
       implied: /^\/etc\/modules-load\.d\/caravan-printk\.conf: /,
     }),
@@ -189,6 +293,8 @@ mkdir -p /etc/apt/keyrings; echo '# theirs' >/etc/apt/sources.list.d/theirs.list
     trial: () => ({
       foreign: `${NEIGHBOURS}\nnft 'add table inet theirs; add chain inet theirs in; add rule inet theirs in tcp dport 25 drop'`,
       declarations: { first: table(8080), second: table(9090) },
+      effects: { first: drops(8080), second: drops(9090) },
+      stories: [['first', '(a chain more)', 'first', 'second', '(removed)', 'second']],
       edits: { 'a chain more': 'nft add chain inet web more', removed: 'nft delete table inet web' },
       list: `nft list tables | while read -r table; do printf '%s\\t%s\\n' "$table" "$(nft -s list $table | tr -d '\\n')"; done`,
     }),
@@ -203,6 +309,16 @@ mkdir -p /etc/apt/keyrings; echo '# theirs' >/etc/apt/sources.list.d/theirs.list
         strict: memory('mode=755', 'noexec', 'nosuid'),
         frozen: memory('mode=755', 'ro'),
       },
+      effects: {
+        plain: all(
+          mounted('rw,relatime', 'mode=755'),
+          owned('/mnt/cache', 'root:root 755'),
+          works('[ -w /mnt/cache ]'),
+        ),
+        strict: mounted('rw,nosuid,noexec,relatime', 'mode=755,noexec,nosuid'),
+        frozen: all(mounted('ro,relatime', 'mode=755,ro'), fails('touch /mnt/cache/new', 'Read-only')),
+      },
+      stories: [['strict', '(a line more)', 'frozen', 'plain', '(unmounted)', 'plain']],
       edits: { unmounted: 'umount /mnt/cache', 'a line more': "printf 'none /proc proc defaults' >>/etc/fstab" },
     }),
   },

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { archive, artifact, directory, git, tree, user } from '../../../index.ts'
 import { serve, sha256 } from '../../artifacts/server.ts'
+import { all, bytes, holds, missing, owned } from '../effects.ts'
 import { NEIGHBOURS, type Subject, sources } from '../subject.ts'
 
 /** Two releases, in which a file changes, one comes, one goes, and one becomes a directory. */
@@ -27,6 +28,21 @@ const EDITS = {
   'a foreign directory': `mkdir -p ${SITE}/share; echo theirs >${SITE}/share/theirs; chmod 755 ${SITE}/share`,
 }
 
+/** The site serves this release. `attributes` are those of its files. */
+const release = (version: number, attributes: string) =>
+  all(
+    holds(`${SITE}/index.html`, `page ${version}\n`, attributes),
+    holds(`${SITE}/css/site.css`, 'same\n', attributes),
+    bytes(`${SITE}/app.${version}.js`, `code ${version}\n`),
+    { [`readlink ${SITE}/home.html`]: 'index.html' },
+  )
+
+/** The same, and the site has nothing else but a mount. */
+const onlyRelease = (version: number, attributes: string) =>
+  all(release(version, attributes), bytes(`${SITE}/config.php`, `config ${version}\n`), {
+    [`ls -AI nas ${SITE} | xargs`]: `app.${version}.js config.php css home.html index.html news share`,
+  })
+
 const REPOSITORIES = `
 export GIT_AUTHOR_NAME=a GIT_AUTHOR_EMAIL=a@example.com GIT_COMMITTER_NAME=a GIT_COMMITTER_EMAIL=a@example.com
 export GIT_AUTHOR_DATE=2020-01-01T00:00Z GIT_COMMITTER_DATE=2020-01-01T00:00Z
@@ -39,6 +55,9 @@ echo 2 >file10; echo new >notes.txt; echo sample >.env; rm file11; commit v2
 git submodule -q add /var/repos/lib lib; commit v3`
 
 const checkout = (ref: string, force = false) => [git(SITE, { repo: '/var/repos/shop', ref, force })]
+
+/** Git finds the checkout at this tag. */
+const isAt = (tag: string) => ({ [`git -C ${SITE} describe --exact-match --match '${tag}' --tags`]: tag })
 
 export const TREES: Readonly<Record<string, Subject>> = {
   tree: {
@@ -58,6 +77,25 @@ export const TREES: Readonly<Record<string, Subject>> = {
             tree(SITE, { source: `${at}/v2`, owner: 'shop', exclusive: true }),
           ],
         },
+        effects: {
+          first: all(onlyRelease(1, 'root:root 644'), bytes(`${SITE}/news`, 'first\n')),
+          second: all(onlyRelease(2, 'root:root 644'), bytes(`${SITE}/news/today`, 'second\n')),
+          'for the web': all(onlyRelease(1, 'alice:web 640'), owned(`${SITE}/css`, 'alice:web 750')),
+          'for a new user': onlyRelease(2, 'shop:shop 644'),
+        },
+        stories: [
+          [
+            'first',
+            '(uploaded)',
+            '(a foreign directory)',
+            'second',
+            '(edited)',
+            '(removed)',
+            '(mounted)',
+            'for the web',
+          ],
+          ['for a new user'],
+        ],
         edits: EDITS,
         implied: /^group shop: exists/,
         leftovers: /^(user|group) shop: exists/,
@@ -75,6 +113,23 @@ export const TREES: Readonly<Record<string, Subject>> = {
           first: [tree(SITE, { source: `${at}/v1` })],
           second: [tree(SITE, { source: `${at}/v2`, group: 'web' }), directory(`${SITE}/cache`)],
         },
+        effects: {
+          first: all(release(1, 'root:root 644'), holds(`${SITE}/theirs`, 'theirs\n', 'root:root 600')),
+          second: all(release(2, 'root:web 644'), holds(`${SITE}/theirs`, 'theirs\n', 'root:root 600')),
+        },
+        stories: [
+          [
+            'first',
+            '(uploaded)',
+            '(a foreign directory)',
+            '(mounted)',
+            'second',
+            '(edited)',
+            '(removed)',
+            'second',
+            bytes(`${SITE}/config.php`, 'config 2\n'),
+          ],
+        ],
         edits: EDITS,
         // without `exclusive`, files that the source no longer has stay
         leftovers: /^\/srv\/site\/(app\.\d\.js|news|news\/today|cache): exists/,
@@ -92,6 +147,27 @@ export const TREES: Readonly<Record<string, Subject>> = {
           second: [archive(SITE, { source: `${at}/v2.tgz`, strip: 1 })],
           'for the web': [archive(SITE, { source: `${at}/v1.tgz`, strip: 1, group: 'web' })],
         },
+        effects: {
+          first: release(1, 'root:root 644'),
+          second: all(release(2, 'root:root 644'), bytes(`${SITE}/news/today`, 'second\n')),
+          'for the web': release(1, 'root:web 644'),
+        },
+        stories: [
+          [
+            'first',
+            owned(`${SITE}/share`, 'root:root 700'),
+            '(edited)',
+            '(removed)',
+            '(uploaded)',
+            'first',
+            bytes(`${SITE}/config.php`, 'mine\n'),
+            '(mounted)',
+            '(a foreign directory)',
+            'second',
+            bytes(`${SITE}/config.php`, 'config 2\n'),
+            'for the web',
+          ],
+        ],
         edits: EDITS,
         // a directory that an archive created follows its group
         implied: /^\/srv\/site\/share: group/,
@@ -112,6 +188,27 @@ export const TREES: Readonly<Record<string, Subject>> = {
         'with a submodule': checkout('v3', true),
         'the moving tag': checkout('staging', true),
       },
+      effects: {
+        first: all(isAt('v1'), { [`ls ${SITE} | grep -c ^file`]: '30' }),
+        second: all(isAt('v2'), bytes(`${SITE}/notes.txt`, 'new\n'), missing(`${SITE}/file11`)),
+        'second, by force': all(isAt('v2'), bytes(`${SITE}/notes.txt`, 'new\n'), bytes(`${SITE}/.env`, 'sample\n')),
+        'with a submodule': all(isAt('v3'), bytes(`${SITE}/lib/lib.c`, 'library\n')),
+        'the moving tag': isAt('staging'),
+      },
+      stories: [
+        [
+          'first',
+          '(an ignored file)',
+          '(an untracked file)',
+          ['second', /notes\.txt|\.env/],
+          'second, by force',
+          'with a submodule',
+          '(many changes)',
+          'the moving tag',
+          bytes(`${SITE}/file12`, '1\n'),
+          'second',
+        ],
+      ],
       edits: {
         'an ignored file': `[ -d ${SITE} ] && [ ! -e ${SITE}/.env ] && echo mine >${SITE}/.env`,
         'an untracked file': `[ -d ${SITE} ] && [ ! -e ${SITE}/notes.txt ] && echo mine >${SITE}/notes.txt`,
@@ -142,7 +239,18 @@ export const TREES: Readonly<Record<string, Subject>> = {
           first: [artifact('tool', { ...from('/1.tgz'), to: '/opt/bin/' })],
           second: [artifact('tool', { ...from('/2.tgz'), to: '/opt/bin/' })],
           member: [artifact('tool', { ...from('/2.tgz'), member: 'tool', to: '/opt/bin/tool', mode: '0750' })],
+          forged: [artifact('tool', { ...from('/2.tgz'), sha256: '0'.repeat(64), to: '/opt/bin/' })],
         },
+        effects: {
+          first: all(holds('/opt/bin/tool', '1\n', 'root:root 755'), holds('/opt/bin/plugin1', '1\n', 'root:root 755')),
+          second: all(
+            holds('/opt/bin/tool', '2\n', 'root:root 755'),
+            holds('/opt/bin/plugin2', '2\n', 'root:root 755'),
+          ),
+          member: holds('/opt/bin/tool', '2\n', 'root:root 750'),
+          forged: /sha256|checksum/,
+        },
+        stories: [['first', '(replaced)', 'first', 'forged', 'second', '(removed)', 'member']],
         edits: { replaced: '[ -f /opt/bin/tool ] && echo mine >/opt/bin/tool', removed: 'rm /opt/bin/tool' },
         // the plan names the artifact for its files
         implied: /^\/opt\/bin\/(tool|plugin\d): /,
