@@ -8,6 +8,7 @@ import { describe, identityOf, type Resource } from '../declare/resource.ts'
 import { ownVarsOf, type RoleInput, secretsWith } from '../declare/role.ts'
 import { ConflictError } from '../errors.ts'
 import type { Inventory } from '../inventory/read.ts'
+import { isPlainObject } from '../secrets/secret.ts'
 import { serverHealth } from './cluster/server-health.ts'
 import { misplaced } from './root-alone.ts'
 
@@ -18,6 +19,8 @@ export type Entry = Readonly<{
   resource: Resource
   /** Only roles that are off declare it, so it removes what they may have left behind. */
   off?: true
+  /** The resources in its options that no role of the host returns. */
+  undeclared?: readonly Resource[]
 }>
 
 /** The details that point an error or an event to a declaration. */
@@ -81,11 +84,29 @@ export const compile = (
   conflicts.push(...misplaced(host.name, [...merged.values()]))
   if (conflicts.length > 0) throw joined(conflicts)
   const declared = [...merged.values()].map(({ resource }) => resource)
+  const isDeclared = (input: Resource) => merged.has(identityOf(input)) || parts.has(identityOf(input))
   return [...chosen].map(([identity, play]) => {
     const resource = adapted((merged.get(identity) as Entry).resource, declared)
-    return { play, role: plays[play]?.role.name ?? '', identity, resource, ...(!wanted.has(identity) && { off: true }) }
+    const undeclared = namedBy(resource).filter((input) => !isDeclared(input))
+    return {
+      play,
+      role: plays[play]?.role.name ?? '',
+      identity,
+      resource,
+      ...(!wanted.has(identity) && { off: true }),
+      ...(undeclared.length > 0 && { undeclared }),
+    }
   })
 }
+
+/** The resources in options such as `restartOn`. */
+const namedBy = ({ want }: Resource): readonly Resource[] =>
+  Object.values(isPlainObject(want) ? want : {}).flatMap((value) =>
+    Array.isArray(value) ? value.filter(isResource) : [],
+  )
+
+const isResource = (value: unknown): value is Resource =>
+  typeof value === 'object' && value !== null && 'type' in value && 'id' in value && 'at' in value
 
 const adapted = (resource: Resource, declared: readonly Resource[]): Resource => {
   const want = resource.type.paths?.among?.(resource, declared)
@@ -109,13 +130,13 @@ const mergeResources = (first: Resource, second: Resource): Resource | undefined
 }
 
 // Resources nested in wants (restartOn) are compared by identity, not by source line.
-const sameWant = (first: unknown, second: unknown): boolean =>
+export const sameWant = (first: unknown, second: unknown): boolean =>
   isDeepStrictEqual(withoutPlaces(first), withoutPlaces(second))
 
 const withoutPlaces = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(withoutPlaces)
   if (value === null || typeof value !== 'object' || ArrayBuffer.isView(value)) return value
-  if ('type' in value && 'id' in value && 'at' in value) return identityOf(value as Resource)
+  if (isResource(value)) return identityOf(value)
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, withoutPlaces(inner)]))
 }
 

@@ -2,9 +2,9 @@ import { dirname } from 'node:path/posix'
 import type { DeadMan } from '../declare/dead-man.ts'
 import { ApplyError, ConnectError } from '../errors.ts'
 import { poll } from '../local/poll.ts'
+import { FLUSH } from '../remote/flush.ts'
 import { quote } from '../remote/shell.ts'
 import type { Transport } from '../remote/transport.ts'
-import { FLUSH } from '../resources/common/flush.ts'
 
 const directory = '/run/caravan/dead-man'
 

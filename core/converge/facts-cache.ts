@@ -70,7 +70,9 @@ export const factsCache = (directory: string): FactsCache => {
 /** For cached facts, the volatile ones that nothing has read. */
 const unread = new WeakMap<Facts, ReadonlySet<string>>()
 
-const watched = (facts: Facts): Facts => {
+/** A copy that notes which volatile facts are read, for `sameFacts`. */
+export const watched = (facts: Facts): Facts => {
+  if (unread.has(facts)) return facts
   const keys = new Set(Object.keys(VOLATILE))
   const copy = { ...facts }
   for (const key of keys) {

@@ -57,7 +57,8 @@ printf 'ssh %s\\n' "\${SSH_CONNECTION:--}"
 sync=no; [ ! -e /run/systemd/timesync/synchronized ] || sync=yes
 [ $sync = yes ] || ! timeout 20 systemctl is-active -q chrony chronyd ntpsec ntp 2>/dev/null || sync=yes
 printf 'synchronised %s\\n' "$sync"
-printf 'applied '; [ ! -f /run/caravan/lease ] || printf leased:; ${LAST_APPLIED}`
+printf 'applied '; [ ! -f /run/caravan/lease ] || printf leased:; ${LAST_APPLIED}
+[ ! -d /var/lib/caravan ] || printf '\\nmanaged yes\\n'`
 
 /** Facts as read, before they are checked against the inventory. */
 export type ObservedFacts = Readonly<{
@@ -67,6 +68,8 @@ export type ObservedFacts = Readonly<{
   timeSynchronised: boolean
   /** The output of `LAST_APPLIED`. While a run has the lease it matches no later one, because that run may go on. */
   applied: string
+  /** Whether a run has changed the host before. */
+  isManaged: boolean
   /** The SSH connection as the host sees it. Undefined without SSH. */
   connection: Readonly<{ from: string; to: string; port: number }> | undefined
 }>
@@ -124,6 +127,7 @@ export const parseFacts = (output: string, host: Host): ObservedFacts => {
     clock: number('time'),
     timeSynchronised: row('synchronised')[0] === 'yes',
     applied: row('applied')[0] ?? '',
+    isManaged: rows('managed').length > 0,
     connection,
   }
 }

@@ -1,5 +1,5 @@
 import type { Finding } from '../declare/health.ts'
-import { type Host, isController } from '../declare/host.ts'
+import { type Facts, type Host, isController } from '../declare/host.ts'
 import type { Play } from '../declare/play.ts'
 import type { Providers } from '../declare/providers.ts'
 import type { Reach } from '../declare/resource.ts'
@@ -67,6 +67,12 @@ export type HostRun = {
   compiled: readonly Entry[]
   /** `compiled` without the cluster resources that another host owns. */
   entries: readonly Entry[]
+  /** The facts from which `compiled` was declared, by host. */
+  usedFacts: ReadonlyMap<string, Facts>
+  /** Its facts after the run's changes. */
+  latestFacts?: Facts
+  /** Whether a run has changed it before. */
+  isManaged: boolean
   haves: Haves
   unchanged: number
   /** The approved changes, by identity. */
@@ -95,6 +101,8 @@ export const newHostRun = (host: Host, fleet: Fleet, hostRuns: () => readonly Ho
     : { transport: fleet.transport(host), api: undefined }),
   compiled: [],
   entries: [],
+  usedFacts: new Map(),
+  isManaged: false,
   haves: new Map(),
   unchanged: 0,
   approved: new Map(),

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
-import type { Facts, Host } from '../declare/host.ts'
+import type { Facts, FactsOf, Host } from '../declare/host.ts'
 import { type Play, playsOfHost } from '../declare/play.ts'
 import { noProviders } from '../declare/providers.ts'
 import { ProbeError } from '../errors.ts'
@@ -9,7 +9,7 @@ import { keptSecrets } from './cluster/server-health.ts'
 import { compile, type Entry, inputFor } from './compile.ts'
 import { controllerFacts, probeApis } from './controller.ts'
 import type { ObservedFacts } from './facts.ts'
-import { sameFacts } from './facts-cache.ts'
+import { sameFacts, watched } from './facts-cache.ts'
 import { active, eachActive, type HostRun, leaveRun, type RunInput, refuseStopped } from './host-run.ts'
 import { type OtherFacts, otherFacts } from './other-facts.ts'
 import { isOverloaded } from './overload.ts'
@@ -152,7 +152,14 @@ export const observeEntries = async (
   const { api, host, transport } = hostRun
   const resources = entries.map(({ resource }) => resource)
   const name = play === undefined ? undefined : input.plays[play]?.role.name
-  const work = async () => (api ? { haves: await probeApis(resources, api) } : probeAgain(host, transport, resources))
+  const work = async () => {
+    if (api) return { haves: await probeApis(resources, api) }
+    if (phase === 'probe') return probeAgain(host, transport, resources)
+    const seen = await probeWithAnswers(host, transport, resources, input)
+    hostRun.latestFacts = seen.observed.facts
+    input.cache.put(host, seen.observed.facts)
+    return seen
+  }
   const { haves } = await timed(hostRun, phase, input, work, name)
   hostRun.haves = new Map([...hostRun.haves, ...haves])
   return haves
@@ -160,7 +167,12 @@ export const observeEntries = async (
 
 /** False: it failed with facts of other hosts that are not confirmed yet, so the host has no resources for now. */
 const compileAs = (hostRun: HostRun, facts: Facts, input: Observing): boolean => {
-  const host = { ...hostRun.host, facts, factsOf: input.others.readerFor(hostRun) }
+  const read = input.others.readerFor(hostRun)
+  const own = watched(facts)
+  const used = new Map([[hostRun.host.name, own]])
+  const factsOf: FactsOf = (other) => used.set(other.name, read(other)).get(other.name) as Facts
+  const host = { ...hostRun.host, facts: own, factsOf }
+  hostRun.usedFacts = used
   const leftOut = new Map<string, string>()
   input.leftOut.set(hostRun, leftOut)
   const plays = input.plays.map((play, index) => (input.selected.has(index) ? play : lenient(play, leftOut)))
@@ -194,6 +206,7 @@ const settle = (hostRun: HostRun, { observed, vitals, strain, haves }: Probe, in
   hostRun.haves = haves
   if (isOverloaded(strain)) hostRun.overload = strain
   hostRun.applied = observed.applied
+  hostRun.isManaged = observed.isManaged
   hostRun.connection = observed.connection
   const host = { ...hostRun.host, facts: observed.facts }
   const hostPlays = playsOfHost(input.plays, host, input.inventory)

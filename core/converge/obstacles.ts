@@ -11,6 +11,8 @@ export type Place = Readonly<{
   above: Lock | '-'
   /** The number of missing directories between that parent and the path. */
   missing: number
+  /** Whether it is a file that other users cannot read, also because of a directory above it. */
+  isClosed: boolean
 }>
 
 // Uses only shell builtins, except for locked paths. For root, `[ -w` is false on a read-only file system or an
@@ -45,6 +47,12 @@ const pathsOf = (resources: readonly Resource[]): readonly string[] => [
   ...new Set(resources.flatMap(writtenBy).map(({ path }) => path)),
 ]
 
+/** Prints one line with `x` for each file that the user `nobody` cannot read, and `-` for any other path. Only root can ask. */
+const listClosed = (paths: readonly string[]): string => `set -- ${words(paths)}
+unreadable=$(for path do [ -f "$path" ] && printf '%s\\0' "$path" || printf '/\\0'; done |
+  setpriv --reuid 65534 --regid 65534 --clear-groups xargs -0 sh -c 'for path do [ -r "$path" ] && printf - || printf x; done' sh 2>/dev/null)
+echo "closed $unreadable"`
+
 /** A read-only fragment that inspects every path that these resources write. */
 export const probePlaces = (resources: readonly Resource[]): string => {
   const paths = pathsOf(resources)
@@ -54,23 +62,26 @@ export const probePlaces = (resources: readonly Resource[]): string => {
   const mounts = `mounted() { cut -d ' ' -f 5 /proc/self/mountinfo | grep -axF -f /dev/fd/3; } 3${known}mounts=$nl$(mounted)$nl`
   const followed = new Set(resources.flatMap(writtenBy).flatMap(({ path, follows }) => (follows ? path : [])))
   const looks = paths.map((path) => `${followed.has(path) ? 'follow' : 'look'} ${words([path, escapeField(path)])}`)
-  return [LOOK, mounts, ...looks].join('\n')
+  return [LOOK, mounts, ...looks, listClosed(paths)].join('\n')
 }
 
 /** Parses the output of `probePlaces`. Returns a lookup of each resource's places, in order. @throws ProbeError */
 export const parsePlaces = (output: string, resources: readonly Resource[]) => {
   const paths = pathsOf(resources)
   const lines = output.split('\n').filter((line) => line !== '')
+  const closed = lines.at(-1)?.startsWith('closed ') ? (lines.pop() ?? '').slice('closed '.length) : ''
   if (lines.length !== paths.length)
     throw new ProbeError(`the probe of paths was not understood: ${lines.length} answers about ${paths.length}`)
-  const found = new Map(paths.map((path, index) => [path, parsePlace(lines[index] ?? '')]))
+  const found = new Map(
+    paths.map((path, index) => [path, { ...parsePlace(lines[index] ?? ''), isClosed: closed[index] === 'x' }]),
+  )
   return (resource: Resource): readonly Place[] => writtenBy(resource).map(({ path }) => found.get(path) as Place)
 }
 
 const LINE =
   /^(absent|file|symlink|FIFO|directory|socket|device) (-|read-only|immutable|busy) (-|read-only|immutable|file) \d+$/
 
-const parsePlace = (line: string): Place => {
+const parsePlace = (line: string): Omit<Place, 'isClosed'> => {
   if (!LINE.test(line)) throw new ProbeError(`the probe of paths was not understood: ${JSON.stringify(line)}`)
   const [kind, itself, above, missing] = line.split(' ') as [Place['kind'], Place['itself'], Place['above'], string]
   return { kind, itself, above, missing: Number(missing) }
@@ -80,20 +91,19 @@ const parsePlace = (line: string): Place => {
 type Before = Readonly<{
   /** Planned mounts, whose content is unknown, and paths that were already rejected. Paths below them are skipped. */
   hiding: ReadonlySet<string>
-  /** Whether any host has an earlier change. */
-  earlier: boolean
+  mayCreate: (path: string) => boolean
 }>
 
 /** @throws ProbeError where something blocks the path and no earlier change removes it */
 export const refuseObstacles = (
   { resource, changes }: Readonly<{ resource: Resource; changes: readonly Change[] }>,
   places: readonly Place[],
-  { hiding, earlier }: Before,
+  { hiding, mayCreate }: Before,
 ): void => {
   for (const [index, written] of writtenBy(resource).entries()) {
     const place = places[index]
     const isHidden = written.path.split('/').some((_, end, parts) => hiding.has(parts.slice(0, end + 1).join('/')))
-    const found = place === undefined || isHidden ? undefined : obstacleTo(written, place, changes, earlier)
+    const found = place === undefined || isHidden ? undefined : obstacleTo(written, place, changes, mayCreate)
     if (found !== undefined) throw new ProbeError(found[0], { hint: found[1] })
   }
 }
@@ -104,7 +114,7 @@ const obstacleTo = (
   { path, becomes, parents }: Written,
   { kind, itself, above, missing }: Place,
   changes: readonly Change[],
-  earlier: boolean,
+  mayCreate: Before['mayCreate'],
 ): Obstacle | undefined => {
   if (becomes === 'as it is') return undefined
   const isInside = path.endsWith('/')
@@ -117,7 +127,7 @@ const obstacleTo = (
   if (becomes === 'a mount' && kind === 'directory') return undefined
   if (lock !== '-') return locked(path, lock)
   if (above !== '-') return locked(upwards(path, missing + 1), above)
-  return missing > 0 && !parents && !earlier ? notMade(upwards(path, 1)) : undefined
+  return missing > 0 && !parents && !mayCreate(upwards(path, 1)) ? notMade(upwards(path, 1)) : undefined
 }
 
 /** The kinds that a file may replace. */

@@ -23,7 +23,7 @@ export const otherFacts = (input: RunInput) => {
       const host = input.inventory.hosts.find((other) => other.name === name)
       if (host === undefined) throw new UnavailableError(`the inventory has no host ${name}`)
       if (!read.has(name)) read.set(name, input.cache.get(host))
-      return read.get(name) ?? unknown(name)
+      return read.get(name) ?? unknownFacts(name)
     }
   }
   const isConfirmed = ([name, cached]: readonly [string, Facts | undefined]): boolean => {
@@ -48,7 +48,7 @@ export const otherFacts = (input: RunInput) => {
   return { readerFor, report, fetchFor, isUnconfirmed }
 }
 
-const unknown = (name: string): never => {
+export const unknownFacts = (name: string): never => {
   throw new FactsRequiredError(`the facts of ${name} are not known yet`)
 }
 

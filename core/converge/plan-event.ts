@@ -27,11 +27,12 @@ export const emitPlan = (plan: Plan, hostRuns: readonly HostRun[], input: RunInp
   // A gate belongs to the whole cluster. The plan lists it under the first host.
   entries[0]?.[1].push(...closedGates(hostRuns, input))
   const foreign = others.length === 0 ? {} : { foreign: Object.fromEntries(others) }
-  input.emit({ event: 'plan', hosts: Object.fromEntries(entries), unchanged, roles, ...foreign })
+  const managed = hostRuns.flatMap(({ host, isManaged }) => (isManaged ? [host.name] : []))
+  input.emit({ event: 'plan', hosts: Object.fromEntries(entries), unchanged, roles, managed, ...foreign })
 }
 
 const plannedEvent = (planned: Planned, play: string): PlannedEvent => {
-  const { type, id } = planned.resource
+  const { type, id, deadMan } = planned.resource
   const losses = lostPaths(planned)
   return {
     ...foreignEvent(planned, play),
@@ -39,6 +40,7 @@ const plannedEvent = (planned: Planned, play: string): PlannedEvent => {
     id,
     kind: planned.kind,
     ...(losses.length > 0 && { losses }),
+    ...((type.prominent || deadMan) && { prominent: true }),
   }
 }
 

@@ -11,11 +11,13 @@
  *
  * In each case a yes covers any change of that resource, except a loss that the plan did not list (approval.ts).
  */
+import { basename } from 'node:path/posix'
 import {
   type Change,
   creates,
   describe,
   identityOf,
+  type PlanSoFar,
   pathIdentity,
   type Resource,
   Unknown,
@@ -71,6 +73,8 @@ type Progress = {
   /** Whether any of these changes replaces a program, or installs undeclared files. */
   replaces: boolean
   installs: boolean
+  /** The names in the paths that these changes create, or `ANYTHING`. */
+  creates: Set<string>
 }
 
 /**
@@ -81,11 +85,12 @@ export const makePlan = (states: readonly HostState[], earlier = false): Plan =>
   const plays = [...new Set(states.flatMap(({ entries }) => entries.map(({ play }) => play)))].sort((a, b) => a - b)
   const progress = new Map(states.map(({ host }) => [host, newProgress()]))
   const hostPlans = [...progress.values()]
-  const before = { changes: earlier, replaces: false }
+  const before = { changes: earlier, replaces: false, creates: new Set(earlier ? [ANYTHING] : []) }
   for (const play of plays) {
     for (const state of states) planPlay(state, play, { ...before }, progress.get(state.host) as Progress)
     before.changes ||= hostPlans.some(({ changed }) => changed.size > 0)
     before.replaces ||= hostPlans.some(({ replaces }) => replaces)
+    for (const name of hostPlans.flatMap(({ creates }) => [...creates])) before.creates.add(name)
   }
   return progress
 }
@@ -104,12 +109,23 @@ const newProgress = (): Progress => ({
   hiding: new Set(),
   replaces: false,
   installs: false,
+  creates: new Set(),
 })
 
-type Before = Readonly<{ changes: boolean; replaces: boolean }>
+type Before = Readonly<{ changes: boolean; replaces: boolean; creates: ReadonlySet<string> }>
+
+const ANYTHING = '/'
+
+const namesCreatedBy = (resource: Resource): readonly string[] =>
+  resource.type.paths?.createsNothingElse ? writtenBy(resource).flatMap(({ path }) => path.split('/')) : [ANYTHING]
+
+// Only the last name is compared, because a link or a share can give a directory a second path.
+const creatorIn = (before: Before, progress: Progress) => (path: string) =>
+  [before, progress].some(({ creates }) => creates.has(ANYTHING) || creates.has(basename(path)))
 
 const planPlay = (state: HostState, play: number, before: Before, progress: Progress): void => {
   const atStart = progress.changed.size
+  const mayCreate = creatorIn(before, progress)
   for (const entry of state.entries.filter((candidate) => candidate.play === play)) {
     const earlier = before.changes || progress.changed.size > 0
     const replaced = entry.resource.type.order?.asksProgram === true && (before.replaces || progress.replaces)
@@ -117,10 +133,10 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
     const heldSecret = heldSecretIn(state.haves, entry.identity)
     try {
       const planned =
-        planEntry(entry, have, { earlier, replaced, before, heldSecret }, progress) ??
+        planEntry(entry, have, { earlier, replaced, before, heldSecret, mayCreate }, progress) ??
         recheck(entry, have, progress.changed.size > atStart, progress)
       if (planned !== undefined)
-        refuseObstacles(planned, placesIn(state.haves, entry.identity), { hiding: progress.hiding, earlier })
+        refuseObstacles(planned, placesIn(state.haves, entry.identity), { hiding: progress.hiding, mayCreate })
       if (planned === undefined) takeUpToDate(entry, have, replaced, progress)
       else takePlanned(withInstalled(planned, progress), progress)
       const changes = foreignTo(entry, have)
@@ -139,6 +155,7 @@ const takePlanned = (planned: Planned, progress: Progress): void => {
   if (planned.kind === 'wait') return
   const { identity, changes, resource } = planned
   progress.changed.set(identity, changes)
+  for (const name of namesCreatedBy(resource)) progress.creates.add(name)
   const installs = resource.type.order?.installs?.(changes)
   progress.replaces ||= installs !== undefined
   progress.installs ||= installs === 'package'
@@ -164,12 +181,13 @@ const takeUpToDate = (entry: Entry, have: unknown, replaced: boolean, progress: 
 }
 
 /** `earlier`: any change precedes the resource. `replaced`: such a change replaces the program that it asks. */
-type Situation = Readonly<{ earlier: boolean; replaced: boolean; before: Before; heldSecret: boolean }>
+type Situation = Readonly<{ earlier: boolean; replaced: boolean; before: Before }> &
+  Required<Pick<PlanSoFar, 'heldSecret' | 'mayCreate'>>
 
 const planEntry = (
   entry: Entry,
   have: unknown,
-  { earlier, replaced, before, heldSecret }: Situation,
+  { earlier, replaced, before, heldSecret, mayCreate }: Situation,
   { changed, installs, planned }: Progress,
 ): Planned | undefined => {
   const { type, want } = entry.resource
@@ -192,6 +210,7 @@ const planEntry = (
       nothingBefore: !earlier,
       nothingBeforePlay: !before.changes,
       heldSecret,
+      mayCreate,
     })
     if (changes.length === 0) return undefined
     const mayAppear = installs && changes.some((change) => change.property === 'state' && creates(change))

@@ -105,7 +105,8 @@ const havesIn = (frames: ReadonlyMap<number, Frame>, batches: readonly Batch[], 
     for (const [position, resource] of batch.entries()) {
       haves.set(identityOf(resource), instead(resource) ?? found[position])
       haves.set(placesIdentity(identityOf(resource)), placesOf(resource))
-      if (heldSecret(resource)) haves.set(secretIdentity(identityOf(resource)), true)
+      if (heldSecret(resource) || placesOf(resource).some(({ isClosed }) => isClosed))
+        haves.set(secretIdentity(identityOf(resource)), true)
     }
   }
   return haves

@@ -9,7 +9,7 @@
  * 5. apply:   perform.ts runs play by play. cluster/quorum.ts and dead-man.ts keep clusters and connections alive.
  *             early-packages.ts saves a run of apt, and prefetch.ts downloads for later plays.
  * 6. verify:  everything that was touched is observed again, and must not differ. working.ts waits for
- *             services that crash or have only just started.
+ *             services that crash or have only just started. outdated-facts.ts reports if another run is needed.
  */
 
 import { ForeignError } from '../errors.ts'
@@ -26,6 +26,7 @@ import { judgePlanned } from './judge.ts'
 import { takeLeases } from './leases.ts'
 import { reportPlannedLosses } from './losses.ts'
 import { observeAll, observeEntries } from './observe.ts'
+import { warnOfOutdatedFacts } from './outdated-facts.ts'
 import { tooSlow } from './overload.ts'
 import { runPlays } from './perform.ts'
 import { hasChanges, makePlan, type Plan, planHost } from './plan.ts'
@@ -116,6 +117,7 @@ const runPhases = async (hostRuns: readonly HostRun[], input: RunInput): Promise
     if (!isVerified) await verify(hostRuns, input)
     await awaitWorking(hostRuns, input)
     if (!failed()) await awaitClusters(hostRuns, input)
+    await warnOfOutdatedFacts(hostRuns, input)
   } finally {
     await leases?.release()
   }

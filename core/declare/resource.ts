@@ -92,7 +92,12 @@ export type PlanSoFar = Readonly<{
   nothingBefore?: boolean
   /** True if no earlier play has a change. Earlier resources of this play may have one. */
   nothingBeforePlay?: boolean
-  /** True if a run once wrote a secret to this thing, so its old values must stay hidden. See `recordsSecret`. */
+  /** Whether an earlier change may create this path. Default: any earlier change may. */
+  mayCreate?: (path: string) => boolean
+  /**
+   * True if the thing's old values must stay hidden: a run once wrote a secret to it (see `recordsSecret`), or other
+   * users cannot read its file.
+   */
   heldSecret?: boolean
 }>
 
@@ -110,6 +115,8 @@ export type Written = Readonly<{
   follows?: boolean
   /** The user who may control its directory, because the type then works as that user. Default: only root may. */
   user?: string
+  /** Returns its whole content. Default: it is not known. */
+  content?: () => Uint8Array
   /** What is declared of its owner, group and mode. */
   ownership?: Readonly<{ owner?: string; group?: string; mode?: string }>
 }>
@@ -183,6 +190,8 @@ export type ResourceType<Want, Have> = Readonly<{
   sensitive?: (want: Want) => boolean
   /** True: the host records that a sensitive want was applied, because `diff` could show it later as an old value. */
   recordsSecret?: true
+  /** True: its creation can affect what runs already, so even the summary of a host's first run lists it. */
+  prominent?: true
   /** Advice about the observed state. Each plan prints it, and it changes nothing. */
   warnings?: (want: Want, have: Have) => readonly Warning[]
   /** Whether the thing works, which is more than being as declared. `status` reports each finding as a check. */
@@ -216,6 +225,8 @@ type Paths<Want> = Readonly<{
    * The paths that `apply` writes as root. Other users must not control them. Default: a file at the identity's path.
    */
   writes?: (id: string, want: Want) => readonly Written[]
+  /** True: `apply` creates nothing but these paths and their parents, and no link. Default: it may create anything. */
+  createsNothingElse?: true
   /** A directory that non-root users can change after the apply. Root writes nothing below it. */
   opens?: (id: string, want: Want) => string | undefined
   /** The paths that are deleted recursively. A run reports their size and age before it asks for approval. */

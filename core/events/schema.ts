@@ -38,6 +38,7 @@ const planned = foreign.extend({
     .enum(['firm', 'provisional', 'wait'])
     .describe('`firm`: will be made; `provisional`: depends on an earlier change; `wait`: is waited for'),
   losses: z.array(z.string()).exactOptional().describe('every path whose content is deleted or overwritten for good'),
+  prominent: z.boolean().exactOptional().describe('true: it can affect what runs already, so no summary hides it'),
 })
 
 const hostSummary = z.object({
@@ -119,6 +120,7 @@ export const runEvent = z.discriminatedUnion('event', [
       .record(z.string(), names)
       .exactOptional()
       .describe('for each of them, the selected roles that are on there; absent in records of earlier releases'),
+    managed: names.exactOptional().describe('the hosts that a run has changed before'),
     foreign: z
       .record(z.string(), z.array(foreign))
       .exactOptional()

@@ -80,7 +80,7 @@ const inBase64 = (bytes: Uint8Array): readonly string[] => {
 // Structural keys that the display and record readers depend on. They never hold a role's values.
 const NAMES = new Set(['event', 'host', 'play', 'role', 'run', 'playbook', 'kind', 'phase', 'type', 'was'])
 const isName = (key: string, value: unknown): boolean =>
-  (NAMES.has(key) && typeof value === 'string') || (/^(hosts|roles)$/.test(key) && Array.isArray(value))
+  (NAMES.has(key) && typeof value === 'string') || (/^(hosts|roles|managed)$/.test(key) && Array.isArray(value))
 
 /** Returns a function that redacts, in an event or other plain data, all secrets found in the results of `held`. */
 export const redactor = (held: () => readonly unknown[]): (<Data>(data: Data) => Data) => {

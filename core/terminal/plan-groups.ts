@@ -98,12 +98,13 @@ export const changedLines = ({ property, from, diff }: ChangeEvent): readonly st
   return lines.length === 0 ? undefined : lines
 }
 
-/** A host is new if it has at least MANY changes, and the share MOSTLY of them create something. */
+/** A host is new if no run has changed it, it has at least MANY changes, and the share MOSTLY of them create something. */
 const MANY = 30
 const MOSTLY = 0.8
 
-export const newHosts = ({ hosts }: Reported): readonly string[] =>
+export const newHosts = ({ hosts, managed = [] }: PlanEvent): readonly string[] =>
   Object.entries(hosts).flatMap(([name, planned]) => {
+    if (managed.includes(name)) return []
     const changes = planned.filter(({ kind }) => kind !== 'wait')
     return changes.length >= MANY && changes.filter(isCreated).length >= changes.length * MOSTLY ? [name] : []
   })

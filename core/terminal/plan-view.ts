@@ -59,12 +59,14 @@ export const planParts = (plan: PlanEvent, options: PlanSoFarOptions) => {
   }
 }
 
+const isRoutine = (planned: PlannedEvent): boolean => isCreated(planned) && !planned.prominent && !planned.losses
+
 const withoutCreated = (plan: PlanEvent, fresh: readonly string[]): PlanEvent => ({
   ...plan,
   hosts: Object.fromEntries(
     Object.entries(plan.hosts).map(([host, planned]) => [
       host,
-      fresh.includes(host) ? planned.filter((one) => one.kind !== 'wait' && !isCreated(one)) : planned,
+      fresh.includes(host) ? planned.filter((one) => one.kind !== 'wait' && !isRoutine(one)) : planned,
     ]),
   ),
 })
@@ -75,7 +77,7 @@ const newcomers = (plan: PlanEvent, fresh: readonly string[], { columns, style }
   const roles = [...Map.groupBy(all, ({ role }) => role)]
   const name = Math.max(...roles.map(([role]) => width(safeLine(role))))
   const digits = Math.max(...roles.map(([, planned]) => `${planned.length}`.length))
-  const text = `${count(fresh.length, 'new host')}: ${hostNames(fresh)}`
+  const text = `first run on ${count(fresh.length, 'host')}: ${hostNames(fresh)}`
   return {
     heading: hanging('', text, columns, 4).map(style.bold),
     lines: roles.map(([role, planned]) => {

@@ -1,6 +1,6 @@
+import { FLUSH } from '../../remote/flush.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
 import { nameOf, parentOf } from '../common/declared.ts'
-import { FLUSH } from '../common/flush.ts'
 import { failWith } from '../common/replace.ts'
 import { APT_FUNCTIONS } from './apt.ts'
 

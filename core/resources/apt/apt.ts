@@ -1,5 +1,5 @@
+import { FLUSH } from '../../remote/flush.ts'
 import { words } from '../../remote/shell.ts'
-import { FLUSH } from '../common/flush.ts'
 import { failIfBlocked, packageIn } from './blocked.ts'
 
 /** The work for one apt run. All names are safe shell words. */

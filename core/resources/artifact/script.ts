@@ -1,5 +1,5 @@
+import { FLUSH } from '../../remote/flush.ts'
 import { quote } from '../../remote/shell.ts'
-import { FLUSH } from '../common/flush.ts'
 import type { Ownership } from '../common/ownership.ts'
 import { failWith } from '../common/replace.ts'
 

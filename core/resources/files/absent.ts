@@ -60,6 +60,7 @@ ${asActor(id, remove(id, want))}`,
     }),
   },
   paths: {
+    createsNothingElse: true,
     writes: (id) => [{ path: id, becomes: 'nothing', user: ANY_USER }],
     loses: (id, { recursive }) => (recursive ? [id] : []),
   },

@@ -98,7 +98,8 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
   sensitive: ({ content }) => isSecret(content),
   recordsSecret: true,
   owners: { partOf: (id) => pathIdentity(pathOf(id)) },
-  paths: { writes: (id) => editedAt(pathOf(id)) },
+  prominent: true,
+  paths: { createsNothingElse: true, writes: (id) => editedAt(pathOf(id)) },
   restarts: { nonDisruptive: () => true, inputs: (id) => [pathOf(id)] },
 }
 

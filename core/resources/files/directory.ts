@@ -68,6 +68,7 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
     },
   },
   paths: {
+    createsNothingElse: true,
     opens: (id, { owner, mode }) => (/^(root|0+)$/.test(owner) && /[0145][0145]$/.test(mode) ? undefined : id),
     writes: (path, { parents, ...ownership }) => [{ path, becomes: 'a directory', parents, user: ANY_USER, ownership }],
   },

@@ -78,7 +78,12 @@ export const fileType: ResourceType<FileWant, PathState> = {
   apply: (input) => applyFile(input),
   sensitive: ({ content }) => isSecret(content),
   owners: { identity: pathIdentity, merge: (one, other) => (isDeepStrictEqual(one, other) ? one : undefined) },
-  paths: { writes: (path, ownership) => [{ path, becomes: 'a file', user: ANY_USER, ownership }] },
+  paths: {
+    createsNothingElse: true,
+    writes: (path, want) => [
+      { path, becomes: 'a file', user: ANY_USER, ownership: want, content: () => bytesOf(want) },
+    ],
+  },
   guards: {
     stillIs,
     judge: ({ id, want, have }) =>

@@ -54,7 +54,7 @@ export type JsonWant = Partial<Ownership> & Validation & JsonLeaving & Readonly<
 export type JsonHave =
   | Readonly<{ kind: 'absent' }>
   | Readonly<{ kind: 'file'; state: Present; text: string; former: JsonObject }>
-  | Readonly<{ kind: 'unfit'; problem: string; hint: string }>
+  | Readonly<{ kind: 'unfit'; problem: string; hint: string /** It may quote the file. */; detail?: string }>
 
 // Size limit of the file in bytes.
 const LIMIT = 1024 * 1024
@@ -72,7 +72,10 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     return all.map(({ want }, index) => haveOf(at(index * 2), at(index * 2 + 1), want))
   },
   diff: (want, have, plan) => {
-    if (have.kind === 'unfit') throw new ProbeError(have.problem, { hint: have.hint })
+    if (have.kind === 'unfit')
+      throw new ProbeError([have.problem, ...(have.detail && !plan.heldSecret ? [have.detail] : [])].join(': '), {
+        hint: have.hint,
+      })
     const showsOld = have.kind === 'absent' || isPublic(have.state.mode, plan)
     const leaves = leavesOf(want, have).map(({ property, from, to }) => ({
       property,
@@ -110,6 +113,7 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     },
   },
   paths: {
+    createsNothingElse: true,
     writes: (id, { stamp, ...ownership }) => [
       { path: id, becomes: 'a file', edits: true, ownership, ...(stamp === undefined && { user: ANY_USER }) },
       ...(stamp === undefined ? [] : [{ path: stamp, becomes: 'a file', parents: true } as const]),
@@ -195,9 +199,9 @@ const haveOf = (state: PathState, stamp: PathState, want: JsonWant): JsonHave =>
     objectIn(text)
     return { kind: 'file', state, text, former: want.stamp === undefined ? {} : formerIn(stamp) }
   } catch (error) {
-    // the parser's message quotes the text
-    const reason = isSecret(want.merge) || !isPublic(state.mode, undefined) ? '' : `: ${(error as Error).message}`
-    return unfit(`it does not hold a JSON object${reason}`, 'fix it by hand; Caravan does not discard its content')
+    const hint = 'fix it by hand; Caravan does not discard its content'
+    const isShown = !isSecret(want.merge) && isPublic(state.mode, undefined)
+    return { ...unfit('it does not hold a JSON object', hint), ...(isShown && { detail: (error as Error).message }) }
   }
 }
 

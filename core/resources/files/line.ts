@@ -3,7 +3,7 @@ import { declare, pathIdentity, type Resource, type ResourceType, type Warning }
 import { isSecret, revealed } from '../../secrets/secret.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
-import { need } from '../common/need.ts'
+import { needPath } from '../common/need.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { anchorOf, asEditor, editedAt, forGrep, literally } from './edit.ts'
@@ -46,7 +46,12 @@ export const lineType: ResourceType<Want, LineHave> = {
   name: 'line',
   ...eachProbe<Want, LineHave>('line', (_, want) => findLines(want.path, want), parseLines),
   diff: (want, have, plan) => {
-    need(plan, have !== 'absent' || want.line === undefined || want.create !== undefined, 'there is no such file')
+    needPath(
+      plan,
+      want.path,
+      have !== 'absent' || want.line === undefined || want.create !== undefined,
+      'there is no such file',
+    )
     return lineChanges(want, have, plan)
   },
   apply: ({ want }) => asEditor(want.path, editLines(want.path, want)),
@@ -54,7 +59,8 @@ export const lineType: ResourceType<Want, LineHave> = {
   recordsSecret: true,
   warnings: (want, have) => otherMatches(want, have),
   owners: { partOf: (id) => pathIdentity(id.slice(0, id.indexOf(SEPARATOR))) },
-  paths: { writes: (_, { path }) => editedAt(path) },
+  prominent: true,
+  paths: { createsNothingElse: true, writes: (_, { path }) => editedAt(path) },
   restarts: { nonDisruptive: () => true, inputs: (_, { path }) => [path] },
   order: {
     ifInstalled: ({ line }) =>

@@ -14,7 +14,7 @@ import { onlyGive } from '../common/actor.ts'
 import { checkAccount, checkMode, checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { MOUNTS_BELOW } from '../common/mounts.ts'
-import { need } from '../common/need.ts'
+import { needPath } from '../common/need.ts'
 import { type PathState, parseStat } from '../common/observe.ts'
 import { type Ownership, ownershipChanges } from '../common/ownership.ts'
 import { IGNORING_VANISHED, STILL_EXISTS } from '../common/vanished.ts'
@@ -36,7 +36,7 @@ const PERMISSIONS_OPTIONS = {
 
 export type PermissionsOptions = OptionsOf<typeof PERMISSIONS_OPTIONS>
 
-type Want = Partial<Ownership> & Readonly<{ recursive: boolean }>
+type Want = Partial<Ownership> & Readonly<{ path: string; recursive: boolean }>
 /** `below`: whether something in the directory has another owner or group. */
 type Have = PathState & Readonly<{ below?: boolean }>
 
@@ -70,8 +70,8 @@ ${want.recursive ? `[ -L "$path" ] || [ ! -d "$path" ] || (cd -P -- "$path" && {
       return stat === '' ? { kind: 'absent' } : { ...parseStat('permissions', stat), below: below !== '' }
     },
   ),
-  diff: ({ recursive, ...want }, have, plan) => {
-    need(plan, have.kind !== 'absent', 'there is no such path')
+  diff: ({ recursive, path, ...want }, have, plan) => {
+    needPath(plan, path, have.kind !== 'absent', 'there is no such path')
     if (have.kind === 'absent') return [creation('with these permissions')]
     if (have.kind !== 'file' && have.kind !== 'directory')
       throw new ProbeError(`it is a ${have.kind}`, { hint: 'name the file or directory where it really is' })
@@ -84,7 +84,8 @@ ${onlyGive(id, { owner, ...(group && { group }), ...(mode && { mode }) })}
 ${recursive ? giveBelow(id, owner + (group ? `:${group}` : '')) : ''}`,
   owners: { partOf: pathIdentity },
   paths: {
-    writes: (id, { recursive, ...ownership }) => [{ path: id, becomes: 'as it is', user: ANY_USER, ownership }],
+    createsNothingElse: true,
+    writes: (id, { recursive, path, ...ownership }) => [{ path: id, becomes: 'as it is', user: ANY_USER, ownership }],
   },
   restarts: { nonDisruptive: () => true, inputs: stamped },
 }
@@ -100,6 +101,7 @@ export const permissions = (path: string, options: PermissionsOptions): Resource
   if (recursive && mode !== undefined)
     throw declarationError(resource, 'one mode does not fit files and directories', 'leave out mode, or recursive')
   return declare(permissionsType, path, {
+    path,
     recursive,
     ...(owner !== undefined && { owner: checkAccount(resource, 'owner', owner) }),
     ...(group !== undefined && { group: checkAccount(resource, 'group', group) }),

@@ -41,6 +41,7 @@ printf '%s %s %s\\n' "$status" "\${live:--}" "$(printf '%s\\n' "$wanted" | base6
 
 export const nftTableType: ResourceType<NftTableWant, NftTableHave> = {
   name: 'nftTable',
+  prominent: true,
   probe: (all) => `
 if [ -x ${NFT} ]; then :
 ${all.map(observe).join('\n')}

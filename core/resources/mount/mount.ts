@@ -58,6 +58,7 @@ export type MountHave = Readonly<{
 
 export const mountType: ResourceType<MountWant, MountHave> = {
   name: 'mount',
+  prominent: true,
   probe: (all) => `
 echo "$(head -c 1000000 /etc/fstab 2>/dev/null | base64 -w 0)"
 LC_ALL=C grep -aF ${all.map(({ id }) => `-e ${quote(` ${escapeField(id)} `)}`).join(' ')} /proc/self/mountinfo || [ $? -eq 1 ]

@@ -2,8 +2,8 @@
 
 import { createReadStream } from 'node:fs'
 import { type ApplyInput, Unknown } from '../../declare/resource.ts'
+import { FLUSH } from '../../remote/flush.ts'
 import { quote, words } from '../../remote/shell.ts'
-import { FLUSH } from '../common/flush.ts'
 import { IGNORING_VANISHED } from '../common/vanished.ts'
 import { type ArchiveHave, type ArchiveWant, headerOf, MARKS, recordFunctions, recordPaths } from './archive-records.ts'
 import { printNames } from './names.ts'

@@ -1,7 +1,7 @@
 /** The scripts of `git`. They run in bash as the owner, and their lists have names that end with a NUL byte. */
 import { asUser, STRICT } from '../../remote/as-user.ts'
+import { FLUSH } from '../../remote/flush.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
-import { FLUSH } from '../common/flush.ts'
 import { localFileFunctions } from './git-local-files.ts'
 import { PROTECT_MARKED, RESTORE_MARKS } from './git-marks.ts'
 import { FETCH_SUBMODULES } from './git-submodules.ts'

@@ -8,6 +8,7 @@ import {
   Unknown,
 } from '../../../core/declare/resource.ts'
 import { ProbeError } from '../../../core/errors.ts'
+import { FLUSH } from '../../../core/remote/flush.ts'
 import { quote, words } from '../../../core/remote/shell.ts'
 import {
   checkFilePath,
@@ -16,7 +17,6 @@ import {
   declarationError,
   parentOf,
 } from '../../../core/resources/common/declared.ts'
-import { FLUSH } from '../../../core/resources/common/flush.ts'
 import { sha256Of } from '../../../core/resources/common/observe.ts'
 import {
   OWNERSHIP,
