@@ -33,6 +33,13 @@ const volumeDirectoryType: ResourceType<Want, Have> = {
       .map((have, index) => (Unknown.is(have) ? have : { ...have, isInUse: output[index] === 'y' })),
   diff: (want, have, plan) =>
     directoryType.diff(want, have, plan).filter(({ property }) => !have.isInUse || !want.initial?.includes(property)),
+  owners: {
+    ...directoryType.owners,
+    merge: (one, other) => {
+      const both = directoryType.owners?.merge?.(one, other)
+      return both && { ...both, initial: one.initial?.filter((name) => other.initial?.includes(name)) ?? [] }
+    },
+  },
   // a job may have started since the plan
   apply: async (input) => `if ${isInUse(input.id)}; then
 ${onlyGive(input.id, declaredOf(input.want), '-d')}
