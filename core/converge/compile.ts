@@ -123,7 +123,9 @@ const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readon
 }
 
 const mergeResources = (first: Resource, second: Resource): Resource | undefined => {
-  if (first.type !== second.type || first.id !== second.id) return undefined
+  // a variant of a type shares its rules of ownership
+  const isSameKind = (first.type.owners ?? first.type) === (second.type.owners ?? second.type)
+  if (!isSameKind || first.type.name !== second.type.name || first.id !== second.id) return undefined
   if (sameWant(first.want, second.want)) return first
   const want = first.type.owners?.merge?.(first.want, second.want)
   return want === undefined ? undefined : amended(first, { want })

@@ -62,7 +62,7 @@ test('accepts the statements of the drill, of retention and of a node that stops
   t.deepEqual(await query([BACKUP.explainMissing, `SELECT name FROM sys.snapshots WHERE name = '${name}'`]), [[], []])
 })
 
-test('the three laws hold for crateUser', async (t) => {
+test('the four laws hold for crateUser', async (t) => {
   const subject = crateUserSubject(Secret.of('token', await secret('nomad-management-token')))
   await lawsHold(t, subject, { machine: runningMachine, sequences: 2, transitions: 1, failures: 3 })
 })

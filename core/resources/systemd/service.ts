@@ -14,6 +14,7 @@ import { DeclarationError, ProbeError } from '../../errors.ts'
 import { checkInputs, nameOf } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { checkSeconds } from '../common/seconds.ts'
+import { inProjectShell } from '../common/validation.ts'
 import { isRunning, serviceHealth, stoppedParts } from './health.ts'
 import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeServices } from './observe.ts'
 import { type ReloadFirst, rehearsal, serviceScript } from './script.ts'
@@ -139,7 +140,11 @@ export const service = (name: string, options: ServiceOptions): Resource<Service
   withinOf(name, options)
   if (options.reloadBeforeRestart !== undefined) withinOf(name, options.reloadBeforeRestart)
   const unit = /\.(service|socket|timer|path|mount|automount|swap|target)$/.test(name) ? name : `${name}.service`
-  return declare(serviceType, unit, options)
+  const { validate } = options
+  return declare(serviceType, unit, {
+    ...options,
+    ...(validate !== undefined && { validate: inProjectShell(`service ${name}`, validate) }),
+  })
 }
 
 /** Seconds. @throws DeclarationError */
