@@ -1,3 +1,4 @@
+import { directory } from '../../core/index.ts'
 import { volumeDirectories } from '../../roles/nomad/files.ts'
 import nomad from '../../roles/nomad/index.ts'
 import storage from '../../roles/storage/index.ts'
@@ -33,3 +34,17 @@ for (const [role, resourcesOf, initial] of CASES)
     await converge(...volume({ group: 70 }))
     t.is(await ownership(), '999:70 700')
   })
+
+needs('root')("enforces the owner of a volume that a user's role also declares as a directory", async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  const volume = ofStorage({ db: { path: `${at}/db` } }).filter(({ id }) => id === `${at}/db`)
+  const own = directory(`${at}/db`, { owner: 1000, group: 1000, mode: '0750' })
+  for (const both of [
+    [...volume, own],
+    [own, ...volume],
+  ]) {
+    await shell('mkdir -p db/base; chown 999 db')
+    await converge(...both)
+    t.is(await shell('stat -c %u db'), '1000')
+  }
+})
