@@ -123,9 +123,9 @@ const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readon
 }
 
 const mergeResources = (first: Resource, second: Resource): Resource | undefined => {
-  // a variant of a type shares its rules of ownership
-  const isSameKind = (first.type.owners ?? first.type) === (second.type.owners ?? second.type)
-  if (!isSameKind || first.type.name !== second.type.name || first.id !== second.id) return undefined
+  // a variant of a type, such as the directory of a volume, has its name and its own rule to merge
+  const isVariant = first.type.name === second.type.name && [first, second].every(({ type }) => type.owners?.merge)
+  if ((first.type !== second.type && !isVariant) || first.id !== second.id) return undefined
   if (sameWant(first.want, second.want)) return first
   const want = first.type.owners?.merge?.(first.want, second.want)
   return want === undefined ? undefined : amended(first, { want })
