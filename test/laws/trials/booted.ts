@@ -39,7 +39,7 @@ const scheduled = (time: string, user: string) =>
     unitIs('tidy.timer', 'active', 'enabled'),
     works(`systemctl show -P NextElapseUSecRealtime tidy.timer | grep -F '${time}'`),
     {
-      'systemctl show -P User tidy.service | grep . || echo root': user,
+      'install -dm 777 /run/asked; systemctl start tidy.service; cat /run/asked/user; rm -r /run/asked': user,
     },
   )
 
@@ -53,7 +53,8 @@ const swaps = (mebibytes: number) =>
     'findmnt -sno SOURCE -t swap': SWAP_FILE,
   })
 
-const JOB = 'date >>/srv/app/ran'
+/** It leaves a trace for the other laws, unless an effect has started it. */
+const JOB = 'if [ -d /run/asked ]; then id -un >/run/asked/user; else date >>/srv/app/ran; fi'
 
 export const IN_LAB: Readonly<Record<string, Subject>> = {
   service: {

@@ -30,7 +30,7 @@ const opens = (login: string) =>
 const psql = (word: string, sql: string) => `PGPASSWORD='${word}' psql -XAtq -h 127.0.0.1 -U shop -d shop -c "${sql}"`
 const mariadb = (word: string, sql: string) => `MYSQL_PWD='${word}' mariadb -BN -u shop shop -e "${sql}"`
 
-const CREATE_TABLE = 'BEGIN; CREATE TABLE orders (); ROLLBACK'
+const CREATE_TABLE = 'BEGIN; CREATE TABLE orders (name citext); ROLLBACK'
 
 export const DATABASES: Readonly<Record<string, Subject>> = {
   PostgreSQL: {
@@ -39,7 +39,10 @@ export const DATABASES: Readonly<Record<string, Subject>> = {
     trial: () => ({
       foreign: POSTGRES,
       declarations: {
-        plain: [postgresUser('shop', { password: first }), postgresDatabase('shop', { owner: 'shop' })],
+        plain: [
+          postgresUser('shop', { password: first }),
+          postgresDatabase('shop', { owner: 'shop', extensions: ['citext'] }),
+        ],
         mighty: [
           postgresUser('shop', { password: second, attributes: ['login', 'createdb'] }),
           postgresDatabase('shop', { owner: 'theirs' }),
@@ -55,9 +58,10 @@ export const DATABASES: Readonly<Record<string, Subject>> = {
           fails(psql('let me in', 'BEGIN; CREATE SCHEMA more; ROLLBACK'), 'permission denied'),
         ),
       },
-      stories: [['mighty', 'plain', '(promoted)', '(dropped)', 'plain']],
+      stories: [['mighty', 'plain', '(promoted)', '(dropped)', 'plain', '(another password)', 'plain']],
       edits: {
-        promoted: inPostgres("ALTER USER shop SUPERUSER PASSWORD 'mine'"),
+        promoted: inPostgres('ALTER USER shop SUPERUSER'),
+        'another password': inPostgres("ALTER USER shop PASSWORD 'mine'"),
         dropped: inPostgres('DROP DATABASE shop'),
       },
       list: `${inPostgres("SELECT 'role ' || rolname, (rolsuper, rolcreatedb, rolcanlogin) FROM pg_roles")}
@@ -97,7 +101,7 @@ printf 'login shop\\t'; ${opens('PGPASSWORD=$word psql -h 127.0.0.1 -U shop -d p
           fails(mariadb('let me in', 'SELECT user FROM mysql.db'), 'command denied'),
         ),
       },
-      stories: [['owner', 'reader', '(promoted)', 'reader', '(dropped)', 'owner']],
+      stories: [['reader', 'owner', '(promoted)', 'owner', '(dropped)', 'reader']],
       edits: {
         promoted: "mariadb -e 'GRANT ALL ON *.* TO shop@localhost; GRANT SELECT (user) ON mysql.db TO shop@localhost'",
         dropped: "mariadb -e 'DROP USER shop@localhost'",

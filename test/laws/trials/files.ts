@@ -64,17 +64,18 @@ const uploadsOf = (owner: string) => ({
 
 const PEM = '/srv/app/tls.pem'
 
-/** A TLS client that trusts the CA accepts the certificate for this name alone, and the key fits it. */
-const validFor = (name: string, other: string) => {
-  const verify = (host: string) =>
-    `openssl verify -CAfile /srv/app/ca.pem -purpose sslserver -verify_hostname ${host} ${PEM}`
-  return all(
-    works(verify(name)),
-    fails(verify(other), 'hostname mismatch'),
+const verify = (purpose: string, name: string): string =>
+  `openssl verify -CAfile /srv/app/ca.pem -purpose ${purpose} -verify_hostname ${name} ${PEM}`
+
+/** A TLS client that trusts the CA accepts the certificate for this name alone, for so many days. The key fits it. */
+const validFor = (name: string, other: string, days: number) =>
+  all(
+    works(verify('sslserver', name)),
+    fails(verify('sslserver', other), 'hostname mismatch'),
     works(`[ "$(openssl pkey -pubout -in ${PEM})" = "$(openssl x509 -noout -pubkey -in ${PEM})" ]`),
-    works(`openssl x509 -noout -checkend ${360 * 86400} -in ${PEM}`),
+    works(`openssl x509 -noout -checkend ${(days - 1) * 86400} -in ${PEM}`),
+    fails(`openssl x509 -noout -checkend ${(days + 1) * 86400} -in ${PEM}`, 'will expire'),
   )
-}
 
 const KEPT = '/srv/app/kept.conf'
 const kept = (content: string | Secret) => file(KEPT, { content, keepPermissions: true })
@@ -156,17 +157,18 @@ export const FILES: Readonly<Record<string, Subject>> = {
       foreign: `${NEIGHBOURS}\nmkdir /srv/app/v1 /srv/app/v2; echo one >/srv/app/v1/code`,
       declarations: {
         first: [symlink('/srv/app/current', 'v1')],
-        second: [symlink('/srv/app/current', '/srv/app/v2')],
+        second: [symlink('/srv/app/current', '/srv/app/v2', { owner: 'alice', group: 'web' })],
         dangling: [symlink('/srv/app/current', 'v3')],
       },
       effects: {
         first: { 'readlink /srv/app/current': 'v1', ...bytes('/srv/app/current/code', 'one\n') },
-        second: { 'readlink /srv/app/current': '/srv/app/v2', ...owned('/srv/app/current', 'root:root 777') },
+        second: { 'readlink /srv/app/current': '/srv/app/v2', ...owned('/srv/app/current', 'alice:web 777') },
         dangling: { 'readlink /srv/app/current': 'v3' },
       },
-      stories: [['first', 'second', '(a file)', 'dangling', '(turned)', 'first']],
+      stories: [['first', 'second', '(given away)', 'second', '(a file)', 'dangling', '(turned)', 'first']],
       edits: {
         'a file': 'rm /srv/app/current; echo mine >/srv/app/current',
+        'given away': 'chown -h bob /srv/app/current',
         turned: 'ln -sfn ../nas /srv/app/current',
       },
     }),
@@ -178,14 +180,16 @@ export const FILES: Readonly<Record<string, Subject>> = {
       declarations: {
         whole: [absent('/srv/old', { recursive: true })],
         link: [absent('/srv/old/link')],
-        'a file': [absent('/srv/app/report.pdf')],
+        'a file': [absent('/srv/nas', { unlessFull: true }), absent('/srv/app/report.pdf')],
+        'not recursive': [absent('/srv/nas')],
       },
       effects: {
         whole: all(missing('/srv/old'), bytes('/srv/nas/photo.jpg', 'photo\n')),
         link: all(missing('/srv/old/link'), bytes('/srv/nas/photo.jpg', 'photo\n')),
-        'a file': missing('/srv/app/report.pdf'),
+        'a file': all(missing('/srv/app/report.pdf'), bytes('/srv/nas/photo.jpg', 'photo\n')),
+        'not recursive': /not empty/,
       },
-      stories: [['link', '(filled)', 'whole', '(mounted)', ['whole', /mount/], 'a file']],
+      stories: [['link', '(filled)', 'whole', '(mounted)', ['whole', /mount/], 'not recursive', 'a file']],
       edits: {
         filled: 'mkdir -p /srv/old/more; echo more >/srv/old/more/data',
         mounted: 'mkdir -p /srv/old/nas; mount --bind /srv/nas /srv/old/nas',
@@ -253,6 +257,7 @@ printf '%s\\n' first '# BEGIN ANSIBLE MANAGED BLOCK' limit=0 '# END ANSIBLE MANA
           ...BOTH.map((path) => block(path, { name: 'ours', absent: true })),
           block(OF_ANSIBLE, { marker, absent: true }),
         ],
+        invalid: [block(CONFIG, { name: 'ours', content: 'limit=0\n', validate: '! grep -q limit=0 "$1"' })],
       },
       effects: {
         short: all(blocks(between(OURS, 'limit=1')), {
@@ -262,6 +267,7 @@ printf '%s\\n' first '# BEGIN ANSIBLE MANAGED BLOCK' limit=0 '# END ANSIBLE MANA
           [`grep -v -e first -e last ${OF_ANSIBLE}`]: between(ANSIBLE, 'limit=2'),
         }),
         absent: all(lines('# theirs', 'port=1', 'old=yes', 'name=shop'), bytes(OF_ANSIBLE, 'first\nlast\n')),
+        invalid: /valid/,
       },
       stories: [
         [
@@ -270,6 +276,7 @@ printf '%s\\n' first '# BEGIN ANSIBLE MANAGED BLOCK' limit=0 '# END ANSIBLE MANA
           '(a line more)',
           '(another mode)',
           'short',
+          'invalid',
           '(saved on Windows)',
           'absent',
           '(no last newline)',
@@ -295,22 +302,25 @@ chown alice:web /home/alice/a.json; chmod 640 /srv/app/a.json /home/alice/a.json
         off: [json('/srv/app/a.json', { merge: { debug: false }, stamp: '/var/lib/caravan/a' })],
         theirs: [
           json('/srv/app/a.json', { merge: { debug: false }, stamp: '/var/lib/caravan/a' }),
-          json('/home/alice/a.json', { merge: { debug: false }, owner: 'alice' }),
+          json('/home/alice/a.json', { merge: { debug: false, log: { level: null } }, owner: 'alice' }),
         ],
+        invalid: [json('/srv/app/a.json', { merge: { debug: 'loud' }, validate: '! grep -q loud "$1"' })],
       },
       effects: {
         on: parsed('/srv/app/a.json', '{"debug":true,"log":{"level":"info","size":1},"theirs":1}'),
         off: parsed('/srv/app/a.json', '{"debug":false,"log":{"level":"info"},"theirs":1}'),
         theirs: all(
-          parsed('/home/alice/a.json', '{"debug":false,"log":{"level":"info"},"theirs":1}'),
+          parsed('/home/alice/a.json', '{"debug":false,"log":{},"theirs":1}'),
           owned('/home/alice/a.json', 'alice:web 640'),
         ),
+        invalid: /valid/,
       },
       stories: [
         [
           'on',
           '(another mode)',
           'off',
+          'invalid',
           '(saved on Windows)',
           'on',
           'theirs',
@@ -354,16 +364,16 @@ chown alice:web /home/alice/a.json; chmod 640 /srv/app/a.json /home/alice/a.json
     trial: () => ({
       foreign: `${NEIGHBOURS}\necho '${authority.trusted}' >/srv/app/ca.pem`,
       declarations: {
-        plain: [certificate('/srv/app/tls.pem', { subject: 'a', names: ['a'], ca: authority })],
-        shared: [
-          certificate('/srv/app/tls.pem', { subject: 'b', names: ['b'], ca: authority, group: 'web', mode: '0640' }),
-        ],
+        plain: [certificate(PEM, { subject: 'a', names: ['a'], ca: authority })],
+        renamed: [certificate(PEM, { subject: 'a', names: ['c'], ca: authority, days: 30, serverOnly: true })],
+        shared: [certificate(PEM, { subject: 'b', names: ['b'], ca: authority, group: 'web', mode: '0640' })],
       },
       effects: {
-        plain: all(validFor('a', 'b'), owned(PEM, 'root:root 600')),
-        shared: all(validFor('b', 'a'), owned(PEM, 'root:web 640')),
+        plain: all(validFor('a', 'b', 365), works(verify('sslclient', 'a')), owned(PEM, 'root:root 600')),
+        renamed: all(validFor('c', 'a', 30), fails(verify('sslclient', 'c'), 'certificate purpose')),
+        shared: all(validFor('b', 'a', 365), owned(PEM, 'root:web 640')),
       },
-      stories: [['plain', '(opened)', 'plain', 'shared', '(emptied)', 'shared']],
+      stories: [['plain', '(opened)', 'plain', 'renamed', 'shared', '(emptied)', 'shared']],
       edits: { emptied: ': >/srv/app/tls.pem', opened: 'chmod 644 /srv/app/tls.pem' },
       list: `[ ! -s /srv/app/tls.pem ] || printf 'subject /srv/app/tls.pem\\t%s\\n' "$(openssl x509 -noout -subject -in /srv/app/tls.pem)"`,
       volatile: /^\/srv\/app\/tls\.pem: content/,

@@ -37,9 +37,10 @@ const installed = (version: number, held: string) =>
     "dpkg-query -s app | grep -E '^(Status|Version):' | xargs": `Status: ${held} ok installed Version: ${version}`,
   })
 
-/** The answers, as a package's script gets them. */
+/** The answers, as a package's script gets them. Other users cannot read the password. */
 const answers = (name: string, word: string) => ({
   "printf 'GET shop/%s\\n' name word theirs | debconf-communicate -f noninteractive shop": `0 ${name}\n0 ${word}\n0 true`,
+  [`${as('bob', `grep -rsl '${word}' /var/cache/debconf`)} | wc -l`]: '0',
 })
 
 /** The value now, and the one that a boot sets. */
@@ -165,14 +166,18 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
         first: [group('shop', { gid: 4100 })],
         second: [group('shop', { gid: 4200 })],
         absent: [group('shop', { absent: true })],
+        system: [group('shop', { absent: true }), group('daemons', { system: true })],
       },
       effects: {
         first: { 'getent group shop': 'shop:x:4100:' },
         second: { 'getent group shop': 'shop:x:4200:' },
         absent: fails('setpriv --regid shop --clear-groups true', 'failed to parse'),
+        system: works('[ "$(getent group daemons | cut -d : -f 3)" -lt 1000 ]'),
       },
-      stories: [['first', 'second', 'absent', 'first', '(removed)', 'first']],
+      stories: [['first', 'second', 'absent', 'first', '(removed)', 'first'], ['system']],
       edits: { removed: 'groupdel shop' },
+      // a group stays when it is no longer declared
+      leftovers: /^group daemons: exists/,
     }),
   },
   authorizedKey: {
@@ -188,7 +193,7 @@ mkdir -p /run/sshd /run/keys
 ${['ci', 'laptop', 'host'].map((name) => `(umask 077; echo '${read(name)}' >/run/keys/${name})`).join('\n')}
 printf '%s\\n' 'HostKey /run/keys/host' 'KbdInteractiveAuthentication no' 'PasswordAuthentication no' >/etc/ssh/sshd_config
 mkdir -m 700 /home/alice/.ssh; echo '${read('laptop.pub')}' >${KEYS}; chmod 600 ${KEYS}; chown -R alice: /home/alice`,
-        shared: [KEYS],
+        shared: [KEYS, `${KEYS}2`],
         declarations: {
           plain: [authorizedKey('alice', key)],
           limited: [authorizedKey('alice', `command="echo limited" ${key}`)],
@@ -199,8 +204,14 @@ mkdir -m 700 /home/alice/.ssh; echo '${read('laptop.pub')}' >${KEYS}; chmod 600 
           limited: { [ssh('ci')]: 'limited' },
           absent: all(fails(ssh('ci'), 'Permission denied'), { [ssh('laptop')]: 'alice' }),
         },
-        stories: [['plain', '(saved on Windows)', 'limited', 'absent', '(no last newline)', 'plain']],
-        edits: { 'saved on Windows': `sed -i 's/\\r*$/\\r/' ${KEYS}`, 'no last newline': `printf '# mine' >>${KEYS}` },
+        stories: [
+          ['plain', '(saved on Windows)', 'limited', '(in the second file)', 'absent', '(no last newline)', 'plain'],
+        ],
+        edits: {
+          'in the second file': `echo '${key}' >${KEYS}2; chown alice: ${KEYS}2`,
+          'saved on Windows': `sed -i 's/\\r*$/\\r/' ${KEYS}`,
+          'no last newline': `printf '# mine' >>${KEYS}`,
+        },
         // the resource names its key
         implied: /^line ".* ci"/,
         leftovers: /: ending$/,
@@ -226,8 +237,11 @@ echo 'deb [trusted=yes] file:/var/repository ./' >/etc/apt/sources.list`,
         'a file': installed(2, 'install'),
         absent: all(missing('/opt/app/version'), bytes('/opt/theirs/version', '1\n')),
       },
-      stories: [['held', 'newer', '(removed)', 'a file', 'absent']],
-      edits: { removed: 'dpkg -r --force-hold app' },
+      stories: [['held', '(released)', 'held', 'newer', '(removed)', 'a file', 'absent']],
+      edits: {
+        removed: 'dpkg -r --force-hold app',
+        released: 'dpkg -s app && echo app install | dpkg --set-selections',
+      },
       // a package brings its files and what it depends on, and the latter stays
       implied: /^(\/opt\/(app|lib)[^:]*|package lib): /,
       leftovers: /^(\/opt\/lib[^:]*|package lib): exists/,

@@ -198,6 +198,7 @@ export const TREES: Readonly<Record<string, Subject>> = {
       stories: [
         [
           'first',
+          '(later releases not fetched)',
           '(an ignored file)',
           '(an untracked file)',
           ['second', /notes\.txt|\.env/],
@@ -210,6 +211,9 @@ export const TREES: Readonly<Record<string, Subject>> = {
         ],
       ],
       edits: {
+        // as if the checkout were older than these releases, so that the plan cannot see their files
+        'later releases not fetched': `cd ${SITE} && [ "$(git rev-parse HEAD)" = "$(git rev-parse v1)" ] && git tag -d v2 v3 &&
+rm -rf .git/refs/remotes .git/logs .git/FETCH_HEAD && git prune && ! git cat-file -e "$(git -C /var/repos/shop rev-parse v2)"`,
         'an ignored file': `[ -d ${SITE} ] && [ ! -e ${SITE}/.env ] && echo mine >${SITE}/.env`,
         'an untracked file': `[ -d ${SITE} ] && [ ! -e ${SITE}/notes.txt ] && echo mine >${SITE}/notes.txt`,
         'many changes': `cd ${SITE} && for file in file*; do echo mine >$file; done`,
@@ -238,7 +242,9 @@ export const TREES: Readonly<Record<string, Subject>> = {
         declarations: {
           first: [artifact('tool', { ...from('/1.tgz'), to: '/opt/bin/' })],
           second: [artifact('tool', { ...from('/2.tgz'), to: '/opt/bin/' })],
-          member: [artifact('tool', { ...from('/2.tgz'), member: 'tool', to: '/opt/bin/tool', mode: '0750' })],
+          member: [
+            artifact('tool', { ...from('/2.tgz'), member: 'tool', to: '/opt/bin/tool', group: 'web', mode: '0750' }),
+          ],
           forged: [artifact('tool', { ...from('/2.tgz'), sha256: '0'.repeat(64), to: '/opt/bin/' })],
         },
         effects: {
@@ -247,11 +253,15 @@ export const TREES: Readonly<Record<string, Subject>> = {
             holds('/opt/bin/tool', '2\n', 'root:root 755'),
             holds('/opt/bin/plugin2', '2\n', 'root:root 755'),
           ),
-          member: holds('/opt/bin/tool', '2\n', 'root:root 750'),
+          member: holds('/opt/bin/tool', '2\n', 'root:web 750'),
           forged: /sha256|checksum/,
         },
-        stories: [['first', '(replaced)', 'first', 'forged', 'second', '(removed)', 'member']],
-        edits: { replaced: '[ -f /opt/bin/tool ] && echo mine >/opt/bin/tool', removed: 'rm /opt/bin/tool' },
+        stories: [['first', '(replaced)', 'first', 'forged', 'second', '(removed)', 'member', '(opened)', 'member']],
+        edits: {
+          replaced: '[ -f /opt/bin/tool ] && echo mine >/opt/bin/tool',
+          removed: 'rm /opt/bin/tool',
+          opened: 'chmod 777 /opt/bin/tool',
+        },
         // the plan names the artifact for its files
         implied: /^\/opt\/bin\/(tool|plugin\d): /,
         leftovers: /plugin\d: exists/,
