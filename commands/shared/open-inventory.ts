@@ -5,6 +5,7 @@ import { clusterNameIn } from '../../core/inventory/cluster-name.ts'
 import { type Inventory, type InventoryOptions, readInventory } from '../../core/inventory/read.ts'
 import { isAnsible } from '../../core/inventory/source.ts'
 import { withHome } from '../../core/local/directories.ts'
+import { useVaultPasswords } from '../../core/secrets/encryption.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
 import { askSecret } from '../../core/terminal/prompts.ts'
 import { count } from '../../core/text/layout.ts'
@@ -42,6 +43,7 @@ export const openInventory = async (
     vaultPasswordFile: flags.vaultPasswordFile,
     vaultPassword: flags.askVaultPass ? await askVaultPassword() : undefined,
   }
+  useVaultPasswords(vault)
   if (standsFor !== undefined || isAnsible(file)) return openAnsible(paths, { ...known, ...login, ...vault }, flags)
   const { hosts: found, warning } = await hostsAtHetzner(file, dir)
   const read = (options: InventoryOptions): Inventory => {

@@ -2,6 +2,8 @@ import { createHash } from 'node:crypto'
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { caravanRoot, projectRoot } from '../local/project.ts'
+import { decryptedFile, isVault } from '../secrets/encryption.ts'
+import { isSecret, Secret } from '../secrets/secret.ts'
 
 /** A project's template overrides Caravan's template with the same name. */
 export const templatePath = (name: string): string => {
@@ -45,3 +47,22 @@ const digestOf = (text: string): string => createHash('sha256').update(text).dig
 /** A project's copy of a template. Its first line records the original's digest and renders as nothing. */
 export const madeFrom = (text: string, original = text): string =>
   `<%# made from that of Caravan, sha256 ${digestOf(original)} -%>\n${text.replace(MADE_FROM, '')}`
+
+/** A template's text. `isEncrypted`: it is from a vault, so the text and all that it renders are secret. */
+export type TemplateText = Readonly<{ text: string; isEncrypted: boolean }>
+
+/** `decode` turns the bytes into text. @throws InventoryError for a vault without its password */
+export const readTemplateText = (path: string, decode: (content: Buffer) => string = String): TemplateText => {
+  const content = readFileSync(path)
+  const isEncrypted = isVault(content)
+  return { text: decode(isEncrypted ? decryptedFile(path, content) : content), isEncrypted }
+}
+
+/** The result of an encrypted template. It is a part of itself, so that each of its lines is redacted too. */
+export const secretResult = (name: string, result: string | Secret): string | Secret => {
+  if (result === '') return result
+  const text = isSecret(result) ? result.reveal() : result
+  return Secret.of(name, text, [Secret.of(name, text), ...(isSecret(result) ? result.parts : [])])
+}
+
+export const HIDDEN_REASON = 'it has a mistake, which is not shown because the template is encrypted'

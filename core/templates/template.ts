@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { inspect } from 'node:util'
 import ejs from 'ejs'
-import { DeclarationError } from '../errors.ts'
+import { CaravanError, DeclarationError } from '../errors.ts'
 import { onDemand } from '../local/on-demand.ts'
 import { isSecret, revealed, Secret, secretsIn } from '../secrets/secret.ts'
 import { escaperFor } from './escape.ts'
 import { type Escaper, type Place, Refusal, VALUE } from './syntax.ts'
-import { templatePath } from './template-path.ts'
+import { HIDDEN_REASON, readTemplateText, secretResult, type TemplateText, templatePath } from './template-path.ts'
 
 /**
  * Renders `templates/<name>` from the project if it has that file, else from Caravan. The extension before `.ejs`
@@ -19,6 +19,7 @@ import { templatePath } from './template-path.ts'
  *
  * `<%- %>` writes text or a secret unescaped. If the data contains a secret, the whole result is a secret.
  * A name that ends in `.j2` is Jinja (docs/jinja.md). Without data, any other file but `.ejs` is returned as it is.
+ * A template that ansible-vault has encrypted is decrypted, and its result is a secret.
  * @throws DeclarationError if the template is missing, or a value is undefined or cannot be written safely.
  */
 export const template = <
@@ -29,15 +30,16 @@ export const template = <
   data?: Data,
 ): Name extends `${string}.j2` ? string | Secret : Rendered<Data> => {
   if (isJinja(name)) return onDemand<Jinja>('core/templates/jinja/index').renderTemplate(name, data ?? {}) as never
-  const source = readTemplate(name)
-  return (data === undefined && !name.endsWith('.ejs') ? source : render(name, source, data ?? {})) as never
+  const { text, isEncrypted } = readTemplate(name)
+  if (data !== undefined || name.endsWith('.ejs')) return render(name, text, data ?? {}, isEncrypted) as never
+  return (isEncrypted ? secretResult(name, text) : text) as never
 }
 
 type Jinja = typeof import('./jinja/index.ts')
 
 /** A template that was ported to EJS may have kept its name. */
 const isJinja = (name: string): boolean =>
-  /\.(j2|jinja2?)$/.test(name) && !(existsSync(templatePath(name)) && /<%[-=]? *it\b/.test(readTemplate(name)))
+  /\.(j2|jinja2?)$/.test(name) && !(existsSync(templatePath(name)) && /<%[-=]? *it\b/.test(readTemplate(name).text))
 
 /** Text, or a secret if the data contains one. */
 export type Rendered<Data> =
@@ -69,10 +71,11 @@ type Any<Flags> =
       ? true
       : boolean
 
-const readTemplate = (name: string): string => {
+const readTemplate = (name: string): TemplateText => {
   try {
-    return readFileSync(templatePath(name), 'utf8')
+    return readTemplateText(templatePath(name))
   } catch (error) {
+    if (error instanceof CaravanError) throw error
     throw renderError(name, error, false)
   }
 }
@@ -88,9 +91,14 @@ const RAW_VALUES =
 
 const isRaw = (one: unknown): one is Readonly<{ value: unknown }> => Symbol.for('raw') in Object(one)
 
+/** Counts the encrypted includes, because ejs binds the includer once for all renderings. */
+let includedVaults = 0
+
 const includer = (_: string, path: string | undefined) => {
   if (path === undefined) throw new DeclarationError('an included template is missing')
-  return { template: RAW_VALUES + readFileSync(path, 'utf8') }
+  const { text, isEncrypted } = readTemplateText(path)
+  if (isEncrypted) includedVaults++
+  return { template: RAW_VALUES + text }
 }
 
 /** Compiles a template once for all hosts. ejs binds its escape function then, so each call passes its own. */
@@ -114,7 +122,14 @@ const compiled = (filename: string, source: string): Compiled => {
 }
 
 /** Like `template`, but from this source text. */
-export const render = (name: string, source: string, data: Readonly<Record<string, unknown>>): string | Secret => {
+export const render = (
+  name: string,
+  source: string,
+  data: Readonly<Record<string, unknown>>,
+  isEncrypted = false,
+): string | Secret => {
+  const vaultsBefore = includedVaults
+  const hasVault = () => isEncrypted || includedVaults > vaultsBefore
   const escaper = escaperFor(name)
   const secrets = new Set(secretsIn(data))
   const values: unknown[] = []
@@ -135,9 +150,11 @@ export const render = (name: string, source: string, data: Readonly<Record<strin
         throw error
       }
     })
-    return secrets.size === 0 ? text : Secret.of(name, text, [...secrets])
+    const result = secrets.size === 0 ? text : Secret.of(name, text, [...secrets])
+    return hasVault() ? secretResult(name, result) : result
   } catch (error) {
-    throw renderError(name, error, secrets.size > 0, source)
+    const problem = renderError(name, error, secrets.size > 0, source)
+    throw hasVault() ? new DeclarationError(`template ${name}: ${HIDDEN_REASON}`, problem.details) : problem
   }
 }
 

@@ -1,6 +1,6 @@
 /** Source: docs.ansible.com, "Defining variables at runtime" */
+import type { VaultOptions } from '../../secrets/encryption.ts'
 import type { Inventory, InventoryOptions } from '../read.ts'
-import { checkSchema } from '../schema-problems.ts'
 import { schemasOf, type VarOverride } from '../vars.ts'
 import { CONNECTION_VARS, connectionOf } from './connection.ts'
 import { givenTo } from './given.ts'
@@ -9,7 +9,7 @@ import { wordsOf } from './python.ts'
 import { checkGiven, exposed, refuseProblems } from './role-vars.ts'
 import { scopeOf } from './scope.ts'
 import { layered, type Value, type Vars, wrong } from './value.ts'
-import { type Vault, type VaultOptions, vaultOf } from './vault-password.ts'
+import { type Vault, vaultOf } from './vault-password.ts'
 
 export const FLAG = '--extra-vars'
 
@@ -51,7 +51,7 @@ export const withExtraVars = (
     const checked = checkGiven(schema, given, scope, String)
     const { values } = checked
     refuseProblems(new Map([...checked.problems].filter(([key]) => given.has(key))))
-    refuseProblems(new Map(exposed(role, checkSchema(schema, values).data as typeof values | undefined, checked)))
+    refuseProblems(new Map(exposed(role, schema, checked)))
     for (const { name } of given.values()) used.add(name).add(name.split('.')[0] ?? '')
     return Object.entries(values).map(([key, value]) => ({ role, key, value }))
   })

@@ -1,9 +1,11 @@
 /** An Ansible inventory as an `Inventory`. Nothing imports this folder statically, so that other runs do not load it. */
+
 import { statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import type { Host } from '../../declare/host.ts'
 import { InventoryError } from '../../errors.ts'
 import { projectRoot } from '../../local/project.ts'
+import type { VaultOptions } from '../../secrets/encryption.ts'
 import { ansibleConfig, pathOf } from '../ansible-config.ts'
 import { networkIn, privateIpIn } from '../network.ts'
 import type { YamlPath } from '../places.ts'
@@ -20,7 +22,7 @@ import { roleVarsOf, unreadable } from './role-vars.ts'
 import { type HostScope, noteSite, type Site, scopeOf } from './scope.ts'
 import { isSetting, refuseDiffering, settingsOf } from './settings.ts'
 import { layered, type Value, type Vars, wrong } from './value.ts'
-import { type VaultOptions, vaultOf } from './vault-password.ts'
+import { vaultOf } from './vault-password.ts'
 
 export { withExtraVars } from './extra-vars.ts'
 

@@ -1,12 +1,14 @@
 /** Reads the files of an Ansible inventory. Source: docs.ansible.com, "How to build your inventory" */
+
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { dirname, extname, join, resolve } from 'node:path'
 import { InventoryError } from '../../errors.ts'
+import { isVault } from '../../secrets/encryption.ts'
 import { textOf } from '../source.ts'
 import { addHosts, byPrecedence, complete, type Graph, type Group, groupIn, membersOf, newGraph } from './graph.ts'
 import { addGroups, dynamic } from './groups.ts'
 import { addIni } from './ini.ts'
-import { entriesOf, isVault, layered, type Vars, wrong } from './value.ts'
+import { entriesOf, layered, type Vars, wrong } from './value.ts'
 import { type Vault, vaultOf } from './vault-password.ts'
 import { parseAnsibleYaml } from './yaml.ts'
 

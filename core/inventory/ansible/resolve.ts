@@ -8,6 +8,7 @@ import {
   type Hidden,
   hide,
   JinjaError,
+  Missing,
   mapItems,
   mapScalars,
   orFailed,
@@ -30,7 +31,10 @@ export const resolved = (name: string, written: Written, scope: Scope, vault: Va
   const known = new Map<Value, Value>()
   const inner = (value: Value, isUnsafe: boolean): Value => {
     if (typeof value === 'string' && !isUnsafe && hasJinja(value))
-      return orFailed(() => rendered(value, written.at, scope))
+      return withSafeError(
+        orFailed(() => rendered(value, written.at, scope)),
+        written,
+      )
     if (value instanceof Map && value.has(VAULT))
       return orFailed(() => secret(vault(String(value.get(VAULT)), written.at)))
     if (value instanceof Map && value.has(UNSAFE)) return inner(value.get(UNSAFE) as Value, true)
@@ -50,6 +54,15 @@ export const resolved = (name: string, written: Written, scope: Scope, vault: Va
 const rendered = (text: string, at: string, scope: Scope): Value =>
   onDemand<Jinja>('core/templates/jinja/index').renderJinja({ text, placeOf: () => at }, scope)
 
+/** An error of Jinja names a part of its text, and in a vault that may be a password with `{{` in it. */
+const withSafeError = (value: Value, { isSecret, at }: Written): Value => {
+  if (!isSecret || !(value instanceof Missing) || !(value.error instanceof JinjaError)) return value
+  if ((value.error.at ?? at) !== at) return value
+  const reason =
+    'its Jinja fails, and the reason is not shown because the file is encrypted. Mark text that is not Jinja with !unsafe'
+  return new Missing(value.kind, Object.assign(new JinjaError(reason), { at }))
+}
+
 const sizeOf = (value: Value, known: Map<Value, number>): number => {
   if (!Array.isArray(value) && !(value instanceof Map)) return 1
   const size = known.get(value) ?? [...value.values()].reduce<number>((sum, item) => sum + sizeOf(item, known), 1)
@@ -59,7 +72,7 @@ const sizeOf = (value: Value, known: Map<Value, number>): number => {
 
 export type Revealed = Readonly<{
   data: unknown
-  /** The texts and numbers in it that are secrets. */
+  /** The texts, numbers and keys in it that are secrets. */
   hidden: readonly unknown[]
 }>
 

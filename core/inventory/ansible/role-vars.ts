@@ -2,10 +2,11 @@
 import type { z } from 'zod'
 import { FactsRequiredError, UnavailableError } from '../../declare/private-network.ts'
 import { CaravanError, InventoryError } from '../../errors.ts'
-import { isPlainObject } from '../../secrets/secret.ts'
+import { plain } from '../../templates/jinja/python.ts'
 import { Missing } from '../../templates/jinja/values.ts'
 import { checkSchema, keysAt } from '../schema-problems.ts'
 import { withValue } from '../vars.ts'
+import { exposes } from './exposure.ts'
 import { type Given, plainName, snakeName } from './given.ts'
 import { type Revealed, revealedData } from './resolve.ts'
 import type { HostScope } from './scope.ts'
@@ -21,7 +22,7 @@ const resolvedOf = (given: Given, scope: HostScope): Resolved | undefined => {
   const whole = scope.resolve(name, given)
   const entries = whole instanceof Map ? [...whole] : []
   const isWhole = part === undefined || whole instanceof Missing
-  const value = isWhole ? whole : entries.find(([key]) => plainName(String(key)) === plainName(part))?.[1]
+  const value = isWhole ? whole : entries.find(([key]) => plainName(String(plain(key))) === plainName(part))?.[1]
   if (value === undefined) return otherwise && resolvedOf(otherwise, scope)
   const { data, hidden } = revealedData(name, at, value)
   return { name, at, value: data, hidden, ...(typeof data === 'number' && { source: String(data) }) }
@@ -30,7 +31,7 @@ const resolvedOf = (given: Given, scope: HostScope): Resolved | undefined => {
 export type Checked = Readonly<{
   values: Readonly<Record<string, unknown>>
   problems: ReadonlyMap<string, CaravanError>
-  /** For each key, its var, and the texts and numbers in it that came from a vault. */
+  /** For each key, its var, and the texts, numbers and keys in it that came from a vault. */
   resolved: ReadonlyMap<string, Resolved>
 }>
 
@@ -101,7 +102,7 @@ export const roleVarsOf = (
 ): Readonly<{ vars: RoleVars; requiresFacts: boolean }> => {
   const checked = checkGiven(schema, given, scope, (key) => `${at}: ${snakeName(role, key)}`)
   const vars = checkSchema(schema, checked.values).data as RoleVars | undefined
-  const problems = new Map([...exposed(role, vars, checked), ...checked.problems])
+  const problems = new Map([...exposed(role, schema, checked), ...checked.problems])
   const errors = [...problems.values()]
   const requiresFacts = errors.some((error) => error instanceof FactsRequiredError)
   if (vars !== undefined && problems.size === 0) return { vars, requiresFacts }
@@ -116,13 +117,17 @@ export const roleVarsOf = (
 /** Errors for text from a vault that the schema would give to the role as plain text. */
 export const exposed = (
   role: string,
-  vars: RoleVars | undefined,
-  { resolved }: Checked,
+  schema: z.ZodType,
+  { resolved, values }: Checked,
 ): readonly (readonly [string, CaravanError])[] =>
   [...resolved].flatMap(([key, { name, at, hidden }]) => {
-    const texts = hidden.length === 0 ? [] : textsIn(vars?.[key])
-    if (!hidden.some((secret) => texts.some((text) => text.includes(String(secret))))) return []
-    const hint = `give ${key} the schema secretText in the role ${role}, or move the value out of the vault (docs/ansible.md)`
+    if (
+      hidden.length === 0 ||
+      !(key in values) ||
+      !exposes(schema, { [key]: values[key] }, new Set(hidden.map(String)))
+    )
+      return []
+    const hint = `give ${key} the schema secretText in the role ${role}, or move the value out of the vault. The keys of a map count too (docs/ansible.md)`
     return [
       [
         key,
@@ -130,11 +135,6 @@ export const exposed = (
       ],
     ]
   })
-
-const textsIn = (value: unknown): readonly string[] => {
-  if (typeof value === 'string') return [value]
-  return Array.isArray(value) || isPlainObject(value) ? Object.values(value).flatMap(textsIn) : []
-}
 
 /** The vars with further keys, which throw their error when they are read. */
 export const unreadable = (vars: object, keys: readonly string[], errorOf: (key: string) => CaravanError): RoleVars => {

@@ -41,7 +41,6 @@ export const entriesOf = ({ value, at, entries, isSecret }: Value): Vars => {
 export const VAULT = '__ansible_vault'
 export const UNSAFE = '__ansible_unsafe'
 
-export const isVault = (text: string): boolean => text.startsWith('$ANSIBLE_VAULT;')
 export const hasJinja = (text: string): boolean => /\{[{%#]/.test(text)
 
 /** Whether a value holds Jinja or `!vault`. */

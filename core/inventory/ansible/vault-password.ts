@@ -1,20 +1,15 @@
 /** Opens ansible-vault's texts, in memory only. Source: docs.ansible.com, "Managing vault passwords" */
-import { createRequire } from 'node:module'
+import { isUtf8 } from 'node:buffer'
+import { createDecipheriv, createHmac, pbkdf2Sync } from 'node:crypto'
 import { resolve } from 'node:path'
 import { withHome } from '../../local/directories.ts'
+import type { VaultOptions } from '../../secrets/encryption.ts'
 import { ansibleConfig, pathOf } from '../ansible-config.ts'
 import { textOf } from '../source.ts'
 import { wrong } from './value.ts'
 
 /** Returns the plain text of an encrypted one. `at` is its place. @throws InventoryError */
 export type Vault = (encrypted: string, at: string) => string
-
-export type VaultOptions = Readonly<{
-  /** `--vault-password-file` */
-  vaultPasswordFile?: string | undefined
-  /** The password that was typed. */
-  vaultPassword?: string | undefined
-}>
 
 const HINT = 'pass --vault-password-file PATH or --ask-vault-pass, or set ANSIBLE_VAULT_PASSWORD_FILE'
 
@@ -26,10 +21,19 @@ export const passwordFiles = (given: string | undefined): readonly string[] => {
   return [given && withHome(given), file && pathOf(file), ...(listed ?? [])].flatMap((path) => path || [])
 }
 
+export const vaultOf = (options: VaultOptions): Vault => {
+  const decrypt = decrypterOf(options)
+  return (encrypted, at) => {
+    const plain = decrypt(encrypted, at)
+    if (!isUtf8(plain)) throw wrong(at, 'the content is not text, and a secret must be')
+    return plain.toString()
+  }
+}
+
 /** As in Ansible, each password is tried. A file is read only when something is encrypted. */
-export const vaultOf = ({ vaultPasswordFile, vaultPassword }: VaultOptions): Vault => {
-  const opened = new Map<string, string | Error>()
-  const open = (encrypted: string, at: string): string | Error => {
+export const decrypterOf = ({ vaultPasswordFile, vaultPassword }: VaultOptions) => {
+  const opened = new Map<string, Buffer | Error>()
+  const open = (encrypted: string, at: string): Buffer | Error => {
     const passwords = [
       ...(vaultPassword === undefined ? [] : [() => vaultPassword]),
       ...passwordFiles(vaultPasswordFile).map((file) => () => passwordIn(file, at)),
@@ -43,7 +47,7 @@ export const vaultOf = ({ vaultPasswordFile, vaultPassword }: VaultOptions): Vau
       }
     return first ?? wrong(at, 'is encrypted with ansible-vault, and there is no vault password', HINT)
   }
-  return (encrypted, at) => {
+  return (encrypted: string, at: string): Buffer => {
     const result = opened.get(encrypted) ?? open(encrypted, at)
     opened.set(encrypted, result)
     if (result instanceof Error) throw result
@@ -67,19 +71,15 @@ export const passwordIn = (file: string, at: string): string => {
   )
 }
 
-const decrypted = (encrypted: string, password: string, at: string): string => {
-  const library: typeof import('ansible-vault') = createRequire(import.meta.url)('ansible-vault')
-  let plain: string
-  try {
-    plain =
-      new library.Vault({ password }).decryptSync(encrypted.trim().replaceAll(/^[ \t]+|[ \t]+$/gm, ''), undefined) ?? ''
-  } catch (error) {
-    const isPassword = /Integrity|password/.test((error as Error).message)
-    throw wrong(
-      at,
-      isPassword ? 'the vault password is wrong, or the content was changed' : 'this is not a valid vault',
-    )
-  }
-  if (plain.includes('\uFFFD')) throw wrong(at, 'the content is not text, and a secret must be')
-  return plain
+/** Source: docs.ansible.com, "Ansible Vault payload format 1.1 - 1.2" */
+const decrypted = (encrypted: string, password: string, at: string): Buffer => {
+  const [, payload = ''] = /^\s*\$ANSIBLE_VAULT;1\.[12];AES256\b.*\r?\n([\s\da-f]+)$/.exec(encrypted) ?? []
+  const fields = Buffer.from(payload.replaceAll(/\s/g, ''), 'hex').toString().split('\n')
+  const [salt, hmac, ciphertext] = fields.map((field) => Buffer.from(field, 'hex'))
+  if (!salt || !hmac || !ciphertext) throw wrong(at, 'this is not a valid vault')
+  const keys = pbkdf2Sync(password, salt, 10_000, 80, 'sha256')
+  if (!createHmac('sha256', keys.subarray(32, 64)).update(ciphertext).digest().equals(hmac))
+    throw wrong(at, 'the vault password is wrong, or the content was changed')
+  const padded = createDecipheriv('aes-256-ctr', keys.subarray(0, 32), keys.subarray(64)).update(ciphertext)
+  return padded.subarray(0, -(padded.at(-1) ?? 0))
 }

@@ -1,7 +1,9 @@
 /** Reads the secrets of ansible-vault, in memory only. Source: docs.ansible.com, "Protecting sensitive data" */
+
 import { basename } from 'node:path'
+import { isVault } from '../../secrets/encryption.ts'
 import { readText } from './load.ts'
-import { hasJinja, isMap, isVault, UNSAFE, VAULT, type Value, wrong } from './value.ts'
+import { hasJinja, isMap, UNSAFE, VAULT, type Value, wrong } from './value.ts'
 import type { Vault } from './vault-password.ts'
 import { parseAnsibleYaml } from './yaml.ts'
 

@@ -12,7 +12,7 @@ import {
 import { DeclarationError, ForeignError } from '../../errors.ts'
 import { sourcePath } from '../../local/project.ts'
 import { withoutCredentials } from '../common/credentials.ts'
-import { declarationError } from '../common/declared.ts'
+import { declarationError, refuseVault } from '../common/declared.ts'
 import { lookAt, type PathState, type Present, parseLook, sha256Of, stillIs } from '../common/observe.ts'
 import { type Ownership, ownershipChanges } from '../common/ownership.ts'
 import { replaceFile } from '../common/replace.ts'
@@ -137,7 +137,9 @@ const keyOf = (resource: string, { content, source, fingerprint }: RepositoryKey
   if ((content === undefined) === (source === undefined))
     throw declarationError(resource, 'exactly one of content and source of the key must be given')
   try {
-    const key = keyringOf(Buffer.from(content ?? readFileSync(sourcePath(source ?? ''))))
+    const given = Buffer.from(content ?? readFileSync(sourcePath(source ?? '')))
+    refuseVault(resource, source ?? 'its key', given)
+    const key = keyringOf(given)
     const expected = [fingerprint].flat().map((one) => one.replaceAll(/\s/g, '').toUpperCase())
     if (expected.length === 0 || expected.some((one) => !/^([0-9A-F]{40}|[0-9A-F]{64})$/.test(one)))
       throw declarationError(resource, 'a fingerprint is 40 hexadecimal digits', 'a short key id can be forged')

@@ -5,7 +5,7 @@ import { type OptionsOf, optional } from '../../declare/options.ts'
 import { sourcePath } from '../../local/project.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { checkUrl } from '../artifact/declared.ts'
-import { checkPath, declarationError, nameOf } from '../common/declared.ts'
+import { checkPath, declarationError, nameOf, refuseVault, unreadableSource } from '../common/declared.ts'
 import { sha256Of } from '../common/observe.ts'
 
 export const DEB = {
@@ -39,12 +39,19 @@ export const debOf = (resource: string, { source, url, path, sha256 }: DebOption
 const sums = new Map<string, string>()
 
 const sumOf = (resource: string, source: string): string => {
+  if (!sums.has(source)) {
+    const content = readSource(resource, source)
+    refuseVault(resource, source, content)
+    sums.set(source, sha256Of(content))
+  }
+  return sums.get(source) as string
+}
+
+const readSource = (resource: string, source: string): Buffer => {
   try {
-    const sum = sums.get(source) ?? sha256Of(readFileSync(source))
-    sums.set(source, sum)
-    return sum
+    return readFileSync(source)
   } catch (error) {
-    throw declarationError(resource, `its source cannot be read: ${(error as Error).message}`)
+    throw unreadableSource(resource, error)
   }
 }
 

@@ -1,6 +1,7 @@
 import { ACCOUNT_NAME } from '../../declare/account.ts'
 import { describe, type Resource } from '../../declare/resource.ts'
-import { DeclarationError } from '../../errors.ts'
+import { CaravanError, DeclarationError } from '../../errors.ts'
+import { isVault } from '../../secrets/encryption.ts'
 import { callSite } from '../../text/call-site.ts'
 
 /** The error for an invalid resource, with the line that declared it. `resource` is `type id`. */
@@ -71,4 +72,24 @@ export const checkInputs = (resource: string, inputs: readonly Resource[]): void
     if (input.type.restarts?.inputs === undefined)
       throw declarationError(resource, `${describe(input)} has no content that a service could restart on`)
   }
+}
+
+/** The error for a `source` that is missing, or that is a vault without its password. */
+export const unreadableSource = (resource: string, error: unknown): DeclarationError => {
+  const hint = error instanceof CaravanError ? error.details.hint : undefined
+  return declarationError(
+    resource,
+    `its source cannot be read: ${(error as Error).message}`,
+    hint && `${hint}. To copy it encrypted, set keepEncrypted: true`,
+  )
+}
+
+/** For a file that Caravan does not decrypt. @throws DeclarationError if its content, or the start of it, is a vault */
+export const refuseVault = (resource: string, path: string, content: string | Uint8Array): void => {
+  if (isVault(content))
+    throw declarationError(
+      resource,
+      `${path} is encrypted with ansible-vault, and only file, tree and template decrypt a file`,
+      'put it on the host with file(), or run ansible-vault decrypt if it is not secret',
+    )
 }

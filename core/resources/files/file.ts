@@ -15,9 +15,10 @@ import {
   Unknown,
 } from '../../declare/resource.ts'
 import { sourcePath } from '../../local/project.ts'
+import { decryptedFile, isVault } from '../../secrets/encryption.ts'
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
 import { onlyGive } from '../common/actor.ts'
-import { checkFilePath, declarationError, parentOf } from '../common/declared.ts'
+import { checkFilePath, declarationError, parentOf, unreadableSource } from '../common/declared.ts'
 import { type Absent, type PathState, type Present, sha256Of, stillIs } from '../common/observe.ts'
 import {
   OWNERSHIP,
@@ -39,9 +40,11 @@ const FILE_OPTIONS = {
   content: optional<string | Uint8Array | Secret>('content'),
   /**
    * A file on the controller, relative to the project or the working directory. It is read when the resource is
-   * declared.
+   * declared. A file of ansible-vault is decrypted, and is then a secret.
    */
   source: optional('text'),
+  /** Copies a `source` of ansible-vault as it is, like Ansible's `decrypt: false`. Default: `false`. */
+  keepEncrypted: optional('flag'),
   /** Treats the content as a secret, whatever its source. Default: `false`. */
   sensitive: optional('flag'),
   /**
@@ -163,25 +166,29 @@ export const file = (path: string, options: FileOptions): Resource<FileWant> => 
 
 const contentOf = (resource: string, { sensitive = false, ...options }: FileOptions): Uint8Array | Secret => {
   if (isSecret(options.content) && options.source === undefined) return options.content
-  const content = plainContentOf(resource, options)
-  return sensitive ? Secret.of(resource, content) : content
+  const content = givenContentOf(resource, options)
+  return sensitive && !isSecret(content) ? Secret.of(resource, content) : content
 }
 
-const plainContentOf = (resource: string, { content, source }: FileOptions): Uint8Array => {
+const givenContentOf = (resource: string, { content, source, keepEncrypted }: FileOptions): Uint8Array | Secret => {
   if ((content === undefined) === (source === undefined))
     throw declarationError(resource, 'exactly one of content and source must be given')
-  if (source !== undefined) return readSource(resource, source)
+  if (source !== undefined) return readSource(resource, source, keepEncrypted)
   if (typeof content !== 'string') return Buffer.from(content as Uint8Array)
   if (!content.isWellFormed())
     throw declarationError(resource, 'the content is not valid Unicode', 'give bytes as a Uint8Array')
   return Buffer.from(content)
 }
 
-const readSource = (resource: string, source: string): Uint8Array => {
+const readSource = (resource: string, source: string, keepEncrypted = false): Uint8Array | Secret => {
+  const path = sourcePath(source)
   try {
-    return readFileSync(sourcePath(source))
+    const content = readFileSync(path)
+    if (keepEncrypted || !isVault(content)) return content
+    const plain = decryptedFile(path, content)
+    return plain.length === 0 ? plain : Secret.of(source, plain)
   } catch (error) {
-    throw declarationError(resource, `its source cannot be read: ${error instanceof Error ? error.message : error}`)
+    throw unreadableSource(resource, error)
   }
 }
 

@@ -15,7 +15,7 @@ import { eachProbe } from '../common/each.ts'
 import { applyArchive } from './archive-apply.ts'
 import { type ArchiveHave, type ArchiveWant, headerOf, parseArchive, probeArchive } from './archive-records.ts'
 import { pathIn, rowsLost, summaryOf } from './names.ts'
-import { checkSource, sumOf } from './source.ts'
+import { checkSource, refuseVaultAt, sumOf } from './source.ts'
 import { OWNER, type OwnerOptions, ownedOf, writesInto } from './staging.ts'
 
 const ARCHIVE_OPTIONS = {
@@ -82,6 +82,7 @@ export const archive = (path: string, options: ArchiveOptions): Resource<Archive
   if (url !== undefined) checkUrl(resource, url)
   const source = options.source === undefined ? undefined : checkSource(resource, options.source)
   const sha256 = options.sha256?.toLowerCase() ?? (source === undefined ? '' : sumOf(resource, source))
+  if (source !== undefined) refuseVaultAt(resource, source)
   if (!/^[0-9a-f]{64}$/.test(sha256)) throw declarationError(resource, 'it needs a sha256 of 64 hexadecimal digits')
   // several archives may share a directory
   const name = nameOf(source ?? new URL(url ?? '').pathname)

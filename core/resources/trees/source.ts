@@ -1,16 +1,26 @@
-/** The controller's side of `tree` and `archive`. No file is ever held in memory as a whole. */
+/** The controller's side of `tree` and `archive`. Only a vault is held in memory as a whole. */
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { closeSync, openSync, readdirSync, readlinkSync, readSync, statSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, statSync } from 'node:fs'
 import { buffer, text } from 'node:stream/consumers'
 import type { ApplyInput } from '../../declare/resource.ts'
 import { ApplyError } from '../../errors.ts'
 import { sourcePath } from '../../local/project.ts'
-import { declarationError } from '../common/declared.ts'
+import { decryptedFile, isVault } from '../../secrets/encryption.ts'
+import { Secret } from '../../secrets/secret.ts'
+import { declarationError, refuseVault, unreadableSource } from '../common/declared.ts'
+import { sha256Of } from '../common/observe.ts'
 import { encodeNames } from './names.ts'
 
 /** `content`: the sha256 of a file, the target of a link, or ''. */
-export type Entry = Readonly<{ kind: 'f' | 'd' | 'l'; content: string; isExecutable: boolean; bytes: number }>
+export type Entry = Readonly<{
+  kind: 'f' | 'd' | 'l'
+  content: string
+  isExecutable: boolean
+  bytes: number
+  /** Only for a decrypted file of ansible-vault. An empty one has no secret. */
+  decrypted?: Readonly<{ secret?: Secret }>
+}>
 
 /** By path, as `./a/b`, with each directory before its content. */
 export type Entries = ReadonlyMap<string, Entry>
@@ -32,7 +42,7 @@ const readOnce = <Result>(read: (source: string) => Result) => {
       results.set(source, result)
       return result
     } catch (error) {
-      throw declarationError(resource, `its source cannot be read: ${(error as Error).message}`)
+      throw unreadableSource(resource, error)
     }
   }
 }
@@ -51,7 +61,22 @@ const hashFile = (path: string): string => {
   return hash.digest('hex')
 }
 
-const listDirectory = (source: string): Entries => {
+/** Enough of a file to recognise a vault. */
+const startOf = (path: string): Buffer => {
+  const descriptor = openSync(path, 'r')
+  try {
+    return piece.subarray(0, readSync(descriptor, piece, { length: 32 }))
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
+const decryptedEntry = (path: string, name: string): Pick<Entry, 'content' | 'decrypted'> => {
+  const plain = decryptedFile(path, readFileSync(path))
+  return { content: sha256Of(plain), decrypted: plain.length === 0 ? {} : { secret: Secret.of(name, plain) } }
+}
+
+const listDirectory = (source: string, keepEncrypted: boolean): Entries => {
   const entries = new Map<string, Entry>()
   let totalBytes = 0
   const walk = (directory: string): void => {
@@ -65,7 +90,8 @@ const listDirectory = (source: string): Entries => {
       const kind = found.isFile() ? 'f' : found.isDirectory() ? 'd' : found.isSymbolicLink() ? 'l' : undefined
       if (kind === undefined) throw new Error(`${path} is not a file, a directory or a link`)
       const content = kind === 'f' ? hashFile(path) : kind === 'l' ? readlinkSync(path) : ''
-      entries.set(name, { kind, content, isExecutable: kind === 'd' || (mode & 0o111) !== 0, bytes })
+      const plain = kind === 'f' && !keepEncrypted && isVault(startOf(path)) && decryptedEntry(path, found.name)
+      entries.set(name, { kind, content, isExecutable: kind === 'd' || (mode & 0o111) !== 0, bytes, ...plain })
       if (kind === 'd') walk(name)
     }
   }
@@ -76,8 +102,16 @@ const listDirectory = (source: string): Entries => {
 /** The sha256 of a file of the controller. @throws DeclarationError */
 export const sumOf = readOnce(hashFile)
 
-/** Lists a directory of the controller. Links are not followed. @throws DeclarationError */
-export const entriesOf = readOnce(listDirectory)
+/** @throws DeclarationError if the file is a vault */
+export const refuseVaultAt = (resource: string, path: string): void => {
+  if (statSync(path, { throwIfNoEntry: false })?.isFile()) refuseVault(resource, path, startOf(path))
+}
+
+/** Lists a directory of the controller, and decrypts its vaults. Links are not followed. @throws DeclarationError */
+export const entriesOf = readOnce((source) => listDirectory(source, false))
+
+/** Like `entriesOf`, with vaults as they are. */
+export const encryptedEntriesOf = readOnce((source) => listDirectory(source, true))
 
 /** A gzipped tar of exactly these entries. The flags are those that GNU tar and bsdtar share. @throws ApplyError */
 export async function* pack(cwd: string, names: readonly string[]): AsyncGenerator<Uint8Array> {

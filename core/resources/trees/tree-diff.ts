@@ -13,8 +13,14 @@ const SET_GROUP_ID = 0o2000
 /** A directory that its owner shares with a group, such as a web root. */
 const SHARED = SET_GROUP_ID | 0o020
 
-export const modeOf = ({ mode = 0o644 }: TreeWant, { isExecutable }: Pick<Entry, 'isExecutable'>): number =>
-  isExecutable ? mode | ((mode & 0o444) >> 2) : mode
+/** A decrypted file is closed to other users, and also to its group unless the tree has a mode. */
+export const modeOf = (
+  want: TreeWant,
+  { isExecutable, decrypted }: Pick<Entry, 'isExecutable' | 'decrypted'>,
+): number => {
+  const mode = decrypted ? (want.mode ?? 0o600) & ~0o007 : (want.mode ?? 0o644)
+  return isExecutable ? mode | ((mode & 0o444) >> 2) : mode
+}
 
 export const octal = (mode: number): string => mode.toString(8).padStart(4, '0')
 
@@ -64,8 +70,8 @@ const refuseBlocked = (want: TreeWant, have: TreeHave, { inTheWay, spared }: Ret
 }
 
 /** The sum of a short secret would reveal it, so only that of a world-readable file is shown. */
-const rowOf = (name: string, mode: number, ownership: string, content: string): string =>
-  `${name} ${mode.toString(8)} ${ownership} ${mode & 0o004 || content === '' ? content.slice(0, 12) : hidden(content)}\n`
+const rowOf = (name: string, mode: number, ownership: string, content: string, { decrypted }: Entry): string =>
+  `${name} ${mode.toString(8)} ${ownership} ${(mode & 0o004 && !decrypted) || content === '' ? content.slice(0, 12) : hidden(content)}\n`
 
 const topChanges = (want: TreeWant, have: TreeHave, top: Found): readonly Change[] => {
   const { owner, group = top.group[0], mode } = ownershipOf(want, have, '.', TOP)
@@ -83,10 +89,14 @@ export const diffTree = (want: TreeWant, have: TreeHave): readonly Change[] => {
   const { differing, surplus, inTheWay } = work
   const differingBelow = [...differing].filter(([name]) => name !== '.')
   const ownership = want.group === undefined ? want.owner : `${want.owner}:${want.group}`
-  const wantedRows = differingBelow.map(([name, entry]) => rowOf(name, modeOf(want, entry), ownership, entry.content))
-  const foundRows = differingBelow.flatMap(([name]) => {
+  const wantedRows = differingBelow.map(([name, entry]) =>
+    rowOf(name, modeOf(want, entry), ownership, entry.content, entry),
+  )
+  const foundRows = differingBelow.flatMap(([name, entry]) => {
     const found = have.found.get(name)
-    return found === undefined ? [] : rowOf(name, found.mode, `${found.owner[0]}:${found.group[0]}`, found.content)
+    return found === undefined
+      ? []
+      : rowOf(name, found.mode, `${found.owner[0]}:${found.group[0]}`, found.content, entry)
   })
   const diff = { from: foundRows.join(''), to: wantedRows.join('') }
   const top = have.found.get('.')

@@ -19,7 +19,7 @@ import { eachProbe } from '../common/each.ts'
 import { UPLOAD_ABOVE } from '../common/replace.ts'
 import { isSystemPath } from '../files/absent.ts'
 import { pathIn, printNames, withParents } from './names.ts'
-import { checkSource, type Entry, entriesOf, pack, send } from './source.ts'
+import { checkSource, type Entries, type Entry, encryptedEntriesOf, entriesOf, pack, send } from './source.ts'
 import {
   CHECK_TARGETS,
   DELETE,
@@ -42,8 +42,13 @@ import { findUnspared, parseTree, probeTree, type TreeHave, type TreeWant } from
 
 const TREE_OPTIONS = {
   ...OWNER,
-  /** A directory of the project, with at most 50,000 files and 1 GiB. */
+  /**
+   * A directory of the project, with at most 50,000 files and 1 GiB. A file of ansible-vault is decrypted. It gets
+   * `0600`, or `mode` without access for other users.
+   */
   source: required('text'),
+  /** Copies files of ansible-vault as they are, like Ansible's `decrypt: false`. Default: `false`. */
+  keepEncrypted: optional('flag'),
   /**
    * The mode of files. Directories and executable files also get `x` with each `r`. Default: files get `0644`, and a
    * shared web root keeps its mode.
@@ -68,7 +73,7 @@ const stageFiles = async (input: Input, names: ReadonlySet<string>): Promise<str
   const { id, want } = input
   const entries = [...want.entries].filter(([name]) => names.has(name))
   const directories = entries.filter(([, { kind }]) => kind === 'd').map(([name]) => name)
-  const files = entries.filter(([, { kind }]) => kind !== 'd').map(([name]) => name)
+  const files = entries.filter(([, { kind, decrypted }]) => kind !== 'd' && !decrypted).map(([name]) => name)
   const makeDirectories = `cd ${STAGED}
 umask ${octal(0o777 & ~modeOf(want, TOP))}
 ${printNames(directories)} | xargs -0r mkdir --`
@@ -81,6 +86,23 @@ find . -type f ! -perm /111 -exec chmod ${octal(modeOf(want, { isExecutable: fal
   return entries.reduce((sum, [, { bytes }]) => sum + bytes + ENTRY_BYTES, 0) > UPLOAD_ABOVE
     ? `${inside(id, want, script)} <${quote(await send(packed, input))}`
     : `{\n${printBytes(await buffer(packed))}} | ${inside(id, want, script)}`
+}
+
+/** These files cannot be packed, because their plain content is never on the controller's disk. */
+const stageDecrypted = async ({ id, want, upload }: Input, differing: Entries): Promise<string> => {
+  const fragments: string[] = []
+  for (const [name, entry] of differing) {
+    if (entry.decrypted === undefined) continue
+    const content = entry.decrypted.secret?.revealBytes() ?? new Uint8Array()
+    const path = quote(pathIn(STAGED, name))
+    const write = inside(id, want, `umask 077\ncat >${path}\nchmod ${octal(modeOf(want, entry))} -- ${path}`)
+    fragments.push(
+      content.length > UPLOAD_ABOVE
+        ? `${write} <${quote(await upload(content))}`
+        : `{\n${printBytes(content)}} | ${write}`,
+    )
+  }
+  return fragments.join('\n')
 }
 
 const giveDirectory = (want: TreeWant, have: TreeHave, name: string, entry: Entry): string => {
@@ -123,6 +145,7 @@ ${ensureOwnedDirectory(id, want)}
 ${directories.map(([name, entry]) => giveDirectory(want, have, name, entry)).join('\n')}
 ${openStage(id, want)}
 ${await stageFiles(input, new Set([...differing.keys()].flatMap(withParents)))}
+${await stageDecrypted(input, differing)}
 ${groupStaged(id, want)}
 ${inside(id, want, CHECK_TARGETS)}
 ${remove(deletedBeforeMerge)}
@@ -187,7 +210,7 @@ export const tree = (path: string, options: TreeOptions): Resource<TreeWant> => 
     )
   const mode = digits === undefined ? undefined : Number.parseInt(digits, 8)
   const source = checkSource(resource, options.source)
-  const entries = entriesOf(resource, source)
+  const entries = (options.keepEncrypted ? encryptedEntriesOf : entriesOf)(resource, source)
   if (exclusive && [...entries.values()].every(({ kind }) => kind === 'd'))
     throw declarationError(
       resource,

@@ -5,7 +5,7 @@ import { COMPARISONS, operate, sliceOf } from './operators.ts'
 import { asDict, asKey, asText, isTrue, itemsOf, plain, typeOf } from './python.ts'
 import { testNamed } from './tests.ts'
 import type { Binary, Call, Expression, Member } from './tree.ts'
-import { fail, JinjaError, Missing, tuple, type Value } from './values.ts'
+import { dictFrom, fail, Hidden, JinjaError, Missing, Named, tuple, type Value } from './values.ts'
 
 /** Returns the value of a name, or a `Missing`. */
 export type Lookup = (name: string) => Value
@@ -29,7 +29,7 @@ export const evaluate = (node: Expression, lookup: Lookup): Value => {
     case 'TupleLiteral':
       return tuple(written(node.value).map(of))
     case 'ObjectLiteral':
-      return new Map([...node.value].map(([key, item]) => [asKey(of(key)), of(item)]))
+      return dictFrom([...node.value].map(([key, item]) => [asKey(of(key)), of(item)]))
     case 'Ternary':
       return of(isTrue(of(node.condition)) ? node.trueExpr : node.falseExpr)
     case 'SelectExpression':
@@ -77,13 +77,17 @@ const member = ({ object, property, computed }: Member, lookup: Lookup): Value =
   return memberOf(value, evaluate(property, lookup))
 }
 
-export const argumentsOf = (nodes: readonly Expression[], lookup: Lookup): readonly [Value[], Map<string, Value>] => {
-  const [positional, named] = [[] as Value[], new Map<string, Value>()]
+export const argumentsOf = (nodes: readonly Expression[], lookup: Lookup): readonly [Value[], Named] => {
+  const [positional, named] = [[] as Value[], new Named()]
   for (const node of written(nodes)) {
     if (node.type === 'KeywordArgumentExpression') named.set(node.key.value, evaluate(node.value, lookup))
     else if (node.type === 'SpreadExpression') positional.push(...itemsOf(evaluate(node.argument, lookup)))
     else if (node.type !== 'KeywordSpreadExpression') positional.push(evaluate(node, lookup))
-    else for (const [key, item] of asDict(evaluate(node.argument, lookup))) named.set(asText(key), item)
+    else
+      for (const [key, item] of asDict(evaluate(node.argument, lookup))) {
+        named.set(asText(key), item)
+        if (key instanceof Hidden) named.hiddenNames.set(asText(key), key)
+      }
   }
   return [positional, named]
 }
@@ -95,7 +99,8 @@ export const called = ({ callee, args }: Call, lookup: Lookup, more: ReadonlyMap
   const target = plain(value)
   if (typeof target !== 'function') return fail(`${typeOf(target)} cannot be called`)
   const [positional, named] = argumentsOf(args, lookup)
-  return target(positional, new Map([...named, ...more]))
+  for (const [name, item] of more) named.set(name, item)
+  return target(positional, named)
 }
 
 /** These handle an undefined value. Any other filter passes it on, so that a later `default` still applies. */

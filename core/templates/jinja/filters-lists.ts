@@ -19,7 +19,7 @@ import {
 } from './python.ts'
 import { passing, type Table } from './signature.ts'
 import { testNamed } from './tests.ts'
-import { type Callable, type Dict, fail, Missing, tuple, type Value, withSecrets } from './values.ts'
+import { type Callable, type Dict, dictFrom, fail, keyIn, Missing, tuple, type Value, withSecrets } from './values.ts'
 
 const attributeOf = (item: Value, attribute: Value): Value => (attribute === null ? item : memberAt(item, attribute))
 
@@ -82,7 +82,8 @@ const merged = (base: Dict, added: Dict, isRecursive: boolean, listMerge: string
   const mergeLists = LIST_MERGES[listMerge] ?? fail('this list_merge is unknown')
   if (areEqual(base, added)) return new Map(added)
   const result = new Map(base)
-  for (const [key, item] of added) {
+  for (const [given, item] of added) {
+    const key = keyIn(base, given)
     const old = base.get(key)
     if (isRecursive && old instanceof Map && item instanceof Map) result.set(key, merged(old, item, true, listMerge))
     else result.set(key, Array.isArray(old) && Array.isArray(item) ? mergeLists(old, item) : item)
@@ -167,7 +168,7 @@ export const LIST_FILTERS: Table = {
   items2dict: passing('value key_name? value_name?', (items, keyName = 'key', valueName = 'value') =>
     isDict(items)
       ? fail('a list is required, not dict')
-      : new Map(itemsOf(items).map((item) => [asKey(memberOf(item, keyName)), memberOf(item, valueName)])),
+      : dictFrom(itemsOf(items).map((item) => [asKey(memberOf(item, keyName)), memberOf(item, valueName)])),
   ),
   extract: passing('value container morekeys?', (key, container, more = []) =>
     [key, ...(Array.isArray(more) ? more : [more])].reduce((inner, next) => memberOf(inner, next), container),

@@ -1,9 +1,10 @@
 /** Jinja as Ansible renders it. Load this file with `onDemand`, so that a run without Jinja does not load the folder. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { DeclarationError } from '../../errors.ts'
+import { CaravanError, DeclarationError } from '../../errors.ts'
 import { projectRoot } from '../../local/project.ts'
 import { Secret } from '../../secrets/secret.ts'
+import { HIDDEN_REASON, readTemplateText, secretResult } from '../template-path.ts'
 import { str } from './python.ts'
 import { renderJinja } from './render.ts'
 import { fromData, Hidden, JinjaError, MORE_VARS, type Scope, type TemplateData, withSecrets } from './values.ts'
@@ -15,29 +16,42 @@ export const renderTemplate = (name: string, data: TemplateData): string | Secre
   const path = [resolve(projectRoot, 'templates', name), resolve(projectRoot, name)].find(existsSync)
   if (path === undefined)
     throw new DeclarationError(`template ${name}: it is neither in templates/ nor a path in the project`)
+  const vaults = new Set<string>()
+  const read = (file: string, decode?: (content: Buffer) => string): string => {
+    const { text, isEncrypted } = readTemplateText(file, decode)
+    if (isEncrypted) vaults.add(file)
+    return text
+  }
   try {
     const source = {
-      text: readTemplate(path),
+      text: readable(() => read(path, (content) => UTF8.decode(content))),
       placeOf: (line: string) => `${path}:${line}`,
-      directories: searchPath(path),
+      files: { directories: searchPath(path), read },
     }
     if (/<%[=-]/.test(source.text) && !/\{[{%]/.test(source.text))
       throw new JinjaError('it is EJS, so its name must end in .ejs')
     const result = withSecrets([renderJinja(source, scopeOf(data)) ?? ''], ([value = '']) => str(value))
-    return result instanceof Hidden ? Secret.of(name, String(result.value), result.secrets) : String(result)
+    const text = result instanceof Hidden ? Secret.of(name, String(result.value), result.secrets) : String(result)
+    return vaults.size > 0 ? secretResult(name, text) : text
   } catch (error) {
     if (!(error instanceof JinjaError)) throw error
     const at = error.at ?? path
-    throw new DeclarationError(`template ${name}: ${error.message}`, {
-      at: at.startsWith(projectRoot) ? relative(projectRoot, at) : at,
-    })
+    throw new DeclarationError(
+      `template ${name}: ${vaults.has(at.replace(/:\d+$/, '')) ? HIDDEN_REASON : error.message}`,
+      {
+        at: at.startsWith(projectRoot) ? relative(projectRoot, at) : at,
+      },
+    )
   }
 }
 
-const readTemplate = (path: string): string => {
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+const readable = (read: () => string): string => {
   try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(readFileSync(path))
-  } catch {
+    return read()
+  } catch (error) {
+    if (error instanceof CaravanError) throw error
     throw new JinjaError('it is not a readable text in UTF-8')
   }
 }

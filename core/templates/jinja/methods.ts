@@ -15,7 +15,20 @@ import {
   typeOf,
 } from './python.ts'
 import { computing, entryOf, passing, revealing, type Table } from './signature.ts'
-import { type Dict, fail, Hidden, type Key, LazyDict, Missing, Tuple, tuple, type Value } from './values.ts'
+import {
+  type Dict,
+  dictFrom,
+  fail,
+  Hidden,
+  type Key,
+  keyIn,
+  LazyDict,
+  Missing,
+  Named,
+  Tuple,
+  tuple,
+  type Value,
+} from './values.ts'
 
 const stripping = (isLeft: boolean, isRight: boolean) =>
   computing('value chars?', (text, chars = null) => {
@@ -119,7 +132,11 @@ const LIST_METHODS: Table = {
 export const dictOf = ([given = []]: readonly Value[], named: ReadonlyMap<string, Value>): Dict => {
   const pairs = isDict(given) ? [...asDict(given)] : itemsOf(given).map(itemsOf)
   if (pairs.some((pair) => pair.length !== 2)) fail('a dict requires pairs')
-  return new Map([...pairs.map(([key = null, item = null]) => [asKey(key), item] as const), ...named])
+  const keyOf = (name: string) => (named instanceof Named && named.hiddenNames.get(name)) || name
+  return dictFrom([
+    ...pairs.map(([key = null, item = null]) => [asKey(key), item] as const),
+    ...[...named].map(([name, item]) => [keyOf(name), item] as const),
+  ])
 }
 
 const DICT_METHODS: Table = {
@@ -132,12 +149,13 @@ const DICT_METHODS: Table = {
     return item === undefined ? otherwise : item
   }),
   update: ([dict = null, ...others], named) => {
-    for (const [key, item] of dictOf(others, named)) asDict(dict).set(key, item)
+    for (const [key, item] of dictOf(others, named)) asDict(dict).set(keyIn(asDict(dict), key), item)
     return null
   },
   pop: passing('value key default?', (dict, key, otherwise) => {
-    const item = asDict(dict).has(asKey(key)) ? storedAt(dict, key) : otherwise
-    asDict(dict).delete(asKey(key))
+    const stored = keyIn(asDict(dict), asKey(key))
+    const item = asDict(dict).has(stored) ? storedAt(dict, key) : otherwise
+    asDict(dict).delete(stored)
     return item === undefined ? fail('the key is not in the dict') : item
   }),
 }
@@ -159,7 +177,7 @@ const methodOf = (value: Value, name: string): Value | undefined => {
 
 const storedAt = (container: Value, given: Value): Value | undefined => {
   const [value, key] = [plain(container), plain(given)]
-  if (value instanceof Map) return value.get(key as Key)
+  if (value instanceof Map) return value.get(keyIn(value, key as Key))
   if (value instanceof LazyDict) return typeof key === 'string' ? value.get(key) : undefined
   const hasItems = Array.isArray(value) || typeof value === 'string'
   if (!hasItems || typeof key !== 'bigint') return undefined

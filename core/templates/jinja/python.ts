@@ -1,5 +1,17 @@
 /** How Python prints, compares and iterates values. Source: docs.python.org, "Built-in Types" */
-import { type Dict, dictOfLazy, fail, Hidden, hide, type Key, LazyDict, Missing, Tuple, type Value } from './values.ts'
+import {
+  type Dict,
+  dictOfLazy,
+  fail,
+  Hidden,
+  hide,
+  type Key,
+  keyIn,
+  LazyDict,
+  Missing,
+  Tuple,
+  type Value,
+} from './values.ts'
 
 /** The most items of a list, and the most characters of a text, that one step may produce. */
 const MOST = 4_000_000
@@ -51,9 +63,10 @@ export const asDict = (given: Value): Dict => {
   return value instanceof Map ? value : expected('a dict', value)
 }
 
-/** A key for a new entry. A dict cannot hide its keys. */
+/** A secret stays hidden as a key. */
 export const asKey = (given: Value): Key => {
-  const value = given instanceof Hidden ? fail('a secret cannot be the key of a dict') : plain(given)
+  if (given instanceof Hidden) return given
+  const value = plain(given)
   return value instanceof Object ? expected('text or a number as a key', value) : value
 }
 
@@ -83,7 +96,10 @@ export const areEqual = (first: Value, second: Value): boolean => {
   const [entries, others] = [[...asDict(left)], asDict(right)]
   return (
     entries.length === others.size &&
-    entries.every(([key, item]) => others.has(key) && areEqual(item, others.get(key) as Value))
+    entries.every(([key, item]) => {
+      const other = others.get(keyIn(others, key))
+      return other !== undefined && areEqual(item, other)
+    })
   )
 }
 

@@ -1,5 +1,5 @@
 /** Renders a text with the files that it includes, imports or extends. Source: Ansible's plugins/action/template.py */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Lookup } from './evaluate.ts'
 import { globalNamed } from './globals.ts'
@@ -14,9 +14,12 @@ export type Source = Readonly<{
   text: string
   /** `file:line` for a line of the text. */
   placeOf: (line: string) => string
-  /** Where `include` looks for files. Undefined: the text is the value of a var. */
-  directories?: readonly string[]
+  /** Undefined: the text is the value of a var. */
+  files?: Files
 }>
+
+/** Where `include` looks for files, and how it reads them. */
+type Files = Readonly<{ directories: readonly string[]; read: (path: string) => string }>
 
 const MOST_STEPS = 1_000_000
 
@@ -27,7 +30,7 @@ export const renderJinja = (source: Source, scope: Scope): Value => {
   let steps = 0
   const rendering: Rendering = {
     syntax,
-    directories: source.directories ?? [],
+    files: source.files,
     step: () =>
       void (steps++ < MOST_STEPS || fail(`the rendering takes more than ${MOST_STEPS} steps, which is the limit`)),
   }
@@ -64,9 +67,9 @@ const withLastLineBreaks = (result: Value, template: string): Value => {
 }
 
 /** Reads a first line such as `#jinja2: lstrip_blocks: True`. */
-const withHeader = ({ text, placeOf, directories }: Source) => {
+const withHeader = ({ text, placeOf, files }: Source) => {
   const [header = '', settings] = /^#jinja2:(.*)\r?\n/.exec(text) ?? []
-  const syntax = { trimsBlocks: true, stripsIndentation: false, keepsBackslashes: directories === undefined }
+  const syntax = { trimsBlocks: true, stripsIndentation: false, keepsBackslashes: files === undefined }
   for (const setting of settings?.split(',') ?? []) {
     const [, name, value = ''] = /^\s*(trim_blocks|lstrip_blocks)\s*:\s*(True|False)\s*$/.exec(setting) ?? []
     if (name === undefined)
@@ -78,7 +81,7 @@ const withHeader = ({ text, placeOf, directories }: Source) => {
   return { text: text.slice(header.length), syntax, skipped: header === '' ? 0 : 1 }
 }
 
-type Rendering = Readonly<{ syntax: Syntax; directories: readonly string[]; step: () => void }>
+type Rendering = Readonly<{ syntax: Syntax; files: Files | undefined; step: () => void }>
 
 /** Each text is parsed once for all hosts. */
 const parsed = new Map<string, Body>()
@@ -115,7 +118,7 @@ const runFile = (
       blocks.set(name, versions)
       return parent ? [] : runBlock(versions, modifier === 'scoped' ? frame : top)
     }
-    const file = fileNamed(first, rendering.directories, asText(words).includes('ignore missing'))
+    const file = fileNamed(first, rendering.files, asText(words).includes('ignore missing'))
     if (keyword === 'extends') parent = file
     if (keyword === 'extends' || file === undefined) return []
     const hasContext =
@@ -154,15 +157,16 @@ const importNames = (exported: ReadonlyMap<string, Value>, words: string, { name
       )
 }
 
-const fileNamed = (given: Value, directories: readonly string[], isOptional: boolean): Source | undefined => {
+const fileNamed = (given: Value, files: Files | undefined, isOptional: boolean): Source | undefined => {
   const names = (Array.isArray(given) ? itemsOf(given) : [given]).map((name) =>
     typeof name === 'string' ? name : fail(`the name of a template must be plain text, not ${typeof plain(name)}`),
   )
   // as in Jinja, a name cannot leave the directories
   const paths = names
     .filter((name) => !name.split('/').includes('..'))
-    .flatMap((name) => directories.map((directory) => resolve(directory, `./${name}`)))
+    .flatMap((name) => (files?.directories ?? []).map((directory) => resolve(directory, `./${name}`)))
   const path = paths.find(existsSync)
-  if (path === undefined) return isOptional ? undefined : fail(`the template ${names.join(' or ')} does not exist`)
-  return { text: readFileSync(path, 'utf8'), placeOf: (line) => `${path}:${line}` }
+  if (files === undefined || path === undefined)
+    return isOptional ? undefined : fail(`the template ${names.join(' or ')} does not exist`)
+  return { text: files.read(path), placeOf: (line) => `${path}:${line}` }
 }

@@ -1,6 +1,6 @@
 /** Gives functions of JavaScript the arguments of Python. */
 import { plain } from './python.ts'
-import { type Callable, fail, type Value, withSecrets } from './values.ts'
+import { type Callable, fail, Named, type Value, withSecrets } from './values.ts'
 
 export type Table = Readonly<Record<string, Callable>>
 
@@ -15,7 +15,10 @@ export const passing =
     const names = declared.map((name) => name.replace('?', ''))
     if (positional.length > names.length) fail('there are too many arguments')
     for (const name of named.keys())
-      if (!names.slice(positional.length).includes(name)) fail(`the argument ${name} is not supported`)
+      if (!names.slice(positional.length).includes(name))
+        fail(
+          `the argument ${named instanceof Named && named.hiddenNames.has(name) ? 'from a secret' : name} is not supported`,
+        )
     const values = names.map((name, index) => (index < positional.length ? positional[index] : named.get(name)))
     const missing = declared.find((name, index) => !name.endsWith('?') && values[index] === undefined)
     return missing === undefined ? work(...(values as Value[])) : fail(`the argument ${missing} is missing`)

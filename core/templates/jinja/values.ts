@@ -1,10 +1,11 @@
 /** The values of Jinja, which are those of Python. An int is a bigint, a float is a number, and a dict is a Map. */
 import { isPlainObject, isSecret, type Secret } from '../../secrets/secret.ts'
 
-export type Key = string | bigint | number | boolean | null
+/** A hidden key is an object, so find an entry with `keyIn`, and build a dict with `dictFrom`. */
+export type Key = string | bigint | number | boolean | null | Hidden
 export type Dict = Map<Key, Value>
 export type Callable = (positional: readonly Value[], named: ReadonlyMap<string, Value>) => Value
-export type Value = Key | Value[] | Dict | Hidden | Missing | LazyDict | Callable
+export type Value = Key | Value[] | Dict | Missing | LazyDict | Callable
 
 /** Returns the value of a var. Undefined: there is none. */
 export type Scope = (name: string) => Value | undefined
@@ -83,19 +84,19 @@ export const orFailed = (compute: () => Value): Value => {
   }
 }
 
-/** Replaces each scalar. A list or dict that occurs twice stays one object. */
+/** Replaces each scalar, and each key. A list or dict that occurs twice stays one object. */
 export const mapScalars = (top: Value, map: (scalar: Value) => Value): Value => {
   const copies = new Map<Value, Value>()
   const copy = (value: Value): Value => {
     if (!Array.isArray(value) && !(value instanceof Map)) return map(value)
-    if (!copies.has(value)) copies.set(value, mapItems(value, copy))
+    if (!copies.has(value)) copies.set(value, mapItems(value, copy, map))
     return copies.get(value) as Value
   }
   return copy(top)
 }
 
-export const mapItems = (value: Value[] | Dict, map: (item: Value) => Value): Value => {
-  if (value instanceof Map) return new Map([...value].map(([key, item]) => [key, map(item)]))
+export const mapItems = (value: Value[] | Dict, map: (item: Value) => Value, mapKey = (key: Value) => key): Value => {
+  if (value instanceof Map) return new Map([...value].map(([key, item]) => [mapKey(key) as Key, map(item)]))
   return value instanceof Tuple ? tuple(value.map(map)) : value.map(map)
 }
 
@@ -116,6 +117,25 @@ export const hide = (scalar: Value, secrets: readonly Secret[]): Value =>
   (typeof scalar === 'string' && scalar !== '') || typeof scalar === 'bigint' || typeof scalar === 'number'
     ? new Hidden(scalar, secrets)
     : scalar
+
+const plainKey = (key: Key): Key => (key instanceof Hidden ? key.value : key)
+
+/** The key under which the dict has this entry, hidden or not. Without such an entry, it is the given key. */
+export const keyIn = (dict: Dict, key: Key): Key => {
+  const wanted = plainKey(key)
+  return dict.has(wanted) ? wanted : ([...dict.keys()].find((stored) => plainKey(stored) === wanted) ?? key)
+}
+
+/** Of equal keys, the first one keeps its place and gets the last value. */
+export const dictFrom = (pairs: readonly (readonly [Key, Value])[]): Dict => {
+  const firstKeys = new Map(pairs.map(([key]) => [plainKey(key), key] as const).reverse())
+  return new Map(pairs.map(([key, item]) => [firstKeys.get(plainKey(key)) as Key, item]))
+}
+
+/** The named arguments of a call. `hiddenNames` has those that `**` took from a secret. */
+export class Named extends Map<string, Value> {
+  readonly hiddenNames = new Map<string, Hidden>()
+}
 
 export const dictOfLazy = ({ get, keys }: LazyDict): Dict => new Map(keys().map((key) => [key, get(key) ?? null]))
 
@@ -140,7 +160,7 @@ export const toData = (value: Value, ofHidden: (hidden: Hidden) => unknown): unk
   if (value instanceof LazyDict) return toData(dictOfLazy(value), ofHidden)
   if (Array.isArray(value)) return value.map((item) => toData(item, ofHidden))
   if (value instanceof Map)
-    return Object.fromEntries([...value].map(([key, item]) => [String(key), toData(item, ofHidden)]))
+    return Object.fromEntries([...value].map(([key, item]) => [String(toData(key, ofHidden)), toData(item, ofHidden)]))
   if (typeof value === 'function') return fail('a method is not called: add () to it')
   return typeof value === 'bigint' ? Number(value) : value
 }

@@ -5,7 +5,7 @@ import type { HealthCheck } from '../../../core/declare/health.ts'
 import { declare, type Resource } from '../../../core/declare/resource.ts'
 import { CaravanError } from '../../../core/errors.ts'
 import { projectRoot } from '../../../core/local/project.ts'
-import { checkText } from '../../../core/resources/common/declared.ts'
+import { checkText, refuseVault } from '../../../core/resources/common/declared.ts'
 import type { HttpAccess } from '../../../core/resources/http/access.ts'
 import { didYouMean } from '../../../core/text/nearest.ts'
 import { codeOf, expressionOf, foundIn, isFile, labelsIn, withFiles } from '../../../hashicorp/nomad/hcl.ts'
@@ -139,6 +139,7 @@ const read = (id: string, { file, vars }: Source): string => {
   if (!isFile(path))
     throw new CaravanError(`jobs.${id}.file: there is no ${path}`, { hint: 'a path is relative to the project' })
   const hcl = checkText(`jobs.${id}`, file, readFileSync(path, 'utf8'))
+  refuseVault(`jobs.${id}`, file, hcl)
   const [name = nameIn(id)] = labelsIn(hcl, 'job')
   if (name !== nameIn(id) && foundIn(hcl, /\b(id)\s*=/).length === 0)
     throw new CaravanError(`jobs.${id}: ${file} has the job ${name}`, { hint: 'give both the same name' })

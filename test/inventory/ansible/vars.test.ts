@@ -7,7 +7,9 @@ import type { Host } from '../../../core/declare/host.ts'
 import { ownVarsOf } from '../../../core/declare/role.ts'
 import { defineRole, play, type Secret, z } from '../../../core/index.ts'
 import { type AnsibleOptions, readAnsible } from '../../../core/inventory/ansible/index.ts'
+import { listVars } from '../../../core/inventory/ansible/listing.ts'
 import { ansibleVars, secretText } from '../../../core/inventory/ansible-vars.ts'
+import { isSecret, revealed, secretsIn } from '../../../core/secrets/secret.ts'
 import { renderTemplate } from '../../../core/templates/jinja/index.ts'
 import { machines } from '../../../testing/index.ts'
 import { directoryWith } from './files.ts'
@@ -32,7 +34,7 @@ const read = (t: ExecutionContext, files: Readonly<Record<string, string>>, more
   const { inventory, warnings } = readAnsible(join(directory, 'hosts'), options)
   const { hosts } = inventory
   const refuse = () => refuseUnusableVars([play(app)], hosts, inventory)
-  return { directory, hosts, host: hosts[0] as Host, warnings, refuse }
+  return { directory, inventory, hosts, host: hosts[0] as Host, warnings, refuse }
 }
 
 test('resolves Jinja in the vars of a role and of the connection, and takes a var by its own name', (t) => {
@@ -118,4 +120,78 @@ test("gives a template the vars of roles, files and the inventory in Ansible's o
   t.is(rendered('roles/r/templates/x.j2'), "default inventory file role data extra 1-inventory r ['web'] True")
   t.is((rendered('secret.j2') as Secret).reveal(), 'hunter2')
   t.throws(() => rendered('fact.j2'), { message: /ansible_mounts is not a var, and not among Caravan's facts/ })
+})
+
+const VAULTED = encrypted(`clients: { HUSHkey: true }
+app_value: VALUE
+broken: "HUSH{{ HUSHname }}"
+json: '{"HUSHjson": true}'`)
+
+const withSchema = (t: ExecutionContext, schema: z.ZodType, value: string) => {
+  const role = defineRole('app', z.strictObject({ value: schema }), () => [])
+  const { host } = read(t, { 'group_vars/all.yml': encrypted(`app_value: ${value}`) }, { roles: [role] })
+  return () => ownVarsOf(role, host).value
+}
+
+const split = z.string().transform((text) => text.split(','))
+
+for (const [title, schema, value] of [
+  ['trimmed text', z.string().trim(), '"HUSH\\n"'],
+  ['split text', split, 'HUSHa,HUSHb'],
+  ['bytes', z.string().transform((text) => Buffer.from(text)), 'HUSH'],
+  ['a URL', z.url().transform((text) => new URL(text)), 'https://HUSH.test'],
+  ['the keys of a record', z.record(z.string(), secretText), '{ HUSH: a }'],
+  ['the keys of a map without a schema', z.unknown(), '{ HUSH: true }'],
+  ['the further keys of an object', z.looseObject({}), '{ HUSH: true }'],
+  ['text beside a secret', z.object({ a: secretText, b: z.string().toLowerCase() }), '{ a: x, b: HUSH }'],
+  ['text in a union', z.union([z.int(), z.array(z.string().toLowerCase())]).optional(), '[HUSH]'],
+  ['a transformed object', z.object({ a: z.string() }).transform(({ a }) => btoa(a)), '{ a: HUSH }'],
+] as const)
+  test(`rejects a schema that gives a role ${title} from a vault`, (t) => {
+    t.throws(withSchema(t, schema, value), {
+      message: /^\S+ app_value holds a secret from a vault, and the role takes/,
+    })
+  })
+
+for (const [title, schema, value, expected] of [
+  ['trimmed text', z.string().trim().pipe(secretText), '" HUSH"', 'HUSH'],
+  ['split text', split.pipe(z.array(secretText)), 'a,b', ['a', 'b']],
+  ['an object with a default', z.object({ a: secretText, b: z.string().default('b') }), '{ a: x }', { a: 'x', b: 'b' }],
+  ['a record whose schema lists the keys', z.record(z.enum(['a']), secretText), '{ a: x }', { a: 'x' }],
+] as const)
+  test(`gives a role ${title} from a vault as a secret`, (t) => {
+    const given = withSchema(t, schema, value)()
+    t.deepEqual(revealed(given), expected)
+    t.true(secretsIn(given).length > 0)
+  })
+
+const rendering = (t: ExecutionContext, text: string) => {
+  const { directory, host, hosts } = read(t, { 'group_vars/all.yml': VAULTED, 't.j2': text })
+  return renderTemplate(join(directory, 't.j2'), ansibleVars({ host, hosts }))
+}
+
+for (const [text, expected] of [
+  ['{% for key in clients %}{{ key }}{% endfor %}', 'HUSHkey'],
+  ['{{ clients | to_json }}', '{"HUSHkey": true}'],
+  ['{{ (clients | dict2items)[0].key }}', 'HUSHkey'],
+  ['{{ clients | combine({"HUSHkey": false}) }}', "{'HUSHkey': False}"],
+  ['{{ dict(**clients) | first }}', 'HUSHkey'],
+  ['{{ (clients | dict2items + clients | dict2items) | items2dict }}', "{'HUSHkey': True}"],
+  ['{{ json | from_json | first }}', 'HUSHjson'],
+] as const)
+  test(`renders ${text} as a secret when the keys are from a vault`, (t) => {
+    const result = rendering(t, text)
+    t.is(isSecret(result) && result.reveal(), expected)
+  })
+
+test('finds an entry by a key from a vault', (t) => {
+  const text = `{{ clients.HUSHkey }} {{ 'HUSHkey' in clients }} {{ clients == {'HUSHkey': true} }} {{ clients.pop('HUSHkey') }}`
+  t.is(rendering(t, text), 'True True True True')
+})
+
+test('lists no key and no failed Jinja of a vault', (t) => {
+  const { inventory, host } = read(t, { 'group_vars/all.yml': VAULTED })
+  const rows = listVars({ inventory, host, roles: [app], facts: undefined, overrides: [] })
+  t.is(rows.inventory?.find(({ name }) => name === 'clients')?.text, '{"[secret]":true}')
+  t.notRegex(JSON.stringify(rows), /HUSH/)
 })

@@ -27,7 +27,6 @@ for (const [source, message, at] of [
   ['{{ name * 10 ** 9 }}', 'more than 4000000', 'x.j2:1'],
   ['{% for a in range(2000) %}{% for b in range(2000) %}{% endfor %}{% endfor %}', 'more than 1000000 steps', 'x.j2:1'],
   ['{% macro again() %}{{ again() }}{% endmacro %}{{ again() }}', 'calls itself', 'x.j2:1'],
-  ['{{ {password: 1} }}', 'a secret cannot be the key of a dict', 'x.j2:1'],
   ['{{ users[0][password] }}', 'this dict has no such item', 'x.j2:1'],
 ] as const)
   test(`rejects ${JSON.stringify(source)} with its line`, (t) => {
