@@ -3,6 +3,7 @@
 export const LONG = [
   'laws/types',
   'roles/certificates-pebble',
+  'releases/releases',
   'commands/job',
   'packaging/package',
   'resources/artifact/artifact',

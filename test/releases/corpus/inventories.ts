@@ -1,0 +1,115 @@
+import { AT, type Entry } from '../entry.ts'
+
+/** A role that writes its vars and the groups of its host. */
+const SHOWN: Pick<Entry, 'vars' | 'role'> = {
+  vars: (z) =>
+    z.strictObject({
+      workerCount: z.number().default(1),
+      name: z.string().default('none'),
+      tls: z.boolean().default(false),
+    }),
+  role: (c, { host, vars }) => {
+    const shown = [
+      vars.workerCount,
+      vars.name,
+      vars.tls,
+      host.name,
+      host.groups.filter((name) => name !== 'all').toSorted(),
+    ]
+    return [c.file(`${AT}/vars`, { content: `${JSON.stringify(shown)}\n` })]
+  },
+}
+
+const OWN = `cluster: { name: prod, network: 10.33.0.0/16 }
+groups:
+  servers: [node-1]
+  web:
+    hosts: [node-1]
+    vars:
+      app: { name: of-group, workerCount: 3 }
+vars:
+  app: { name: of-all, workerCount: 2, tls: true }
+hosts:
+  node-1:
+    address: 127.0.0.1
+    port: PORT
+    privateIp: 10.33.0.2
+    slot: 0
+    user: root
+    identityFile: KEY
+    hostKeys: ['HOST_KEY']
+    vars:
+      app: { workerCount: 4 }
+`
+
+const YAML = `all:
+  children:
+    web:
+      hosts:
+        web1: { ansible_host: 127.0.0.1, ansible_port: PORT, ansible_user: root, ansible_ssh_private_key_file: KEY, caravan_host_keys: ['HOST_KEY'] }
+`
+
+const INI = `[web]
+web1 ansible_host=127.0.0.1 ansible_port=PORT ansible_user=root ansible_ssh_private_key_file=KEY caravan_host_keys="['HOST_KEY']"
+web[2:3] ansible_host=127.0.0.1 ansible_port=1
+
+[staging:children]
+web
+
+[staging:vars]
+app_worker_count=4
+app_tls=yes
+`
+
+/** `vault_other: abcdef`, with the password `sesame`. */
+const VAULT = `$ANSIBLE_VAULT;1.1;AES256
+31363966383230663231623731633531356237356563383363353565643737393933306263646633
+3466623865393362346638323338363962646631623330380a633464376630303537313461633838
+30383838376166313236376239653465303061313732613433656563323565353336393839353866
+3765373633343739310a333430366533656532383866323339666666376661363334643561393263
+66363065666231613438626631366231376231383834323131626564363665303436
+`
+
+const ofAnsible = (name: string, files: Entry['files'], more: Partial<Entry> = {}): Entry => ({
+  name: `inventory of Ansible: ${name}`,
+  since: 'f60273a6',
+  ...SHOWN,
+  files: { 'hosts.yml': YAML, ...files },
+  words: ['-i', 'hosts.yml'],
+  ...more,
+})
+
+export const INVENTORIES: readonly Entry[] = [
+  { name: 'inventory: vars of all, a group and a host', ...SHOWN, files: { 'inventory.yaml': OWN } },
+  {
+    name: 'inventory: --vars and --limit',
+    ...SHOWN,
+    files: { 'inventory.yaml': OWN },
+    words: ['--vars', 'app.name=given', '--limit', 'web'],
+  },
+  {
+    name: 'inventory: a mistyped var',
+    fails: true,
+    ...SHOWN,
+    files: { 'inventory.yaml': OWN.replace('tls:', 'tsl:') },
+  },
+  ofAnsible('group_vars and host_vars', {
+    'group_vars/all/vars.yml': 'app_name: of-all\napp_tls: yes\nother_role: "{{ unknown }}"\n',
+    'group_vars/web.yml': 'app: { name: of-group, workerCount: 3 }\n',
+    'host_vars/web1.yml': 'app_worker_count: "4"\n',
+  }),
+  ofAnsible(
+    'INI with a range, a pattern and -e',
+    { 'inventories/staging/hosts': INI },
+    { words: ['-i', 'inventories/staging', '-l', 'staging:!web2:!web3', '-e', 'app_name=given'] },
+  ),
+  ofAnsible(
+    'a vault with its password',
+    {
+      'group_vars/all/vault.yml': VAULT,
+      'ansible.cfg': '[defaults]\nvault_password_file = word\n',
+      word: 'sesame\n',
+    },
+    { isAlone: true },
+  ),
+]

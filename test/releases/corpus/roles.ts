@@ -1,0 +1,108 @@
+import { AT, type Entry } from '../entry.ts'
+
+const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl'
+
+/** Most are the examples of docs/resources.md and of examples/ in those releases. */
+export const ROLES: readonly Entry[] = [
+  {
+    name: 'files, directories and links',
+    before: 'echo old >conf; chmod 666 conf; mkdir -p old-thing/data; touch old.yaml; ln -s elsewhere link',
+    role: (c) => [
+      c.directory(`${AT}/opt/cni/bin`, { parents: true }),
+      c.directory(`${AT}/private`, { owner: 'daemon', group: 'daemon', mode: '0750' }),
+      c.file(`${AT}/conf`, { content: 'new\n', group: 'daemon', mode: '0640' }),
+      c.file(`${AT}/secret`, { content: c.Secret.of('word', 'sesame\n') }),
+      c.symlink(`${AT}/link`, '../run/systemd/resolve/stub-resolv.conf'),
+      c.absent(`${AT}/old.yaml`),
+      c.absent(`${AT}/old-thing`, { recursive: true }),
+    ],
+  },
+  {
+    name: 'a block and merged JSON',
+    before: `echo '127.0.0.1 localhost' >hosts; echo '{"dns": ["1.1.1.1"], "debug": true}' >daemon.json`,
+    role: (c) => [
+      c.block(`${AT}/hosts`, { name: 'cluster', content: '10.33.0.2 node-1\n' }),
+      c.json(`${AT}/daemon.json`, { merge: { 'live-restore': true, dns: null } }),
+    ],
+  },
+  {
+    name: 'a system user and its group',
+    role: (c) => [c.group('case-team', { system: true }), c.user('case-app', { system: true, groups: ['case-team'] })],
+    look: 'id -nG case-app; getent passwd case-app | cut -d : -f 6-; userdel case-app; groupdel case-team',
+  },
+  {
+    name: 'a wait and a precondition that hold',
+    role: (c) => [
+      c.precondition('nobody else has the place', { check: `! ls ${AT}/foreign`, hint: 'move it' }),
+      c.file(`${AT}/up`, { content: '' }),
+      c.ready('it answers', { check: `test -e ${AT}/up`, within: '5s' }),
+    ],
+  },
+  {
+    name: 'a precondition that fails',
+    fails: true,
+    role: (c) => [
+      c.file(`${AT}/never`, { content: '' }),
+      c.precondition('the port is free', { check: 'echo taken; exit 1', hint: 'stop what listens there' }),
+    ],
+  },
+  {
+    name: 'two owners of one file',
+    fails: true,
+    role: (c) => [c.file(`${AT}/conf`, { content: 'a' }), c.file(`${AT}/conf`, { content: 'b' })],
+  },
+  {
+    name: 'a check of a host that differs',
+    fails: true,
+    words: ['--check'],
+    role: (c) => [c.file(`${AT}/conf`, { content: 'a' })],
+  },
+  {
+    name: 'lines and permissions',
+    since: 'f60273a6',
+    before: `printf 'UMASK 022\\nA 1\\n' >login.defs; printf '1 old-name\\n2 name\\n' >hosts; mkdir -p uploads/a; touch uploads/a/b`,
+    role: (c) => [
+      c.line(`${AT}/login.defs`, { match: /^UMASK/, line: 'UMASK 027' }),
+      c.line(`${AT}/hosts`, { match: /\sold-name$/, absent: true }),
+      c.permissions(`${AT}/uploads`, { owner: 'www-data', recursive: true }),
+    ],
+  },
+  {
+    name: 'an exclusive tree and a file from the project',
+    since: 'f60273a6',
+    files: {
+      'files/site/index.txt': 'home\n',
+      'files/site/legal/terms.txt': 'terms\n',
+      'files/shop.service': '[Unit]\n',
+    },
+    before: 'mkdir site; touch site/old',
+    role: (c) => [
+      c.tree(`${AT}/site`, { source: 'files/site', group: 'www-data', exclusive: true }),
+      c.file(`${AT}/shop.service`, { source: 'files/shop.service' }),
+    ],
+  },
+  {
+    name: "a key in a user's home",
+    since: 'f60273a6',
+    before: `useradd -M -d ${AT}/home case-deploy; install -d -o case-deploy -g case-deploy home`,
+    role: (c) => [c.authorizedKey('case-deploy', `no-pty ${KEY} ci`)],
+    look: 'chown -R --from case-deploy:case-deploy daemon:daemon home; userdel case-deploy',
+  },
+  {
+    name: "the example's type that keeps the newest releases",
+    since: 'f60273a6',
+    before: 'for n in 1 2 3 4; do mkdir v$n; touch -d "2020-01-0$n" v$n; done',
+    role: (c) => {
+      const older = (directory: string) =>
+        `cd ${c.quote(directory)} 2>/dev/null || exit 0\nls -t | { grep -vxF -- v1 || :; } | tail -n +2`
+      const newest = c.defineResource<object, string>({
+        name: 'newest',
+        probe: older,
+        parse: (output) => output.trim().replaceAll('\n', ', '),
+        diff: (_, old) => (old === '' ? [] : [{ property: 'releases', from: old, to: 'deleted' }]),
+        apply: (directory) => `${older(directory)} | xargs -r -d '\\n' rm -rf --`,
+      })
+      return [newest(AT, {})]
+    },
+  },
+]
