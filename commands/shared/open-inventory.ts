@@ -1,10 +1,12 @@
-import { resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import type { Host } from '../../core/declare/host.ts'
 import { InventoryError } from '../../core/errors.ts'
 import { clusterNameIn } from '../../core/inventory/cluster-name.ts'
 import { type Inventory, type InventoryOptions, readInventory } from '../../core/inventory/read.ts'
 import { isAnsible } from '../../core/inventory/source.ts'
 import { withHome } from '../../core/local/directories.ts'
+import { keepsFirstRelease, projectRoot } from '../../core/local/project.ts'
 import { useVaultPasswords } from '../../core/secrets/encryption.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
 import { askSecret } from '../../core/terminal/prompts.ts'
@@ -55,8 +57,14 @@ export const openInventory = async (
     flags.extraVars === undefined
       ? { inventory: read(known), warnings: [] }
       : (await loadAnsible()).withExtraVars(flags.extraVars, { ...known, ...vault }, read)
-  return { inventory, warnings: [warning ?? [], warnings].flat().map((message) => ({ message })) }
+  return { inventory, warnings: [warning ?? [], warnings, ignoredVariable()].flat().map((message) => ({ message })) }
 }
+
+/** Any other project requires `--inventory` then. */
+const ignoredVariable = (): readonly string[] =>
+  process.env.ANSIBLE_INVENTORY && keepsFirstRelease()
+    ? ['ANSIBLE_INVENTORY is ignored: --inventory selects another inventory']
+    : []
 
 export const askVaultPassword = (): Promise<string> => {
   const { stdin, stdout, env } = process
@@ -76,7 +84,13 @@ const openAnsible = async (
     verbose && ignored.length > 0
       ? [`no schema of a role has ${count(ignored.length, 'var')}: ${ignored.join(', ')}`]
       : []
-  return { inventory, warnings: [...warnings, ...others].map((message) => ({ message })) }
+  const unnamed =
+    inventory.ansible?.isUnnamed && keepsFirstRelease() && existsSync(join(projectRoot, 'secrets.age'))
+      ? [
+          `the inventory ${inventory.file} has no directory, so it gets secrets.age. caravan_cluster can name another cluster`,
+        ]
+      : []
+  return { inventory, warnings: [...warnings, ...others, ...unnamed].map((message) => ({ message })) }
 }
 
 /** The cluster's name, which a var of an Ansible inventory may set. Undefined: the inventory is unreadable. */
@@ -89,7 +103,7 @@ export const clusterNameOf = async (file: string, vaultPasswordFile?: string): P
 
 /** @throws InventoryError if the inventory could be that of any cluster, so that it might get another one's secrets. */
 export const refuseUnnamed = ({ file, ansible }: Inventory): void => {
-  if (ansible?.isUnnamed)
+  if (ansible?.isUnnamed && !keepsFirstRelease())
     throw new InventoryError(`secrets are required, and the inventory ${file} has no directory that selects them`, {
       hint: `set caravan_cluster: { name: staging } for the group all, or pass -e '{caravan_cluster: {name: staging}}'. An inventory in the project's own directory has the name caravan`,
     })

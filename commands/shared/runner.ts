@@ -6,7 +6,7 @@ import { CaravanError, InventoryError, UsageError } from '../../core/errors.ts'
 import { clusterNameIn, isPlainInventory, namesIn } from '../../core/inventory/cluster-name.ts'
 import type { Inventory } from '../../core/inventory/read.ts'
 import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
-import { caravanRoot, playbookAt, projectRoot } from '../../core/local/project.ts'
+import { caravanRoot, keepsFirstRelease, playbookAt, projectRoot } from '../../core/local/project.ts'
 import { IMPLIED_SHELL, shellOfProject } from '../../core/local/project-shell.ts'
 import { type Fleet, sshFleet } from '../../core/remote/ssh.ts'
 import {
@@ -76,7 +76,8 @@ const start = async <const Own extends Flags = NoFlags>(usage: Usage<Own>, work:
   const hasFailed = ![0, DRIFT].includes(Number(process.exitCode ?? 0))
   try {
     // its input may be missing, such as the answers that `onHosts` was to collect
-    if (hasFailed) throw new CaravanError(`the rest of ${usage.playbook} was skipped, because an earlier step failed`)
+    if (hasFailed && !keepsFirstRelease())
+      throw new CaravanError(`the rest of ${usage.playbook} was skipped, because an earlier step failed`)
     const options = parseCommandLine(argv, usage)
     if (options.help) process.stdout.write(helpText(usage))
     else if (options.version) process.stdout.write(versionLine())

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { parseDocument } from 'yaml'
 import { InventoryError } from '../errors.ts'
-import { projectRoot } from '../local/project.ts'
+import { keepsFirstRelease, projectRoot } from '../local/project.ts'
 import { aliasComplaints } from '../text/yaml.ts'
 import { ansibleConfig, pathOf } from './ansible-config.ts'
 
@@ -26,7 +26,7 @@ export const defaultInventory = (project = projectRoot): string => {
   const own = join(project, 'inventory.yaml')
   const { ANSIBLE_INVENTORY, ANSIBLE_CONFIG } = process.env
   const isOwn = existsSync(own) && !isAnsible(own)
-  if (isOwn && !ANSIBLE_INVENTORY && !ANSIBLE_CONFIG) return own
+  if (isOwn && ((!ANSIBLE_INVENTORY && !ANSIBLE_CONFIG) || keepsFirstRelease(project))) return own
   const named = ansibleConfig(project).get('defaults.inventory')
   if (named === undefined) return [own, ...USUAL.map((name) => join(project, name))].find(existsSync) ?? own
   if (!isOwn || pathOf(named) === own) return pathOf(named)

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { shellOfProject } from './project-shell.ts'
 
 /** Caravan's own directory, with its roles, templates and versions.yaml. Ends with a slash. */
 export const caravanRoot = fileURLToPath(new URL('../../', import.meta.url))
@@ -26,8 +27,12 @@ const projectAbove = (directory: string): string | undefined => {
 /** The user's project: its inventory, secrets, records, roles and templates. */
 export const projectRoot = projectOf(process.argv.slice(1), process.cwd())
 
+/** Where 0.1.0 and later releases conflict, a project with the shell of 0.1.0 gets the behaviour of that release. */
+export const keepsFirstRelease = (project = projectRoot): boolean => shellOfProject(project).shell === 'sh'
+
 /** A file that a role names. A relative path starts in the project, or else in the working directory. */
 export const sourcePath = (path: string): string => {
-  const inProject = resolve(projectRoot, path)
-  return existsSync(inProject) || !existsSync(path) ? inProject : resolve(path)
+  const [inProject, here] = [resolve(projectRoot, path), resolve(path)]
+  if (here === inProject || !existsSync(here)) return inProject
+  return existsSync(inProject) && !keepsFirstRelease() ? inProject : here
 }

@@ -4,6 +4,7 @@ import { inspect } from 'node:util'
 import ejs from 'ejs'
 import { CaravanError, DeclarationError } from '../errors.ts'
 import { onDemand } from '../local/on-demand.ts'
+import { keepsFirstRelease } from '../local/project.ts'
 import { isSecret, revealed, Secret, secretsIn } from '../secrets/secret.ts'
 import { escaperFor } from './escape.ts'
 import { type Escaper, type Place, Refusal, VALUE } from './syntax.ts'
@@ -29,7 +30,8 @@ export const template = <
   name: Name,
   data?: Data,
 ): Name extends `${string}.j2` ? string | Secret : Rendered<Data> => {
-  if (isJinja(name)) return onDemand<Jinja>('core/templates/jinja/index').renderTemplate(name, data ?? {}) as never
+  const ofJinja = isJinja(name, data) ? renderedAsJinja(name, data) : undefined
+  if (ofJinja !== undefined) return ofJinja as never
   const { text, isEncrypted } = readTemplate(name)
   if (data !== undefined || name.endsWith('.ejs')) return render(name, text, data ?? {}, isEncrypted) as never
   return (isEncrypted ? secretResult(name, text) : text) as never
@@ -37,9 +39,47 @@ export const template = <
 
 type Jinja = typeof import('./jinja/index.ts')
 
-/** A template that was ported to EJS may have kept its name. */
-const isJinja = (name: string): boolean =>
-  /\.(j2|jinja2?)$/.test(name) && !(existsSync(templatePath(name)) && /<%[-=]? *it\b/.test(readTemplate(name).text))
+/** Undefined: in a project of 0.1.0, a file without data that Jinja rejects is returned as it is. */
+const renderedAsJinja = (
+  name: string,
+  data: Readonly<Record<string, unknown>> | undefined,
+): string | Secret | undefined => {
+  try {
+    return onDemand<Jinja>('core/templates/jinja/index').renderTemplate(name, data ?? {})
+  } catch (error) {
+    if (
+      data === undefined &&
+      error instanceof DeclarationError &&
+      existsSync(templatePath(name)) &&
+      keepsFirstRelease()
+    )
+      return undefined
+    throw error
+  }
+}
+
+/** A template that was ported to EJS may have kept its name. A Jinja template may write ERB or JSP, with the same tags. */
+const isJinja = (name: string, data: object | undefined): boolean => {
+  if (!/\.(j2|jinja2?)$/.test(name)) return false
+  if (!existsSync(templatePath(name))) return true
+  const { text } = readTemplate(name)
+  if (/<%[-=]? *it\b/.test(text)) return false
+  const tags = text.match(/<%.*?%>/gs)
+  // only the data of `ansibleVars` has a symbol
+  if (tags === null || data === undefined || Object.getOwnPropertySymbols(data).length > 0) return true
+  const usesData = tags.some((tag) => /\bit\b|\binclude\(/.test(tag))
+  return !((usesData || !/\{[{%]/.test(text)) && isEjs(text))
+}
+
+const isEjs = (text: string): boolean => {
+  try {
+    ejs.compile(text, { strict: true })
+    return true
+  } catch {
+    // a mistake in it is still EJS if nothing of Jinja is there, and EJS then reports it
+    return !/\{[{%]/.test(text) && /<%[^%]*\bit\./.test(text)
+  }
+}
 
 /** Text, or a secret if the data contains one. */
 export type Rendered<Data> =
@@ -98,7 +138,7 @@ const includer = (_: string, path: string | undefined) => {
   if (path === undefined) throw new DeclarationError('an included template is missing')
   const { text, isEncrypted } = readTemplateText(path)
   if (isEncrypted) includedVaults++
-  return { template: RAW_VALUES + text }
+  return { template: RAW_VALUES + text.replace(/^\uFEFF/, '') }
 }
 
 /** Compiles a template once for all hosts. ejs binds its escape function then, so each call passes its own. */
@@ -193,16 +233,12 @@ const written = (value: unknown, place: Place, write: Escaper, secrets: Readonly
   }
 }
 
-/** The text of `<%- value %>`. `null` writes nothing. */
+/** The text of `<%- value %>`. As in EJS, `null` and `undefined` write nothing. */
 const rawText = (value: unknown): string => {
   if (isSecret(value)) return value.reveal()
-  if (value === undefined)
-    throw new DeclarationError("cannot write undefined: correct the name, or add ?? '' if the value is optional")
   const text = String(value ?? '')
-  if (typeof value === 'function' || Number.isNaN(value) || /\[object \w+\]/.test(text))
-    throw new DeclarationError(
-      `cannot write ${typeof value === 'function' ? 'a function' : Number.isNaN(value) ? 'NaN' : 'an object'} as text`,
-    )
+  if (Number.isNaN(value) || /\[object \w+\]/.test(text))
+    throw new DeclarationError(`cannot write ${Number.isNaN(value) ? 'NaN' : 'an object'} as text`)
   return text
 }
 

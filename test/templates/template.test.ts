@@ -97,17 +97,16 @@ test('renders a file with any ending, with plain or raw values', (t) => {
 })
 
 for (const [source, message] of [
-  ['a\nserver <%- it.typo %>', /cannot write undefined.*line 2/],
-  ['<%- it.server %>', /cannot write an object/],
+  ['a\n<%- it.server %>', /cannot write an object.*line 2/],
   ['<%- it.server.port + it.typo %>', /cannot write NaN/],
 ] as const)
   test(`rejects a raw value that is not text: ${source}`, (t) => {
     t.throws(() => render('a.conf.ejs', source, { server: { port: 1 } }), { message })
   })
 
-test('writes raw numbers, booleans and lists, and nothing for null', (t) => {
+test('writes raw numbers, booleans and lists, and nothing for null and undefined', (t) => {
   t.is(
-    render('a.conf.ejs', '<%- 0 %> <%- false %> <%- [1, 2] %> <%- null %><%- it.typo ?? "" %>.', {}),
+    render('a.conf.ejs', '<%- 0 %> <%- false %> <%- [1, 2] %> <%- null %><%- it.tls && " ssl" %>.', {}),
     '0 false 1,2 .',
   )
 })

@@ -18,7 +18,7 @@ import { extraVarsOf, unreadIn } from './extra-vars.ts'
 import { givenTo, overridden } from './given.ts'
 import { type LoadedHost, load } from './load.ts'
 import { nearMisses } from './near-misses.ts'
-import { roleVarsOf, unreadable } from './role-vars.ts'
+import { roleVarsOf } from './role-vars.ts'
 import { type HostScope, noteSite, type Site, scopeOf } from './scope.ts'
 import { isSetting, refuseDiffering, settingsOf } from './settings.ts'
 import { layered, type Value, type Vars, wrong } from './value.ts'
@@ -71,6 +71,7 @@ export const readAnsible = (file: string, options: AnsibleOptions): ReadAnsible 
     ignored: [...new Set(loaded.flatMap(({ vars }) => [...vars.keys()]))].filter((name) => !isRead(name)).sort(),
     warnings: [
       ...warnings,
+      ...new Set(loaded.flatMap(({ locked }) => (locked ? `${locked.message}, so its vars are not read` : []))),
       ...unreadIn(extra, isRead),
       ...new Set(
         [...schemasOf(options.roles)].flatMap(([role, schema]) =>
@@ -159,14 +160,16 @@ const hostOf = (
   options: AnsibleOptions,
   machine: Host | undefined,
 ): Host => {
-  const { name, groups, vars, locked } = loaded
+  const { name, groups, vars } = loaded
   const scope = scopeOf(site, name)
   const { privateIp: given, slot, hostKeys = [], sudoPasswordFile } = settingsOf(vars, scope)
   const privateIp = privateIpIn(network, given)
-  const { address = name, ...ssh }: Connection = locked
-    ? { refused: { message: locked.message, hint: locked.details.hint }, unknownAddress: locked.message }
-    : connectionOf(vars, scope, options.asksSudo || sudoPasswordFile !== undefined)
-  const ofRoles = rolesOf(loaded, scope, used, options, machine)
+  const { address = name, ...ssh }: Connection = connectionOf(
+    vars,
+    scope,
+    options.asksSudo || sudoPasswordFile !== undefined,
+  )
+  const ofRoles = rolesOf(loaded, site, scope, used, options, machine)
   const ansible: Host['ansible'] = {
     varsWith: (role, facts, factsOf) => ofRoles.get(role)?.again?.(scopeOf(site, name, { facts, factsOf })),
   }
@@ -193,7 +196,8 @@ type OfRole = Readonly<{
 
 /** Adds the names of the vars that the roles take to `used`. */
 const rolesOf = (
-  { at, vars, locked }: LoadedHost,
+  { at, vars, locked, certain }: LoadedHost,
+  { extra }: Site,
   scope: HostScope,
   used: Set<string>,
   { roles, overrides = [] }: AnsibleOptions,
@@ -204,13 +208,13 @@ const rolesOf = (
       const keys = keysAt(schema, [])
       const written = givenTo(role, schema, vars)
       for (const { name } of written.values()) used.add(name).add(name.split('.')[0] ?? '')
-      if (locked) return [role, { vars: unreadable({}, keys, () => locked) }]
+      const known = certain ? givenTo(role, schema, layered([certain, extra])) : written
       const ofLab = Object.entries(machine?.vars[role] ?? {}).flatMap(([key, value]) =>
         keys.includes(key) && !written.has(key) ? [{ role, key, value }] : [],
       )
-      const given = overridden(role, written, [...ofLab, ...overrides])
-      const first = roleVarsOf(role, schema, given, scope, at)
-      const again = (withFacts: HostScope) => roleVarsOf(role, schema, given, withFacts, at).vars
+      const given = overridden(role, known, [...ofLab, ...overrides])
+      const first = roleVarsOf(role, schema, given, scope, { at, locked })
+      const again = (withFacts: HostScope) => roleVarsOf(role, schema, given, withFacts, { at, locked }).vars
       return [role, { vars: first.vars, ...(first.requiresFacts && { again }) }]
     }),
   )

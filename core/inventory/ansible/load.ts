@@ -17,8 +17,10 @@ export type LoadedHost = Readonly<{
   at: string
   groups: readonly string[]
   vars: Vars
-  /** Why an encrypted file of this host was not read. Any var may then have another value. */
+  /** Why an encrypted file of this host was not read. It may set any var but those of `certain`. */
   locked: InventoryError | undefined
+  /** With `locked`: the vars that rank above the unread files, or that are in the same directory. */
+  certain?: Vars
 }>
 
 /** What `ansible-inventory --list` reports. */
@@ -53,9 +55,15 @@ export const load = (source: string, playbookDirectories: readonly string[], vau
       vars,
       ...varsIn('host_vars', [name]),
     ]
-    const readable = layers.filter((layer): layer is Vars => !(layer instanceof InventoryError))
-    const locked = layers.find((layer) => layer instanceof InventoryError)
-    return { name, at, groups: own.map((group) => group.name), vars: layered(readable), locked }
+    const locked = layers.find(isLocked)
+    return {
+      name,
+      at,
+      groups: own.map((group) => group.name),
+      vars: readable(layers),
+      locked,
+      ...(locked && { certain: aboveLocked(layers) }),
+    }
   })
   const listed = [...graph.groups.values()].flatMap((group) =>
     group === all ? [] : [[group.name, [...(members.get(group) ?? [])]]],
@@ -125,11 +133,21 @@ const addYaml = (graph: Graph, text: string, path: string): void => {
 /** The vars of a file, or the reason why it stays encrypted. */
 type Layer = Vars | InventoryError
 
+const isLocked = (layer: Layer): layer is InventoryError => layer instanceof InventoryError
+
+const readable = (layers: readonly Layer[]): Vars => layered(layers.filter((layer): layer is Vars => !isLocked(layer)))
+
+const aboveLocked = (layers: readonly Layer[]): Vars => readable(layers.slice(layers.findLastIndex(isLocked)))
+
+/** Files of one directory divide the vars among them, as vars.yml and vault.yml do, so an unread one overrides none. */
+const lockedFirst = (layers: readonly Layer[]): readonly Layer[] =>
+  layers.toSorted((first, second) => Number(isLocked(second)) - Number(isLocked(first)))
+
 /** Reads group_vars and host_vars, each file once. Source: plugins/vars/host_group_vars.py */
 const varsFiles = (directories: readonly string[], vault: Vault) => {
   const known = new Map<string, readonly Layer[]>()
   const layersAt = (path: string): readonly Layer[] => {
-    const layers = known.get(path) ?? filesOf(path).map((file) => layerOf(file, vault))
+    const layers = known.get(path) ?? lockedFirst(filesOf(path).map((file) => layerOf(file, vault)))
     known.set(path, layers)
     return layers
   }

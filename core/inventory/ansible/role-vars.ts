@@ -8,6 +8,7 @@ import { checkSchema, keysAt } from '../schema-problems.ts'
 import { withValue } from '../vars.ts'
 import { exposes } from './exposure.ts'
 import { type Given, plainName, snakeName } from './given.ts'
+import type { LoadedHost } from './load.ts'
 import { type Revealed, revealedData } from './resolve.ts'
 import type { HostScope } from './scope.ts'
 import { isComputed, unmarked } from './value.ts'
@@ -98,11 +99,12 @@ export const roleVarsOf = (
   schema: z.ZodType,
   given: ReadonlyMap<string, Given>,
   scope: HostScope,
-  at: string,
+  { at, locked }: Pick<LoadedHost, 'at' | 'locked'>,
 ): Readonly<{ vars: RoleVars; requiresFacts: boolean }> => {
   const checked = checkGiven(schema, given, scope, (key) => `${at}: ${snakeName(role, key)}`)
   const vars = checkSchema(schema, checked.values).data as RoleVars | undefined
   const problems = new Map([...exposed(role, schema, checked), ...checked.problems])
+  if (locked) for (const key of unsetIn(schema, checked)) problems.set(key, checked.problems.get(key) ?? locked)
   const errors = [...problems.values()]
   const requiresFacts = errors.some((error) => error instanceof FactsRequiredError)
   if (vars !== undefined && problems.size === 0) return { vars, requiresFacts }
@@ -112,6 +114,12 @@ export const roleVarsOf = (
   const errorOf = (key: string) =>
     problems.get(key) ?? first ?? new InventoryError(`${at}: the vars of ${role} are invalid`)
   return { vars: unreadable(vars ?? {}, [...keys], errorOf), requiresFacts }
+}
+
+/** The keys that would get their default. A schema that takes any key always lacks one, for which `vault` stands. */
+const unsetIn = (schema: z.ZodType, { resolved }: Checked): readonly string[] => {
+  const keys = keysAt(schema, [])
+  return keys.length === 0 && schema.def.type !== 'object' ? ['vault'] : keys.filter((key) => !resolved.has(key))
 }
 
 /** Errors for text from a vault that the schema would give to the role as plain text. */
@@ -137,7 +145,7 @@ export const exposed = (
   })
 
 /** The vars with further keys, which throw their error when they are read. */
-export const unreadable = (vars: object, keys: readonly string[], errorOf: (key: string) => CaravanError): RoleVars => {
+const unreadable = (vars: object, keys: readonly string[], errorOf: (key: string) => CaravanError): RoleVars => {
   const failing = { ...vars }
   for (const key of keys) {
     const get = () => {

@@ -77,7 +77,7 @@ export const scopeOf = (site: Site, hostName: string, additions: Additions = {})
     if (high !== undefined) return resolve(name, high)
     if (name === 'vars') return new LazyDict(get, () => fail('vars cannot be listed'))
     const isFact = name.startsWith('ansible_') && isCommonFact(name.slice('ansible_'.length))
-    if (host?.locked && !isFact) return new Missing('failed', host.locked)
+    if (host?.locked && !isFact && !host.certain?.has(name)) return new Missing('failed', host.locked)
     const written = isFact ? undefined : (host?.vars.get(name) ?? below?.get(name))
     return written === undefined ? unwritten(name, hostName, additions) : resolve(name, written)
   }

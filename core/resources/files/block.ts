@@ -6,6 +6,7 @@ import {
   pathIdentity,
   type Resource,
   type ResourceType,
+  type Warning,
 } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
@@ -96,6 +97,7 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
   diff: (want, have, plan) => blockChanges(want, have === 'absent' ? { lines: [] } : have, plan),
   apply: ({ id, want }) => asEditor(pathOf(id), editBlock(id, want)),
   sensitive: ({ content }) => isSecret(content),
+  warnings: (want, have) => secondCopy(want, have),
   recordsSecret: true,
   owners: { partOf: (id) => pathIdentity(pathOf(id)) },
   prominent: true,
@@ -155,23 +157,37 @@ const checkContent = (resource: string, given: string | Secret, marker: string):
 
 const textOf = (content: string | Secret): string => (isSecret(content) ? content.reveal() : content)
 
+/** In a file with CRLF, line ends are not content. */
+const plainIn = (lines: readonly string[], text: string): string =>
+  lines[0]?.endsWith('\r') ? text.replaceAll('\r\n', '\n') : text
+
+/** Whether the probe has printed Ansible's block in place of the declared one. */
+const isOfAnsible = ([first = '']: readonly string[], marker: string): boolean =>
+  marker !== ANSIBLES_MARKER && Object.values(markers(ANSIBLES_MARKER)).includes(first.replace(/\r$/, ''))
+
+const secondCopy = ({ content, marker }: BlockWant, have: BlockHave): readonly Warning[] => {
+  if (have === 'absent' || content === undefined || !isOfAnsible(have.lines, marker)) return []
+  const { begin, end } = markers(ANSIBLES_MARKER)
+  const [found, copy] = [`${have.lines.join('\n')}\n`, `${begin}\n${textOf(content)}${end}\n`]
+  if (plainIn(have.lines, found) !== plainIn(have.lines, copy)) return []
+  return [
+    {
+      message: `the block "${markers(marker).begin}" repeats the lines of a block of Ansible in its file`,
+      hint: `to take that block over, replace its name with marker: '${ANSIBLES_MARKER}'`,
+      name: 'second-block',
+    },
+  ]
+}
+
 const blockChanges = (
   { content, marker }: BlockWant,
   have: Exclude<BlockHave, 'absent'>,
   plan: PlanSoFar,
 ): readonly Change[] => {
   requireFile(have)
-  // in a file with CRLF, line ends are not content
-  const plain = (text: string) => (have.lines[0]?.endsWith('\r') ? text.replaceAll('\r\n', '\n') : text)
-  const to = content === undefined ? undefined : plain(textOf(content))
-  const { begin, end } = markers(ANSIBLES_MARKER)
-  const found = plain(`${have.lines.join('\n')}\n`)
-  const isAnsibles = marker !== ANSIBLES_MARKER && [begin, end].some((line) => found.startsWith(`${line}\n`))
-  if (isAnsibles && found === `${begin}\n${to}${end}\n`)
-    throw new ProbeError('the file has these lines already, in a block of Ansible', {
-      hint: `to take that block over, replace its name with marker: '${ANSIBLES_MARKER}'`,
-    })
-  const from = have.lines.length === 0 || isAnsibles ? undefined : plain(bodyIn(have.lines, marker))
+  const to = content === undefined ? undefined : plainIn(have.lines, textOf(content))
+  const isMissing = have.lines.length === 0 || isOfAnsible(have.lines, marker)
+  const from = isMissing ? undefined : plainIn(have.lines, bodyIn(have.lines, marker))
   if (from === to) return []
   const show = (text: string | undefined) =>
     text === undefined ? 'absent' : isSecret(content) ? hidden(text) : count(text.split('\n').length - 1, 'line')

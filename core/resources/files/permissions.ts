@@ -28,8 +28,8 @@ const PERMISSIONS_OPTIONS = {
   /** Octal digits, such as `'0644'`. Not with `recursive`. Default: unchanged. */
   mode: optional('mode'),
   /**
-   * Sets owner and group below a directory too. It follows no link, enters no mount, and rejects directories of the
-   * system such as `/usr/bin`. Default: `false`.
+   * Sets owner and group below a directory too. It follows no link and enters no mount. The plan warns for a
+   * directory of the system such as `/usr/bin`, and `/usr` is rejected. Default: `false`.
    */
   recursive: optional('flag'),
 }
@@ -82,6 +82,16 @@ ${want.recursive ? `[ -L "$path" ] || [ ! -d "$path" ] || (cd -P -- "$path" && {
   apply: ({ id, want: { recursive, owner = '', group, mode } }) => `
 ${onlyGive(id, { owner, ...(group && { group }), ...(mode && { mode }) })}
 ${recursive ? giveBelow(id, owner + (group ? `:${group}` : '')) : ''}`,
+  warnings: ({ path }, { below }) =>
+    below && isSystemPath(path)
+      ? [
+          {
+            message: `permissions ${path}: this is a part of the system, and the files of packages in it change too`,
+            hint: 'name a directory below it, unless that is intended',
+            name: 'system-permissions',
+          },
+        ]
+      : [],
   owners: { partOf: pathIdentity },
   paths: {
     createsNothingElse: true,
@@ -95,7 +105,7 @@ export const permissions = (path: string, options: PermissionsOptions): Resource
   const resource = `permissions ${path}`
   checkOptions(resource, options, PERMISSIONS_OPTIONS)
   const { owner, group, mode, recursive = false } = options ?? {}
-  if (checkPath('permissions', path) === '/' || (recursive && (isSystemPath(path) || !path.slice(1).includes('/'))))
+  if (checkPath('permissions', path) === '/' || (recursive && !path.slice(1).includes('/')))
     throw declarationError(resource, 'this is a part of the system')
   if ((owner ?? group ?? mode) === undefined) throw declarationError(resource, 'it needs an owner, a group or a mode')
   if (recursive && mode !== undefined)

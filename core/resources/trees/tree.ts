@@ -9,6 +9,7 @@ import {
   type ResourceType,
   stamped,
   Unknown,
+  type Warning,
   writtenBy,
 } from '../../declare/resource.ts'
 import { ConflictError } from '../../errors.ts'
@@ -56,7 +57,7 @@ const TREE_OPTIONS = {
   mode: optional('mode'),
   /**
    * Deletes all other files, after the new ones are in place. Mounts, `lost+found` and the paths of other resources
-   * stay. A source without files is rejected. Default: `false`.
+   * stay. The plan warns if the source has no files. Default: `false`.
    */
   exclusive: optional('flag'),
 }
@@ -181,11 +182,23 @@ const among = (tree: Resource<TreeWant>, resources: readonly Resource[]): TreeWa
   return { ...want, declaredByOthers, ignoresGroup }
 }
 
+const emptySource = (want: TreeWant, have: TreeHave): readonly Warning[] =>
+  [...want.entries.values()].every(({ kind }) => kind === 'd') && workOf(want, have).surplus.length > 0
+    ? [
+        {
+          message: `tree ${have.path}: its source ${want.source} has no files, so exclusive deletes everything`,
+          hint: 'if that is not intended, build the source first',
+          name: 'empty-source',
+        },
+      ]
+    : []
+
 export const treeType: ResourceType<TreeWant, TreeHave> = {
   name: 'tree',
   ...eachProbe<TreeWant, TreeHave>('tree', probeTree, (output, { id }) => parseTree(output, id)),
   diff: diffTree,
   apply,
+  warnings: emptySource,
   owners: { identity: pathIdentity },
   paths: { writes: writesInto, among },
   restarts: { nonDisruptive: () => true, inputs: stamped },
@@ -211,12 +224,6 @@ export const tree = (path: string, options: TreeOptions): Resource<TreeWant> => 
   const mode = digits === undefined ? undefined : Number.parseInt(digits, 8)
   const source = checkSource(resource, options.source)
   const entries = (options.keepEncrypted ? encryptedEntriesOf : entriesOf)(resource, source)
-  if (exclusive && [...entries.values()].every(({ kind }) => kind === 'd'))
-    throw declarationError(
-      resource,
-      `its source ${source} has no files, so exclusive would delete everything`,
-      'build the source first, or use absent with recursive',
-    )
   const want = { ...owned, source, entries, mode, exclusive, isSystem, declaredByOthers: [], ignoresGroup: false }
   return declare(treeType, path, want)
 }

@@ -69,12 +69,11 @@ for (const [text, message] of [
     t.throws(() => ({ ...inventory.hosts[1]?.vars.nginx }), { instanceOf: InventoryError })
   })
 
-test('refuses the hosts of an encrypted file that it cannot read, and gives their roles no defaults', (t) => {
+test('gives roles no defaults on the hosts of an encrypted file that it cannot read', (t) => {
   const { inventory } = read(t, { hosts: 'a\nb', 'host_vars/b.yml': '$ANSIBLE_VAULT;1.1;AES256\n3132' })
   const message = /host_vars\/b\.yml: is encrypted/
   t.notThrows(() => refuseUnusableVars([play(nginx, { on: 'a' })], inventory.hosts, inventory))
   t.throws(() => refuseUnusableVars([play(nginx)], inventory.hosts, inventory), { message })
-  t.regex(inventory.hosts[1]?.ssh.refused?.message ?? '', message)
 })
 
 test('reads the connection settings, and never shows the sudo password', (t) => {

@@ -195,3 +195,32 @@ test('lists no key and no failed Jinja of a vault', (t) => {
   t.is(rows.inventory?.find(({ name }) => name === 'clients')?.text, '{"[secret]":true}')
   t.notRegex(JSON.stringify(rows), /HUSH/)
 })
+
+const withoutPassword = (t: ExecutionContext, schema: z.ZodType, files: Readonly<Record<string, string>>) => {
+  const role = defineRole('app', schema, () => [])
+  const found = read(t, files, { roles: [role], vaultPasswordFile: undefined })
+  return { ...found, refuse: () => refuseUnusableVars([play(role)], found.hosts, found.inventory) }
+}
+
+test('runs a role without the password when a vault cannot change its vars, and warns', (t) => {
+  const { host, warnings, refuse } = withoutPassword(t, z.strictObject({ name: z.string() }), {
+    'group_vars/all/vars.yml': 'domain: a.test\napp_name: "www.{{ domain }}"\nansible_port: 2222',
+    'group_vars/all/vault.yml': VAULTED,
+  })
+  t.notThrows(refuse)
+  t.like(host, { vars: { app: { name: 'www.a.test' } }, ssh: { port: 2222, refused: undefined } })
+  t.regex(warnings.join('\n'), /^\S+vault\.yml: is encrypted.*not read$/)
+})
+
+const Named = z.strictObject({ name: z.string().default('a') })
+
+for (const [title, schema, files] of [
+  ['keeps its default', Named, {}],
+  ['refers to an unknown var', Named, { 'host_vars/a/vars.yml': 'app_name: "{{ vault_name | default(1) }}"' }],
+  ['ranks below the vault', Named, { 'group_vars/all.yml': 'app_name: b' }],
+  ['can have any name', z.record(z.string(), z.string()), {}],
+] as const)
+  test(`requires the password of a vault when a var ${title}`, (t) => {
+    const { refuse } = withoutPassword(t, schema, { 'host_vars/a/vault.yml': VAULTED, ...files })
+    t.throws(refuse, { message: /vault\.yml: is encrypted/ })
+  })

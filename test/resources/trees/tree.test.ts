@@ -9,6 +9,7 @@ import { differences, HOSTILE, law, me, myName as owner } from '../law.ts'
 import { privateHost } from '../private-host.ts'
 import { sh } from '../sh.ts'
 import { wrongTable } from '../tables.ts'
+import { warningsFor } from '../warnings.ts'
 import { wholeRuns } from '../whole-run.ts'
 import { lossesIn } from './losses.ts'
 
@@ -158,10 +159,13 @@ test('replaces and deletes nothing when the new files do not arrive whole', asyn
   t.is(await shell(`cd site; ${FILES}; cat a`), './a ./b\nold')
 })
 
-test('rejects a source without files when it is exclusive', async (t) => {
-  const { at, shell } = wholeRuns(t)
-  await shell('mkdir -p source/css')
-  t.throws(() => tree('/srv/a', { source: `${at}/source`, exclusive: true }), { message: /has no files/ })
+test('lists the losses and warns when an exclusive tree has a source without files', async (t) => {
+  const { at, shell, converge } = wholeRuns(t)
+  await shell('mkdir source site; touch site/old')
+  const site = tree(`${at}/site`, { source: `${at}/source`, owner, exclusive: true })
+  t.regex((await warningsFor(site)).join(), /has no files/)
+  t.deepEqual(await converge(site), ['tree: 1 path (old) → deleted'])
+  t.deepEqual([await shell('ls site'), await warningsFor(site)], ['', []])
 })
 
 test('prefers the project to the working directory', async (t) => {

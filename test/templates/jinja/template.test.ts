@@ -64,3 +64,16 @@ test('renders a template that was ported to EJS under its old name', (t) => {
   const path = join(directoryWith(t, { 'x.j2': '<%= it.name %> {{ name }}' }), 'x.j2')
   t.is(template(relative('templates', path), { name: 'a' }), 'a {{ name }}')
 })
+
+for (const [text, expected] of [
+  ['<% if (it.open) { -%>\nallow\n<% } else { -%>\ndeny\n<% } -%>\n', 'deny\n'],
+  ['<% for (const peer of it.peers) { %><%= peer %> {{ .Go }}<% } %>', 'a {{ .Go }}'],
+  ['<% const { peers } = it %><%= peers[0] %>', 'a'],
+  ['<%# a comment %><%= 1 + 1 %>', '2'],
+  ['<%= @erb %> {{ peers[0] }}', '<%= @erb %> a'],
+  ['<% if it.open %> {{ peers[0] }}', '<% if it.open %> a'],
+] as const)
+  test(`renders a .j2 template in the language of its tags: ${JSON.stringify(text)}`, (t) => {
+    const path = join(directoryWith(t, { 'x.j2': text }), 'x.j2')
+    t.is(template(relative('templates', path), { open: false, peers: ['a'] }), expected)
+  })
