@@ -126,7 +126,7 @@ echo new >/srv/app/shop.conf; echo >/srv/app/marker; echo >/srv/app/old.conf; sy
         off: all(
           missing('/srv/app/marker'),
           missing('/srv/app/old.conf'),
-          unitIs('old', 'inactive', ''),
+          { 'systemctl show -P ActiveState old; systemctl show -P LoadState old': 'inactive\nnot-found' },
           serves('new\n'),
         ),
         foreign: unitIs('shop', 'active', 'enabled'),
