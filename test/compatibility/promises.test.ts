@@ -1,12 +1,14 @@
-// Projects and stored files of the commits ea59b4b, c2a8b1b9 and f60273a6 work with each later version. The JSON files and
-// the projects were made with those commits. If one of these tests fails, fix the product and not the file.
+// Projects and stored files of the commits ea59b4b, c2a8b1b9, f60273a6 and 9d6b7069 work with each later version. The JSON
+// files and the projects were made with those commits. If one of these tests fails, fix the product and not the file.
 import { spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import test from 'ava'
-import { defineRole, quote, z } from '../../core/index.ts'
+import test, { type ExecutionContext } from 'ava'
+import { defineRole, quote, Secret, z } from '../../core/index.ts'
 import { projectRoot } from '../../core/local/project.ts'
+import { VOLUME_PROGRAM, volumeBackups } from '../../roles/backup/volumes/index.ts'
+import { hosts, resourcesOf, secretsOf, textOf } from '../../testing/index.ts'
 import { runHere } from '../commands/in-process.ts'
 import { needs } from '../programs/needs.ts'
 import { closeMasters } from '../remote/masters.ts'
@@ -22,9 +24,12 @@ type Promises = Readonly<{
   /** Keys of the inventory; `*` stands for any name. */
   inventory: readonly string[]
 }>
-const ALL: readonly Promises[] = ['promises.json', 'promises-c2a8b1b9.json', 'promises-f60273a6.json'].map((name) =>
-  JSON.parse(readFileSync(join(import.meta.dirname, name), 'utf8')),
-)
+const ALL: readonly Promises[] = [
+  'promises.json',
+  'promises-c2a8b1b9.json',
+  'promises-f60273a6.json',
+  'promises-9d6b7069.json',
+].map((name) => JSON.parse(readFileSync(join(import.meta.dirname, name), 'utf8')))
 
 test('every name that could be imported still can', async (t) => {
   const missing = await Promise.all(
@@ -83,7 +88,7 @@ test('the inventory still takes every key', (t) => {
 /** The projects as teams had them, with this version of Caravan. */
 const room = mkdtempSync(join(tmpdir(), 'caravan-project-'))
 test.after.always('nothing is left', () => rmSync(room, { recursive: true }))
-const PROJECTS = ['project', 'project-c2a8b1b9', 'project-f60273a6']
+const PROJECTS = ['project', 'project-c2a8b1b9', 'project-f60273a6', 'project-9d6b7069']
 test.before('projects that were begun with those versions', () => {
   mkdirSync(join(room, 'node_modules'))
   for (const [name, path] of Object.entries({ caravan: projectRoot, zx: join(projectRoot, 'node_modules/zx') }))
@@ -171,18 +176,68 @@ test('selects hosts in the Ansible inventory of a project of f60273a6', (t) => {
 
 const onPrivateHost = needs('private-host', 'sshd', 'systemctl')
 
-// web1.tar.gz has /var/shop and /var/lib/caravan as that commit's run of shop.mjs left them, with exact times.
-onPrivateHost('plans no change for a host that f60273a6 converged', async (t) => {
-  const project = join(room, 'project-f60273a6')
+/** A private host with the files of a project's archive. */
+const hostOf = async (t: ExecutionContext, archive: string) => {
   const { options } = await privateHost(t)
-  t.like(await sh(`tar -xzf ${quote(join(project, 'web1.tar.gz'))} -C /`, options), { code: 0 })
+  t.like(await sh(`tar -xzf ${quote(join(room, archive))} -C /`, options), { code: 0 })
+  return options
+}
+
+const sshdOf = async (t: ExecutionContext, project: string, archive: string) => {
+  const { inside } = await hostOf(t, join(project, archive))
   const sshd = await startSshd({
-    config: [`ForceCommand exec nsenter -t ${options.inside} --mount --net sh -c "$SSH_ORIGINAL_COMMAND"`],
+    config: [`ForceCommand exec nsenter -t ${inside} --mount --net sh -c "$SSH_ORIGINAL_COMMAND"`],
   })
   t.teardown(sshd.stop)
-  t.teardown(() => closeMasters(join(project, '.caravan')))
+  t.teardown(() => closeMasters(join(room, project, '.caravan')))
+  return sshd
+}
+
+// web1.tar.gz has /var/shop and /var/lib/caravan as that commit's run of shop.mjs left them, with exact times.
+onPrivateHost('plans no change for a host that f60273a6 converged', async (t) => {
+  const sshd = await sshdOf(t, 'project-f60273a6', 'web1.tar.gz')
   const login = ['-e', `ansible_port=${sshd.port}`, '--private-key', sshd.key, '--accept-new-host-keys']
   const { status, stdout, stderr } = runInShop('shop', '-i', 'inventories/staging', '--check', ...login)
   t.is(status, 0, stdout + stderr)
   t.regex(stdout + stderr, /\b8 resources/)
+})
+
+const runInGallery = runIn('project-9d6b7069')
+
+// one.tar.gz has /var/gallery, /var/lib/caravan and /var/volume-backups after that commit's site and `backup now`.
+onPrivateHost('plans no change and gives no warning for a host that 9d6b7069 converged', async (t) => {
+  const { port, key, hostKey } = await sshdOf(t, 'project-9d6b7069', 'one.tar.gz')
+  const one = { address: '127.0.0.1', port, user: 'root', identityFile: key, hostKeys: [hostKey] }
+  writeFileSync(join(room, 'project-9d6b7069/one.yaml'), `hosts: ${JSON.stringify({ one })}`)
+  const { status, stdout, stderr } = runInGallery('gallery', '-i', 'one.yaml', '--check')
+  t.is(status, 0, stdout + stderr)
+  t.regex(stdout + stderr, /\b4 resources/)
+  t.notRegex(stdout + stderr, /warning/)
+})
+
+needs(
+  'private-host',
+  'restic',
+  'jq',
+)('restores the backup of a volume that 9d6b7069 took', async (t) => {
+  const options = await hostOf(t, 'project-9d6b7069/one.tar.gz')
+  const value = (name: string) => Secret.of(name, runInGallery('secrets', 'show', name).stdout.trim())
+  const resources = resourcesOf(volumeBackups, {
+    host: { ...hosts[0], vars: { storage: { volumes: { uploads: { backup: true, path: '/var/uploads' } } } } },
+    vars: { directory: '/var/volume-backups' },
+    secrets: { ...secretsOf(volumeBackups.secrets), value },
+  })
+  const install = resources.flatMap(({ type, id }) => {
+    if (type.name === 'directory') return `mkdir -p ${id}`
+    return type.name === 'file' ? `printf %s ${quote(textOf(resources, id))} >${id}; chmod 700 ${id}` : []
+  })
+  const restore = ['stage', 'swap'].map(
+    (verb) => `${VOLUME_PROGRAM} ${verb} uploads caravan-20261230-231946 >/dev/null`,
+  )
+  const look = 'cd /var/uploads/avatars; stat -c %u ada.png; cat ada.png'
+  const { stdout, stderr } = await sh(
+    ['set -e', 'mkdir /var/uploads', ...install, ...restore, look].join('\n'),
+    options,
+  )
+  t.is(stdout, '1000\na picture\n', stderr)
 })
