@@ -9,8 +9,10 @@ import { runCommand } from '${caravanRoot}commands/shared/runner.ts'
 import { clusterNameOf } from '${caravanRoot}commands/shared/open-inventory.ts'
 import { defaultInventory } from '${caravanRoot}core/inventory/source.ts'
 import { sourcePath } from '${caravanRoot}core/local/project.ts'
+import { permissions } from '${caravanRoot}core/resources/files/permissions.ts'
 import { template } from '${caravanRoot}core/templates/template.ts'
 const usage = { playbook: 'steps', summary: 'Steps.' }
+console.log(permissions('/srv/a', { owner: 'a', recursive: true }).want.entersMounts ? 'enters' : 'skips')
 console.log(sourcePath('file').includes('elsewhere') ? 'working directory' : 'project')
 try { console.log(template('go.j2')) } catch { console.log('rejected') }
 process.env.ANSIBLE_INVENTORY = 'other'
@@ -20,10 +22,10 @@ await runCommand(usage, async () => { throw new Error('failed') })
 await runCommand(usage, async () => console.log('cleaned up'))`
 
 for (const [shell, expected] of [
-  ['sh', 'working directory\n{{ .Name }}\ninventory.yaml\ncaravan\ncleaned up\n'],
-  ['strict', 'project\nrejected\nrejected\nrejected\n'],
+  ['sh', 'enters\nworking directory\n{{ .Name }}\ninventory.yaml\ncaravan\ncleaned up\n'],
+  ['strict', 'skips\nproject\nrejected\nrejected\nrejected\n'],
 ] as const)
-  test(`treats sources, templates, inventories and failed steps as its release did when the project's shell is ${shell}`, (t) => {
+  test(`keeps the behaviour of its release when the project's shell is ${shell}`, (t) => {
     const project = directoryWith(t, {
       ...{ 'package.json': JSON.stringify({ caravan: { shell } }), 'steps.mjs': PLAYBOOK },
       ...{ 'inventory.yaml': 'hosts: {}', file: '', 'elsewhere/file': '', 'templates/go.j2': '{{ .Name }}' },

@@ -9,6 +9,7 @@ import {
   stamped,
 } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
+import { keepsFirstRelease } from '../../local/project.ts'
 import { quote } from '../../remote/shell.ts'
 import { onlyGive } from '../common/actor.ts'
 import { checkAccount, checkMode, checkPath, declarationError } from '../common/declared.ts'
@@ -28,34 +29,38 @@ const PERMISSIONS_OPTIONS = {
   /** Octal digits, such as `'0644'`. Not with `recursive`. Default: unchanged. */
   mode: optional('mode'),
   /**
-   * Sets owner and group below a directory too. It follows no link and enters no mount. The plan warns for a
-   * directory of the system such as `/usr/bin`, and `/usr` is rejected. Default: `false`.
+   * Sets owner and group below a directory too. It follows no link. It enters mounts only in a project with the shell
+   * of 0.1.0. The plan warns for a directory of the system such as `/usr/bin`, and `/usr` is rejected.
+   * Default: `false`.
    */
   recursive: optional('flag'),
 }
 
 export type PermissionsOptions = OptionsOf<typeof PERMISSIONS_OPTIONS>
 
-type Want = Partial<Ownership> & Readonly<{ path: string; recursive: boolean }>
+type Want = Partial<Ownership> & Readonly<{ path: string; recursive: boolean; entersMounts?: true }>
 /** `below`: whether something in the directory has another owner or group. */
 type Have = PathState & Readonly<{ below?: boolean }>
 
 const strangers = ({ owner, group }: Want): string =>
   [owner && `! -user ${quote(owner)}`, group && `! -group ${quote(group)}`].filter(Boolean).join(' -o ')
 
-/** A find for all below the working directory, except mounts. */
-const findBelow = (actions: string): string => `${MOUNTS_BELOW}${IGNORING_VANISHED}
+/** A find for all below the working directory, except the mounts that it must skip. */
+const findBelow = (
+  entersMounts: boolean | undefined,
+  actions: string,
+): string => `${entersMounts ? '\nset -- -false' : MOUNTS_BELOW}${IGNORING_VANISHED}
 ignoring_vanished find . -mindepth 1 \\( "$@" \\) -prune -o ${STILL_EXISTS} ${actions}`
 
 // -execdir and chown -h follow no link, also none that appears meanwhile. Source: find(1), Security considerations
-const giveBelow = (path: string, ownership: string): string => `
+const giveBelow = (path: string, ownership: string, entersMounts?: true): string => `
 path=${quote(path)}
 [ -d "$path" ] || exit 0
 pin "\${path%/*}"
 parent=\${PWD%/}
 cd -P -- "./\${path##*/}"
 [ "$PWD" = "$parent/\${path##*/}" ] || refuse_path 'it is a link now: run again'
-${findBelow(`-execdir chown -h -- ${quote(ownership)} {} +`)}`
+${findBelow(entersMounts, `-execdir chown -h -- ${quote(ownership)} {} +`)}`
 
 export const permissionsType: ResourceType<Want, Have> = {
   name: 'permissions',
@@ -64,13 +69,13 @@ export const permissionsType: ResourceType<Want, Have> = {
     (id, want) => `path=${quote(id)}
 [ -e "$path" ] || [ -L "$path" ] || exit 0
 stat -c '%f:%u:%g:%s:%U:%G' -- "$path" || exit
-${want.recursive ? `[ -L "$path" ] || [ ! -d "$path" ] || (cd -P -- "$path" && {${findBelow(`\\( ${strangers(want)} \\) -printf below -quit`)}; }) 2>/dev/null || printf below` : ''}`,
+${want.recursive ? `[ -L "$path" ] || [ ! -d "$path" ] || (cd -P -- "$path" && {${findBelow(want.entersMounts, `\\( ${strangers(want)} \\) -printf below -quit`)}; }) 2>/dev/null || printf below` : ''}`,
     (output) => {
       const [stat = '', below] = output.split('\n')
       return stat === '' ? { kind: 'absent' } : { ...parseStat('permissions', stat), below: below !== '' }
     },
   ),
-  diff: ({ recursive, path, ...want }, have, plan) => {
+  diff: ({ recursive, entersMounts, path, ...want }, have, plan) => {
     needPath(plan, path, have.kind !== 'absent', 'there is no such path')
     if (have.kind === 'absent') return [creation('with these permissions')]
     if (have.kind !== 'file' && have.kind !== 'directory')
@@ -79,9 +84,9 @@ ${want.recursive ? `[ -L "$path" ] || [ ! -d "$path" ] || (cd -P -- "$path" && {
     const to = [want.owner, want.group].filter(Boolean).join(':')
     return have.below ? [...changes, { property: 'owner', from: 'others, below it', to }] : changes
   },
-  apply: ({ id, want: { recursive, owner = '', group, mode } }) => `
+  apply: ({ id, want: { recursive, entersMounts, owner = '', group, mode } }) => `
 ${onlyGive(id, { owner, ...(group && { group }), ...(mode && { mode }) })}
-${recursive ? giveBelow(id, owner + (group ? `:${group}` : '')) : ''}`,
+${recursive ? giveBelow(id, owner + (group ? `:${group}` : ''), entersMounts) : ''}`,
   warnings: ({ path }, { below }) =>
     below && isSystemPath(path)
       ? [
@@ -95,7 +100,9 @@ ${recursive ? giveBelow(id, owner + (group ? `:${group}` : '')) : ''}`,
   owners: { partOf: pathIdentity },
   paths: {
     createsNothingElse: true,
-    writes: (id, { recursive, path, ...ownership }) => [{ path: id, becomes: 'as it is', user: ANY_USER, ownership }],
+    writes: (id, { recursive, entersMounts, path, ...ownership }) => [
+      { path: id, becomes: 'as it is', user: ANY_USER, ownership },
+    ],
   },
   restarts: { nonDisruptive: () => true, inputs: stamped },
 }
@@ -113,6 +120,7 @@ export const permissions = (path: string, options: PermissionsOptions): Resource
   return declare(permissionsType, path, {
     path,
     recursive,
+    ...(recursive && keepsFirstRelease() && { entersMounts: true as const }),
     ...(owner !== undefined && { owner: checkAccount(resource, 'owner', owner) }),
     ...(group !== undefined && { group: checkAccount(resource, 'group', group) }),
     ...(mode !== undefined && { mode: checkMode(resource, mode) }),

@@ -1,5 +1,9 @@
 import test from 'ava'
 import { permissions } from '../../../core/index.ts'
+import { needs } from '../../programs/needs.ts'
+import { applyOnce } from '../law.ts'
+import { privateHost } from '../private-host.ts'
+import { sh } from '../sh.ts'
 import { warningsFor } from '../warnings.ts'
 
 test('rejects recursive permissions for a top directory', (t) => {
@@ -15,4 +19,16 @@ test('warns before recursive permissions change a directory of the system', asyn
 
 test('accepts recursive permissions below a directory of the system', (t) => {
   t.like(permissions('/var/lib/shop', { owner: 'alice', recursive: true }).want, { recursive: true })
+})
+
+needs('private-host')('changes the files of a mount only when it enters mounts', async (t) => {
+  const { options } = await privateHost(t)
+  await sh('mkdir -p /mnt/nas /mnt/site/d; touch /mnt/nas/photo; mount --bind /mnt/nas /mnt/site/d', options)
+  const resource = permissions('/mnt/site', { owner: 'daemon', recursive: true })
+  const ownerAfter = async (want: typeof resource.want) => {
+    await applyOnce({ ...resource, want }, options)
+    return (await sh('stat -c %U /mnt/nas/photo', options)).stdout
+  }
+  t.is(await ownerAfter(resource.want), 'root\n')
+  t.is(await ownerAfter({ ...resource.want, entersMounts: true }), 'daemon\n')
 })
