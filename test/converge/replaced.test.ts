@@ -60,7 +60,14 @@ test('a foreign job stays foreign, whichever Nomad release is queried', (t) => {
   t.deepEqual(after(false, job, { kind: 'foreign' }).errors, ['a foreign job of this name is running'])
 })
 
-const stopped = { loaded: 'not-found', unitFile: '', active: 'inactive', needReload: false, overrides: [] }
+const stopped = {
+  loaded: 'not-found',
+  unitFile: '',
+  active: 'inactive',
+  needReload: false,
+  overrides: [],
+  states: { also: [] },
+}
 
 for (const [resource, have] of [
   [absent('/etc/nginx/sites-enabled/default'), { kind: 'absent' }],

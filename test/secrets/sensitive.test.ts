@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { Resource } from '../../core/declare/resource.ts'
@@ -80,6 +80,7 @@ test("redacts only the secret when a host's error prints the file", async (t) =>
 
 test('a diff does not show a secret from another file', async (t) => {
   const host = toyHost(t)
+  chmodSync(host.dir, 0o755)
   writeFileSync(join(host.dir, 'old'), `a = 1\nencrypt = ${VALUE}\n`)
   const { events } = await toyRun([host], {
     first: (dir) => [
