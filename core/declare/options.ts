@@ -1,4 +1,6 @@
 import { DeclarationError } from '../errors.ts'
+import { keepsFirstRelease } from '../local/project.ts'
+import { warnOnce } from '../local/warn-once.ts'
 import { isSecret, type Secret } from '../secrets/secret.ts'
 import { callSite } from '../text/call-site.ts'
 import { didYouMean } from '../text/nearest.ts'
@@ -78,15 +80,19 @@ export const checkOptions = <Options extends object>(
   options: Options,
   known: Known<NoInfer<Options>>,
 ): void => {
-  const problem = problemOf(options ?? {}, known as Readonly<Record<string, string>>)
+  const problem = problemOf(resource, options ?? {}, known as Readonly<Record<string, string>>)
   if (problem !== undefined) throw new DeclarationError(problem, { resource, at: callSite() })
 }
 
-const problemOf = (options: object, known: Readonly<Record<string, string>>): string | undefined => {
+const problemOf = (resource: string, options: object, known: Readonly<Record<string, string>>): string | undefined => {
   if (typeof options !== 'object' || Array.isArray(options)) return 'its options must be an object, as in { … }'
   const given = new Map(Object.entries(options))
-  for (const name of given.keys())
-    if (!Object.hasOwn(known, name)) return `unknown option "${name}"${didYouMean(name, Object.keys(known))}`
+  for (const name of given.keys()) {
+    if (Object.hasOwn(known, name)) continue
+    const unknown = `unknown option "${name}"${didYouMean(name, Object.keys(known))}`
+    if (!keepsFirstRelease()) return unknown
+    warnOnce(`${resource} (${callSite()}) ignores an ${unknown}`)
+  }
   for (const [name, kind] of Object.entries(known)) {
     const value = given.get(name)
     if (value === undefined && kind.endsWith('!')) return `the option "${name}" is missing`

@@ -18,12 +18,13 @@ try { console.log(template('go.j2')) } catch { console.log('rejected') }
 process.env.ANSIBLE_INVENTORY = 'other'
 try { console.log(defaultInventory().split('/').at(-1)) } catch { console.log('rejected') }
 console.log(await clusterNameOf('a,b').catch(() => 'rejected'))
+try { console.log(permissions('/srv/a', { owner: 'a', stray: 1 }).id) } catch { console.log('rejected') }
 await runCommand(usage, async () => { throw new Error('failed') })
 await runCommand(usage, async () => console.log('cleaned up'))`
 
 for (const [shell, expected] of [
-  ['sh', 'enters\nworking directory\n{{ .Name }}\ninventory.yaml\ncaravan\ncleaned up\n'],
-  ['strict', 'skips\nproject\nrejected\nrejected\nrejected\n'],
+  ['sh', 'enters\nworking directory\n{{ .Name }}\ninventory.yaml\ncaravan\n/srv/a\ncleaned up\n'],
+  ['strict', 'skips\nproject\nrejected\nrejected\nrejected\nrejected\n'],
 ] as const)
   test(`keeps the behaviour of its release when the project's shell is ${shell}`, (t) => {
     const project = directoryWith(t, {

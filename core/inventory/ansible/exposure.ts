@@ -27,9 +27,9 @@ const yieldsText = (schema: Schema, value: unknown, hidden: Hidden): boolean => 
   return !success || hasText(data, hidden)
 }
 
-/** Follows each hidden part of the value to the schema that takes it. */
-export const exposes = (schema: Schema, value: unknown, hidden: Hidden): boolean => {
-  const walk = (inner: Schema, part: unknown) => exposes(inner, part, hidden)
+/** Follows each hidden part of the value to the schema that takes it. `keys`: those of a `z.record` count. */
+export const exposes = (schema: Schema, value: unknown, hidden: Hidden, keys: boolean): boolean => {
+  const walk = (inner: Schema, part: unknown) => exposes(inner, part, hidden, keys)
   if (hiddenIn(value, hidden).length === 0) return false
   const { def } = (schema as z.core.$ZodTypes)._zod
   if ('innerType' in def) return walk(def.innerType, value)
@@ -50,7 +50,9 @@ export const exposes = (schema: Schema, value: unknown, hidden: Hidden): boolean
     return value.some((item, index) => walk(def.items[index] ?? def.rest ?? z.any(), item))
   if (def.type === 'record' && isPlainObject(value)) {
     const listsKeys = def.keyType._zod.values !== undefined
-    return Object.entries(value).some(([key, item]) => (!listsKeys && hidden.has(key)) || walk(def.valueType, item))
+    return Object.entries(value).some(
+      ([key, item]) => (keys && !listsKeys && hidden.has(key)) || walk(def.valueType, item),
+    )
   }
   if (def.type === 'object' && isPlainObject(value))
     return Object.entries(value).some(([key, item]) =>

@@ -1,7 +1,9 @@
 /** Resolves the vars for a role, and checks them with its schema. */
+
 import type { z } from 'zod'
 import { FactsRequiredError, UnavailableError } from '../../declare/private-network.ts'
 import { CaravanError, InventoryError } from '../../errors.ts'
+import { warnOnce } from '../../local/warn-once.ts'
 import { plain } from '../../templates/jinja/python.ts'
 import { Missing } from '../../templates/jinja/values.ts'
 import { checkSchema, keysAt } from '../schema-problems.ts'
@@ -129,13 +131,17 @@ export const exposed = (
   { resolved, values }: Checked,
 ): readonly (readonly [string, CaravanError])[] =>
   [...resolved].flatMap(([key, { name, at, hidden }]) => {
-    if (
-      hidden.length === 0 ||
-      !(key in values) ||
-      !exposes(schema, { [key]: values[key] }, new Set(hidden.map(String)))
-    )
+    if (hidden.length === 0 || !(key in values)) return []
+    const isExposed = (keys: boolean) => exposes(schema, { [key]: values[key] }, new Set(hidden.map(String)), keys)
+    if (!isExposed(true)) return []
+    // keys are mostly names, such as those of users
+    if (!isExposed(false)) {
+      warnOnce(
+        `${at}: the role ${role} takes the keys of ${name} as plain text, although they are from a vault (docs/ansible.md)`,
+      )
       return []
-    const hint = `give ${key} the schema secretText in the role ${role}, or move the value out of the vault. The keys of a map count too (docs/ansible.md)`
+    }
+    const hint = `give ${key} the schema secretText in the role ${role}, or move the value out of the vault (docs/ansible.md)`
     return [
       [
         key,

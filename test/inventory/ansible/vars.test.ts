@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { Vault } from 'ansible-vault'
@@ -140,7 +141,6 @@ for (const [title, schema, value] of [
   ['split text', split, 'HUSHa,HUSHb'],
   ['bytes', z.string().transform((text) => Buffer.from(text)), 'HUSH'],
   ['a URL', z.url().transform((text) => new URL(text)), 'https://HUSH.test'],
-  ['the keys of a record', z.record(z.string(), secretText), '{ HUSH: a }'],
   ['the keys of a map without a schema', z.unknown(), '{ HUSH: true }'],
   ['the further keys of an object', z.looseObject({}), '{ HUSH: true }'],
   ['text beside a secret', z.object({ a: secretText, b: z.string().toLowerCase() }), '{ a: x, b: HUSH }'],
@@ -152,6 +152,12 @@ for (const [title, schema, value] of [
       message: /^\S+ app_value holds a secret from a vault, and the role takes/,
     })
   })
+
+test.serial('warns when a role takes the keys of a record from a vault', async (t) => {
+  const warning = once(process, 'warning')
+  t.deepEqual(Object.keys(withSchema(t, z.record(z.string(), secretText), '{ ada: HUSH }')() as object), ['ada'])
+  t.regex(String(await warning), /the role app takes the keys of app_value as plain text/)
+})
 
 for (const [title, schema, value, expected] of [
   ['trimmed text', z.string().trim().pipe(secretText), '" HUSH"', 'HUSH'],
