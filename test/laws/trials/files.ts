@@ -25,7 +25,7 @@ cp ${CONFIG} ${THEIRS}; chown alice:web ${THEIRS}; chown root:web ${CONFIG}; chm
 
 const SHARED_EDITS = {
   'saved on Windows': `sed -i 's/\\r*$/\\r/' ${BOTH.join(' ')}`,
-  'a line more': `for file in ${BOTH.join(' ')}; do printf 'extra=1' >>$file; echo >>$file; done`,
+  'a line more': `for file in ${BOTH.join(' ')}; do [ -z "$(tail -c 1 $file)" ] || echo >>$file; echo extra=1 >>$file; done`,
   'no last newline': `for file in ${BOTH.join(' ')}; do sed -zi 's/\\r\\?\\n$//' $file; done`,
   'another mode': `chmod 660 ${BOTH.join(' ')}`,
 }
