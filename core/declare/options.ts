@@ -1,9 +1,8 @@
 import { DeclarationError } from '../errors.ts'
-import { keepsFirstRelease } from '../local/project.ts'
-import { warnOnce } from '../local/warn-once.ts'
 import { isSecret, type Secret } from '../secrets/secret.ts'
 import { callSite } from '../text/call-site.ts'
 import { didYouMean } from '../text/nearest.ts'
+import { isTolerated } from '../text/warn-once.ts'
 
 const KINDS = {
   text: ['text', (value) => typeof value === 'string'],
@@ -90,8 +89,7 @@ const problemOf = (resource: string, options: object, known: Readonly<Record<str
   for (const name of given.keys()) {
     if (Object.hasOwn(known, name)) continue
     const unknown = `unknown option "${name}"${didYouMean(name, Object.keys(known))}`
-    if (!keepsFirstRelease()) return unknown
-    warnOnce(`${resource} (${callSite()}) ignores an ${unknown}`)
+    if (!isTolerated(`${resource} (${callSite()}) ignores an ${unknown}`)) return unknown
   }
   for (const [name, kind] of Object.entries(known)) {
     const value = given.get(name)
