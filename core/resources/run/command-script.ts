@@ -96,9 +96,9 @@ ${isUnfinished ? '[ ! -e "$records.due" ] || was_due=yes' : ''}
 inputs=${on === undefined ? '' : stateOf(on)}
 ${begin}
 run && status=0 || status=$?
-if [ $status = 0 ]; then record_success ${digestOf(run)}; exit 0; fi
+if [ "$status" = 0 ]; then record_success ${digestOf(run)}; exit 0; fi
 record_failure
 join_reason
-[ $status != 124 ] || echo 'it did not end within ${within} s'
-exit $status`
+[ "$status" != 124 ] || echo 'it did not end within ${within} s'
+exit "$status"`
 }
