@@ -15,6 +15,8 @@ export type Health = Readonly<{
   well: boolean
   /** Set if a resource brings the check itself, such as `service nginx.service`. */
   resource?: string
+  /** For such a check: a command on the host that shows more. */
+  hint?: string
 }>
 
 export type Question = Readonly<{ role: string; check: HealthCheck }>

@@ -53,6 +53,8 @@ export type Seen = Readonly<{
   errors: readonly ErrorEvent[]
   /** Hosts that did not answer. */
   silent: readonly string[]
+  /** Hosts whose resources were not checked, such as after an error in a role. Default: none. */
+  unprobed?: readonly string[]
   commands: Commands
 }>
 
@@ -119,7 +121,8 @@ export const overviewOf = (all: Seen): Overview => {
     roles: roles.map(({ name }) => name),
     cells,
     causes: joined(causes, followers, seen.commands),
-    warnings: joined(warnings, new Map(), seen.commands),
+    // beside a cause, refused changes are mostly its effects
+    warnings: joined([...warnings, ...(causes.length === 0 ? refusedChanges(seen) : [])], new Map(), seen.commands),
     drift: harmless(seen, cells),
     checks: found.length,
     failed: found.filter(({ well }) => !well).length,
@@ -178,13 +181,25 @@ const refusals = (seen: Seen, host: string): readonly Found[] => {
   const own = seen.found.filter((one) => one.host === host)
   const isolated = own.find(({ well, check }) => !well && check.isolates)
   if (isolated !== undefined) return [{ ...complaint(seen, isolated), reach: 'all' }]
-  return errorsOf(seen, host).flatMap(({ role, resource, type, message, hint }) => {
-    if (resource !== undefined && type !== 'precondition') return []
+  return errorsOf(seen, host).flatMap((error) => {
+    const { role, resource, type, hint } = error
+    if (resource !== undefined && type !== 'precondition' && !seen.unprobed?.includes(host)) return []
     const check = own.find((one) => one.role === role && !one.well && remedyOf(one) !== undefined)
-    const problem = check === undefined ? message : problemOf(check)
+    const problem = check === undefined ? aboutResource(error) : problemOf(check)
     return [{ host, role, problem, reach: 'host', remedy: check?.check.remedy, hint }]
   })
 }
+
+const aboutResource = ({ resource, type, message }: ErrorEvent): string =>
+  resource === undefined || type === 'precondition' || message.includes(resource) ? message : `${resource}: ${message}`
+
+/** Changes that a run would refuse. They only warn, because the host works. */
+const refusedChanges = ({ errors }: Seen): readonly Found[] =>
+  errors.flatMap(({ host, role, hint, ...error }) =>
+    host === undefined
+      ? []
+      : [{ host, role, problem: `a run would fail: ${aboutResource(error)}`, reach: 'none', hint }],
+  )
 
 /** The wording for the first of a resource's changes whose `was` is in the table. */
 const wordingOf = ({ changes }: PlannedEvent, wordings: Readonly<Record<string, string>>): string | undefined =>
@@ -199,9 +214,9 @@ const stopped = ({ hosts, roles, found, planned, commands }: Seen): readonly Fou
     const down = found.filter(
       (health) => health.host === host && !health.well && health.resource !== undefined && !health.check.ofOthers,
     )
-    const services = down.map(({ role, resource, answer, check }): Found => {
+    const services = down.map(({ role, resource, answer, hint = '' }): Found => {
       const isPlanned = planned[host]?.some((change) => change.resource === resource)
-      const command = isPlanned ? commands.site : commands.playbook('exec', ['--limit', host, `${check.ask}`])
+      const command = isPlanned ? commands.site : commands.playbook('exec', ['--limit', host, hint])
       return { host, role, problem: answer, reach: 'role', command }
     })
     const stops = new Set(services.map(({ role }) => role))

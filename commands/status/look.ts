@@ -20,7 +20,7 @@ import { isWarning, type Seen } from '../shared/status-model.ts'
 import { runId } from '../site/index.ts'
 
 /** The result of checking all hosts once. */
-export type Looked = Pick<Seen, 'found' | 'planned' | 'errors' | 'silent'>
+export type Looked = Pick<Seen, 'found' | 'planned' | 'errors' | 'silent' | 'unprobed'>
 
 export type Looking = Readonly<{
   plays: readonly Play[]
@@ -65,14 +65,25 @@ export const lookAt = async (
   errors.push(...(await asking.others()))
   for (const { host = '', overloaded } of errors) if (overloaded) asking.answers.delete(host)
   const found = hosts.flatMap(({ name }) => asking.answers.get(name)?.concat(ofResources.get(name) ?? []) ?? [])
-  return { found, planned, errors, silent: hosts.flatMap(({ name }) => (asking.answers.has(name) ? [] : [name])) }
+  const names = hosts.map(({ name }) => name)
+  const silent = names.filter((name) => !asking.answers.has(name))
+  return { found, planned, errors, silent, unprobed: names.filter((name) => !ofResources.has(name)) }
 }
 
 const asHealth = (host: string, finding: OwnedFinding): Health => {
-  const { role, resource, name, well, answer, hint = '', repair, ofOthers = false } = finding
+  const { role, resource, name, well, answer, hint = '', repair, ofOthers = false, warns = false } = finding
   const remedy = repair === undefined ? {} : { remedy: ['exec', '--limit', 'HOSTS', repair] as const }
-  const check = { name, ask: hint, expect: `that ${resource} works`, problem: answer, judge: () => well, ofOthers }
-  return { host, role, resource, answer, well, status: 0, check: { ...check, ...remedy } }
+  const check = { name, ask: '', expect: `that ${resource} works`, problem: answer, judge: () => well }
+  return {
+    host,
+    role,
+    resource,
+    answer,
+    well,
+    hint,
+    status: well ? 0 : 1,
+    check: { ...check, ...remedy, ofOthers, warns },
+  }
 }
 
 const hasFailed = (health: Health): boolean => !health.well && !isWarning(health)

@@ -67,6 +67,8 @@ export type Finding = Readonly<{
   answer: string
   /** True: a fault of another role or host can be the reason. Default false. */
   ofOthers?: boolean
+  /** True: a failure is a warning. Default false. */
+  warns?: boolean
   /** A command on the host that shows more. */
   hint?: string
   /** For a failure that harms nothing else, such as a job's: the command on the host that tries again. */

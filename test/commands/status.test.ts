@@ -100,6 +100,18 @@ test('reports a stopped service as the cause, and dependent failures as its effe
   t.like(overview.cells['node-1'], { haproxy: 'broken', docker: 'well' })
 })
 
+test('fails when an error in a role kept the resources from being checked, and warns of a refused change', (t) => {
+  const errors = [{ host: 'node-1', role: 'base', resource: 'file /etc/q', message: 'its source is missing' }]
+  t.like(overviewOf(seen([], { errors, unprobed: ['node-1'] })), {
+    causes: [{ problem: 'file /etc/q: its source is missing' }],
+  })
+  const { causes, warnings } = overviewOf(seen([], { errors }))
+  t.deepEqual(
+    [causes, warnings.map(({ problem }) => problem)],
+    [[], ['a run would fail: file /etc/q: its source is missing']],
+  )
+})
+
 test('reports a failed job beside other causes, and blames nothing else on it', (t) => {
   const base = seen([{ host: 'node-1', role: 'nomad', problem: 'Nomad has no leader' }])
   const more = { remedy: ['exec', '--limit', 'HOSTS', 'systemctl start prune'] } as const

@@ -81,7 +81,9 @@ test('a run accepts a service that recovers, and one that ends well and is start
   const late =
     'ExecStart=\nExecStart=/bin/sh -c "mkdir /etc/toy.once && exit 1; exec sleep 600"\nRestart=always\nRestartSec=3'
   ends(t, site(toy('good', late)), 0)
-  ends(t, site(toy('good', 'ExecStart=\nExecStart=/bin/true\nRestart=always\nRestartSec=60')), 0)
+  const worker = toy('good', 'ExecStart=\nExecStart=/bin/true\nRestart=always\nRestartSec=60')
+  ends(t, site(worker), 0)
+  ends(t, status(worker), 0, /⚠ node-1: toy ends at once after its start/)
 })
 
 const grouped = (setting: string, more: Units['services'] = {}): Units => ({
@@ -121,6 +123,29 @@ test('status fails until the job of a timer has succeeded, and a run does not', 
   ends(t, status(units), 1, cause)
   await on(NODE, 'touch /etc/toy.input; systemctl start toy')
   ends(t, status(units), 0)
+})
+
+test('status fails for a start that times out, a stopped oneshot part and a job that stays active', async (t) => {
+  const once = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true'
+  const files = {
+    'toy-part.service': `[Unit]\nPartOf=toy.target\n${once}`,
+    'toy.target': '[Unit]\nWants=toy-part.service',
+    'toy-job.service': once,
+    'toy-job.timer': '[Timer]\nOnCalendar=daily',
+    'toy.service': '[Service]\nType=notify\nExecStart=/bin/sleep 600\nTimeoutStartSec=3\nRestart=always',
+  }
+  await on(
+    NODE,
+    `${Object.entries(files)
+      .map(([name, text]) => `echo '${text}' >${SYSTEM}/${name}`)
+      .join('\n')}
+systemctl daemon-reload; systemctl start toy.target toy-job toy-job.timer; systemctl stop toy-part
+systemctl start --no-block toy; until [ "$(systemctl show -p NRestarts --value toy)" -ge 2 ]; do sleep 1; done`,
+  )
+  const running = { running: true }
+  const result = status({ services: { toy: running, 'toy.target': running, 'toy-job.timer': running } })
+  for (const cause of [/toy keeps crashing/, /toy-part is stopped/, /toy-job is never started again/])
+    ends(t, result, 1, cause)
 })
 
 test('enables and disables an indirect unit through its Also=', async (t) => {

@@ -152,6 +152,12 @@ const wholeOf = (file: string, site: Site, options: AnsibleOptions) => {
   return { cluster, versions, downloads, isUnnamed: written.name === undefined && !hasLocation(file) }
 }
 
+/** An unread vault may name another machine, if it ranks above the host's address or belongs to this host alone. */
+const unknownAddress = ({ locked, certain, vars, hasOwnLocked }: LoadedHost): Connection | undefined =>
+  locked && !certain?.has('ansible_host') && (hasOwnLocked || vars.has('ansible_host'))
+    ? { refused: { message: locked.message, hint: locked.details.hint }, unknownAddress: locked.message }
+    : undefined
+
 const hostOf = (
   loaded: LoadedHost,
   site: Site,
@@ -164,11 +170,8 @@ const hostOf = (
   const scope = scopeOf(site, name)
   const { privateIp: given, slot, hostKeys = [], sudoPasswordFile } = settingsOf(vars, scope)
   const privateIp = privateIpIn(network, given)
-  const { address = name, ...ssh }: Connection = connectionOf(
-    vars,
-    scope,
-    options.asksSudo || sudoPasswordFile !== undefined,
-  )
+  const { address = name, ...ssh }: Connection =
+    unknownAddress(loaded) ?? connectionOf(vars, scope, options.asksSudo || sudoPasswordFile !== undefined)
   const ofRoles = rolesOf(loaded, site, scope, used, options, machine)
   const ansible: Host['ansible'] = {
     varsWith: (role, facts, factsOf) => ofRoles.get(role)?.again?.(scopeOf(site, name, { facts, factsOf })),

@@ -19,8 +19,10 @@ export type LoadedHost = Readonly<{
   vars: Vars
   /** Why an encrypted file of this host was not read. It may set any var but those of `certain`. */
   locked: InventoryError | undefined
-  /** With `locked`: the vars that rank above the unread files, or that are in the same directory. */
+  /** With `locked`: the vars that rank above the unread files. */
   certain?: Vars
+  /** With `locked`: whether an unread file is in its own `host_vars`. */
+  hasOwnLocked?: boolean
 }>
 
 /** What `ansible-inventory --list` reports. */
@@ -62,7 +64,7 @@ export const load = (source: string, playbookDirectories: readonly string[], vau
       groups: own.map((group) => group.name),
       vars: readable(layers),
       locked,
-      ...(locked && { certain: aboveLocked(layers) }),
+      ...(locked && { certain: aboveLocked(layers), hasOwnLocked: varsIn('host_vars', [name]).some(isLocked) }),
     }
   })
   const listed = [...graph.groups.values()].flatMap((group) =>
@@ -139,15 +141,11 @@ const readable = (layers: readonly Layer[]): Vars => layered(layers.filter((laye
 
 const aboveLocked = (layers: readonly Layer[]): Vars => readable(layers.slice(layers.findLastIndex(isLocked)))
 
-/** Files of one directory divide the vars among them, as vars.yml and vault.yml do, so an unread one overrides none. */
-const lockedFirst = (layers: readonly Layer[]): readonly Layer[] =>
-  layers.toSorted((first, second) => Number(isLocked(second)) - Number(isLocked(first)))
-
 /** Reads group_vars and host_vars, each file once. Source: plugins/vars/host_group_vars.py */
 const varsFiles = (directories: readonly string[], vault: Vault) => {
   const known = new Map<string, readonly Layer[]>()
   const layersAt = (path: string): readonly Layer[] => {
-    const layers = known.get(path) ?? lockedFirst(filesOf(path).map((file) => layerOf(file, vault)))
+    const layers = known.get(path) ?? filesOf(path).map((file) => layerOf(file, vault))
     known.set(path, layers)
     return layers
   }

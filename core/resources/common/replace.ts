@@ -84,8 +84,10 @@ if [ -L "$path" ] || [ -p "$path" ] || [ -f "$path" ] || [ ! -e "$path" ]; then 
 else ${failWith('the existing path is not a file, and is not replaced: move it away by hand')}
 fi${STAGING}`
 
-/** Renames `tmp` to `path`. A symbolic link is replaced, not followed. */
-export const endReplace = 'mv -f -T -- "$tmp" "$path"\nclear "$room"'
+/** Renames `tmp` to `path`. A link is replaced, not followed. Without the sync, a power cut could empty an old file. */
+export const endReplace = `[ ! -f "$path" ] || [ ! -r "$tmp" ] || sync -- "$tmp"
+mv -f -T -- "$tmp" "$path"
+clear "$room"`
 
 /** Copies owner, group, mode, ACL and extended attributes, as far as the user may. Source: cp(1), --preserve=all */
 export const COPY_ATTRIBUTES = 'cp --attributes-only --preserve=all --no-preserve=timestamps,links'

@@ -83,7 +83,7 @@ ${JOIN_REASON}`
 export const applyCommand = (want: CommandWant, isUnfinished: boolean): string => {
   const { name, run, launch, unless, within, records, on, reboots } = want
   const script = inShell(`command ${name}`, run, { ...launch, kind: 'command', report: 'text' })
-  // a reboot cuts the script off, so a mark would repeat it in every run
+  // a reboot cuts the script off, so a mark would repeat it in every run. Only a plain failure is marked then.
   const begin = reboots ? 'clear_due' : 'mark_due'
   return `${STEPS}
 guard() { ${limited('-k 1 60', unless)}
@@ -97,6 +97,7 @@ inputs=${on === undefined ? '' : stateOf(on)}
 ${begin}
 run && status=0 || status=$?
 if [ "$status" = 0 ]; then record_success ${digestOf(run)}; exit 0; fi
+${reboots ? '[ "$status" -ge 124 ] || mark_due' : ''}
 record_failure
 join_reason
 [ "$status" != 124 ] || echo 'it did not end within ${within} s'

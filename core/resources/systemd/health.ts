@@ -46,7 +46,9 @@ export const serviceHealth = (id: string, want: Want, { loaded, states }: Servic
       // a unit that is only restarted may have failed long ago
       isAwaited && patience !== undefined && (want.running || patience > 0) ? { ...finding, patience } : finding,
     ),
-    ...(want.ownHealth ? [] : undeclared(states.jobs, want).map(lastRun)),
+    ...(want.ownHealth
+      ? []
+      : undeclared(states.jobs, want).map((job) => (states.repeats && job.remains ? neverAgain(job) : lastRun(job)))),
   ]
 }
 
@@ -54,8 +56,12 @@ const runs = (unit: UnitState, mustRun: boolean, now: number, loaded = 'loaded')
   const name = shortName(unit)
   const check = { name: `${name} runs`, hint: logOf(unit) }
   const gap = loopGap(unit, now)
-  if (unit.awaitsRestart || gap !== undefined)
-    return { ...check, well: false, answer: because(`${name} keeps crashing`, unit), patience: RECOVERY + (gap ?? 0) }
+  if (unit.awaitsRestart || gap !== undefined || hasFailedToStart(unit)) {
+    const problem = unit.failures.length > 1 ? 'keeps crashing' : 'has crashed, and waits for its restart'
+    return { ...check, well: false, answer: because(`${name} ${problem}`, unit), patience: RECOVERY + (gap ?? 0) }
+  }
+  // a worker may do that on purpose
+  if (unit.endsAtOnce) return { ...check, well: false, warns: true, answer: `${name} ends at once after its start` }
   if (unit.active === 'failed')
     return { ...check, well: false, answer: because(`${name} has failed`, unit), patience: 0 }
   if (mustRun && !isRunning(unit.active)) {
@@ -65,6 +71,9 @@ const runs = (unit: UnitState, mustRun: boolean, now: number, loaded = 'loaded')
   const isEarly = unit.active === 'active' && unit.unprovedFor !== undefined && unit.unprovedFor < EARLY
   return { ...check, well: true, answer: unit.active, ...(isEarly && { patience: EARLY }) }
 }
+
+/** A start can take minutes to time out, so the time between the failures does not count. */
+const hasFailedToStart = ({ active, failures }: UnitState): boolean => active === 'activating' && failures.length > 1
 
 /** The seconds between the last two crashes, unless the unit has now run for longer than that. */
 const loopGap = ({ active, failures: [last, before] }: UnitState, now: number): number | undefined => {
@@ -84,6 +93,14 @@ const lastRun = (job: UnitState): Finding => {
     repair: `systemctl start ${quote(job.id)}`,
   }
 }
+
+// Source: systemd.timer(5), "Description"
+const neverAgain = (job: UnitState): Finding => ({
+  name: `last run of ${shortName(job)}`,
+  well: false,
+  answer: `${shortName(job)} is never started again, because it stays active: remove its RemainAfterExit=`,
+  repair: `systemctl stop ${quote(job.id)}`,
+})
 
 const logOf = ({ id }: UnitState): string => `journalctl -n 50 -u ${quote(id)}`
 

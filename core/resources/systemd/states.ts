@@ -14,6 +14,10 @@ export type UnitState = Journal &
     hasResult: boolean
     /** Seconds since its process started, if the unit never reports readiness. */
     unprovedFor: number | undefined
+    /** Whether it has ended without an error at once after its start, and waits for systemd to start it again. */
+    endsAtOnce: boolean
+    /** Whether it has ended and still counts as active, so that no timer can start it again. */
+    remains: boolean
     /** False: it ends by itself, starts on demand, or cannot start on this host. */
     staysActive: boolean
   }>
@@ -26,15 +30,17 @@ export type States = Readonly<{
   parts: readonly UnitState[]
   /** The units that this timer, socket or path starts. */
   jobs: readonly UnitState[]
+  /** Whether it is a timer that fires more than once. */
+  repeats: boolean
   /** The units of its `Also=`, if it is `indirect`. */
   also: readonly UnitState[]
 }>
 
 const OF_ANY_UNIT =
-  'Id,LoadState,ActiveState,SubState,UnitFileState,InvocationID,Result,Type,NRestarts,ExecMainStartTimestamp,TriggeredBy,ConditionResult,ConditionTimestamp'
+  'Id,LoadState,ActiveState,SubState,UnitFileState,InvocationID,Result,Type,NRestarts,RemainAfterExit,ExecMainStartTimestamp,ExecMainExitTimestamp,TriggeredBy,ConditionResult,ConditionTimestamp'
 
 /** The properties that `parseStates` requires of declared units. */
-export const STATE_PROPERTIES = `${OF_ANY_UNIT},ConsistsOf,Wants,Requires,Triggers,LastTriggerUSec`
+export const STATE_PROPERTIES = `${OF_ANY_UNIT},ConsistsOf,Wants,Requires,Triggers,LastTriggerUSec,TimersCalendar,TimersMonotonic`
 
 /** A fragment. `$shown` is the output of `systemctl show` for the declared units. */
 export const probeStates = (): string =>
@@ -61,6 +67,7 @@ export const parseStates = (output: string): ((declared: Properties) => States) 
       own: stateOf(declared),
       parts: statesOf(namesIn(shown.get('ConsistsOf')).filter((id) => started.includes(id))),
       jobs: statesOf(namesIn(shown.get('Triggers'))),
+      repeats: declared.some(([key, value]) => key.startsWith('Timers') && /OnCalendar|OnUnit/.test(value)),
       also: statesOf(namesIn(shown.get('Also'))),
     }
   }
@@ -82,6 +89,7 @@ const unitStateOf = (
   const get = (key: string): string => shown.get(key) ?? ''
   const [id = ''] = namesIn(get('Id'))
   const startedAt = NEVER_REPORTS.includes(get('Type')) ? parseTimestamp(get('ExecMainStartTimestamp')) : undefined
+  const ranFor = (parseTimestamp(get('ExecMainExitTimestamp')) ?? Number.NaN) - (startedAt ?? Number.NaN)
   const wasSkipped = get('ConditionResult') === 'no' && parseTimestamp(get('ConditionTimestamp')) !== undefined
   return {
     ...(journals.get(id) ?? NO_JOURNAL),
@@ -89,8 +97,14 @@ const unitStateOf = (
     active: get('ActiveState'),
     unitFile: get('UnitFileState'),
     awaitsRestart: get('SubState').startsWith('auto-restart') && get('Result') !== 'success',
+    endsAtOnce: get('SubState').startsWith('auto-restart') && get('Result') === 'success' && ranFor < 1,
+    remains: get('SubState') === 'exited',
     hasResult: get('InvocationID') !== '' && get('ActiveState') !== 'activating',
     unprovedFor: startedAt === undefined ? undefined : now - startedAt,
-    staysActive: get('LoadState') === 'loaded' && get('Type') !== 'oneshot' && get('TriggeredBy') === '' && !wasSkipped,
+    staysActive:
+      get('LoadState') === 'loaded' &&
+      (get('Type') !== 'oneshot' || get('RemainAfterExit') === 'yes') &&
+      get('TriggeredBy') === '' &&
+      !wasSkipped,
   }
 }

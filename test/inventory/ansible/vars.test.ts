@@ -210,12 +210,17 @@ const withoutPassword = (t: ExecutionContext, schema: z.ZodType, files: Readonly
 
 test('runs a role without the password when a vault cannot change its vars, and warns', (t) => {
   const { host, warnings, refuse } = withoutPassword(t, z.strictObject({ name: z.string() }), {
-    'group_vars/all/vars.yml': 'domain: a.test\napp_name: "www.{{ domain }}"\nansible_port: 2222',
+    'host_vars/a.yml': 'domain: a.test\napp_name: "www.{{ domain }}"\nansible_port: 2222',
     'group_vars/all/vault.yml': VAULTED,
   })
   t.notThrows(refuse)
   t.like(host, { vars: { app: { name: 'www.a.test' } }, ssh: { port: 2222, refused: undefined } })
   t.regex(warnings.join('\n'), /^\S+vault\.yml: is encrypted.*not read$/)
+})
+
+test('does not contact a host whose own unread vault may hold its address', (t) => {
+  const { host } = withoutPassword(t, z.strictObject({}), { 'host_vars/a/vault.yml': VAULTED })
+  t.regex(host.ssh.refused?.message ?? '', /vault\.yml: is encrypted/)
 })
 
 const Named = z.strictObject({ name: z.string().default('a') })
@@ -224,6 +229,7 @@ for (const [title, schema, files] of [
   ['keeps its default', Named, {}],
   ['refers to an unknown var', Named, { 'host_vars/a/vars.yml': 'app_name: "{{ vault_name | default(1) }}"' }],
   ['ranks below the vault', Named, { 'group_vars/all.yml': 'app_name: b' }],
+  ['is in an earlier file of its directory', Named, { 'host_vars/a/main.yml': 'app_name: changeme' }],
   ['can have any name', z.record(z.string(), z.string()), {}],
 ] as const)
   test(`requires the password of a vault when a var ${title}`, (t) => {

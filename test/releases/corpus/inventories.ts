@@ -79,6 +79,13 @@ const ofAnsible = (name: string, files: Entry['files'], more: Partial<Entry> = {
   ...more,
 })
 
+const WITHOUT_VARS: Partial<Entry> = {
+  isAlone: true,
+  vars: (z) => z.strictObject({}),
+  role: (c) => [c.file(`${AT}/conf`, { content: 'a\n' })],
+  corrected: { in: ['9d6b7069'], why: 'it was refused', to: 'f60273a6' },
+}
+
 export const INVENTORIES: readonly Entry[] = [
   { name: 'inventory: vars of all, a group and a host', ...SHOWN, files: { 'inventory.yaml': OWN } },
   {
@@ -111,5 +118,15 @@ export const INVENTORIES: readonly Entry[] = [
       word: 'sesame\n',
     },
     { isAlone: true },
+  ),
+  ofAnsible('an unused vault without its password', { 'group_vars/all/vault.yml': VAULT }, WITHOUT_VARS),
+  ofAnsible(
+    'an unused vault with a password script',
+    {
+      'group_vars/all/vault.yml': VAULT,
+      'ansible.cfg': '[defaults]\nvault_password_file = word.sh\n',
+      'word.sh': '#!/bin/sh\necho sesame\n',
+    },
+    WITHOUT_VARS,
   ),
 ]

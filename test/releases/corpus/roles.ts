@@ -58,6 +58,11 @@ export const ROLES: readonly Entry[] = [
     role: (c) => [c.file(`${AT}/conf`, { content: 'a' })],
   },
   {
+    name: 'an option that the type does not have',
+    role: (c) => [c.file(`${AT}/conf`, { content: 'a\n', ...{ backup: false } })],
+    corrected: { in: ['f60273a6'], why: 'it was refused', to: 'c2a8b1b9' },
+  },
+  {
     name: 'lines and permissions',
     since: 'f60273a6',
     before: `printf 'UMASK 022\\nA 1\\n' >login.defs; printf '1 old-name\\n2 name\\n' >hosts; mkdir -p uploads/a; touch uploads/a/b`,
@@ -66,6 +71,14 @@ export const ROLES: readonly Entry[] = [
       c.line(`${AT}/hosts`, { match: /\sold-name$/, absent: true }),
       c.permissions(`${AT}/uploads`, { owner: 'www-data', recursive: true }),
     ],
+  },
+  {
+    name: 'recursive permissions of a directory of the system',
+    since: 'f60273a6',
+    before: 'mkdir -p /var/backups; chown -R root /var/backups',
+    role: (c) => [c.permissions('/var/backups', { owner: 'backup', recursive: true })],
+    look: 'stat -c %U /var/backups',
+    corrected: { in: ['9d6b7069'], why: 'it was refused', to: 'f60273a6' },
   },
   {
     name: 'an exclusive tree and a file from the project',
@@ -80,6 +93,14 @@ export const ROLES: readonly Entry[] = [
       c.tree(`${AT}/site`, { source: 'files/site', group: 'www-data', exclusive: true }),
       c.file(`${AT}/shop.service`, { source: 'files/shop.service' }),
     ],
+  },
+  {
+    name: 'an exclusive tree with an empty source',
+    since: 'f60273a6',
+    files: { 'files/none/': '' },
+    before: 'mkdir snippets; touch snippets/old',
+    role: (c) => [c.tree(`${AT}/snippets`, { source: 'files/none', exclusive: true })],
+    corrected: { in: ['9d6b7069'], why: 'it was refused', to: 'f60273a6' },
   },
   {
     name: "a key in a user's home",

@@ -11,6 +11,11 @@ const rendered = (name: string, templates: Readonly<Record<string, string>>, mor
   ...more,
 })
 
+const RESTORED = {
+  since: 'f60273a6',
+  corrected: { in: ['9d6b7069'], why: 'it was misread or refused', to: 'f60273a6' },
+} as const
+
 export const TEMPLATES: readonly Entry[] = [
   rendered('values, branches and loops', {
     'motd.conf.ejs': '<%= it.host %>, kept by Caravan: what you change by hand is undone.\n',
@@ -27,6 +32,21 @@ export const TEMPLATES: readonly Entry[] = [
   }),
   rendered('a missing value', { 'missing.conf.ejs': '<%= it.missing %>\n' }, { fails: true }),
   rendered('dotenv', { 'shop.env.ejs': 'HOST=<%= it.host %>\nPORT=<%= it.port %>\n' }, { since: 'f60273a6' }),
+  rendered(
+    'EJS with values, named .j2',
+    {
+      'for.conf.j2': '<% for (const peer of it.peers) { -%>\nserver <%= peer %>\n<% } -%>\n',
+    },
+    RESTORED,
+  ),
+  rendered(
+    'EJS with only branches, named .j2',
+    {
+      'if.conf.j2': '<% if (it.open) { -%>\nallow all\n<% } else { -%>\ndeny all\n<% } -%>\n',
+    },
+    RESTORED,
+  ),
+  rendered('an optional raw value', { 'optional.conf.ejs': "listen 80<%- it.tls && ' ssl' %>\n" }, RESTORED),
   rendered(
     'Jinja',
     {
