@@ -210,6 +210,7 @@ const withoutPassword = (t: ExecutionContext, schema: z.ZodType, files: Readonly
 
 test('runs a role without the password when a vault cannot change its vars, and warns', (t) => {
   const { host, warnings, refuse } = withoutPassword(t, z.strictObject({ name: z.string() }), {
+    'host_vars/b.yml': 'app_name: b',
     'host_vars/a.yml': 'domain: a.test\napp_name: "www.{{ domain }}"\nansible_port: 2222',
     'group_vars/all/vault.yml': VAULTED,
   })

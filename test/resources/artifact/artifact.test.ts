@@ -617,6 +617,7 @@ needs(
     for (const program of [
       'sh',
       'sha256sum',
+      'sync',
       'stat',
       'mkdir',
       'rm',
