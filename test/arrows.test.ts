@@ -9,7 +9,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'core/text': ['core/local'],
   'core/events': ['core/text'],
   'core/secrets': ['core/local', 'core/text', 'core/events'],
-  'core/templates': ['core/local', 'core/secrets'],
+  'core/templates': ['core/text', 'core/local', 'core/secrets'],
   'core/declare': ['core/text', 'core/secrets'],
   'core/inventory': ['core/text', 'core/local', 'core/secrets', 'core/templates', 'core/declare'],
   'core/artifacts': ['core/text', 'core/local', 'core/declare', 'core/inventory'],

@@ -6,6 +6,7 @@ import { CaravanError, DeclarationError } from '../errors.ts'
 import { onDemand } from '../local/on-demand.ts'
 import { keepsFirstRelease } from '../local/project.ts'
 import { isSecret, revealed, Secret, secretsIn } from '../secrets/secret.ts'
+import { warnOnce } from '../text/warn-once.ts'
 import { escaperFor } from './escape.ts'
 import { type Escaper, type Place, Refusal, VALUE } from './syntax.ts'
 import { HIDDEN_REASON, readTemplateText, secretResult, type TemplateText, templatePath } from './template-path.ts'
@@ -190,6 +191,8 @@ export const render = (
         throw error
       }
     })
+    for (const [index, value] of values.entries())
+      if (isRaw(value) && value.value === undefined) warnOfUndefined(name, index, renderBy)
     const result = secrets.size === 0 ? text : Secret.of(name, text, [...secrets])
     return hasVault() ? secretResult(name, result) : result
   } catch (error) {
@@ -205,6 +208,19 @@ const failAt = (index: number, error: unknown, renderBy: (write: () => string) =
     if (left-- === 0) throw error
     return ''
   })
+}
+
+/** Only a plain name is a likely typo. An expression such as `it.tls && ' ssl'` is undefined on purpose. */
+const warnOfUndefined = (name: string, index: number, renderBy: (write: () => string) => string): void => {
+  try {
+    failAt(index, new Error('undefined'), renderBy)
+  } catch (error) {
+    // ejs marks the line in this template, and then that in each include
+    const lines = [...String(error).matchAll(/^ >> (\d+)\| (.*)$/gm)]
+    const tags = lines.at(-1)?.[2]?.match(/<%-.*?%>/g)
+    if (tags?.every((tag) => /^<%-\s*[\w$]+(\.[\w$]+)+\s*[-_]?%>$/.test(tag)))
+      warnOnce(`template ${name}: <%- %> in line ${lines[0]?.[1]} writes nothing, because its value is undefined`)
+  }
 }
 
 // Each piece after the first begins with the index of the value before it.

@@ -111,6 +111,17 @@ test('writes raw numbers, booleans and lists, and nothing for null and undefined
   )
 })
 
+test.serial('warns once of a raw value that is missing, but not of an optional one', async (t) => {
+  const warnings: string[] = []
+  const collect = ({ message }: Error) => warnings.push(message)
+  process.on('warning', collect)
+  t.teardown(() => process.off('warning', collect))
+  const source = '<%- it.tls && " ssl" %><%- it.none %>\na=<%- it.pasword %>'
+  for (const _ of [1, 2]) t.is(render('typo.conf.ejs', source, { none: null }), '\na=')
+  await new Promise(setImmediate)
+  t.deepEqual(warnings, ['template typo.conf.ejs: <%- %> in line 2 writes nothing, because its value is undefined'])
+})
+
 test('writes a secret raw, and the result stays a secret', (t) => {
   const password = Secret.of('password', 'p#$"w')
   const whole = render('pgpass.ejs', 'db:<%- it.get() %>\n', { get: () => password })
