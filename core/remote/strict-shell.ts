@@ -6,7 +6,7 @@ import { isShell, type Shell, shellOfProject } from '../local/project-shell.ts'
 import { isSecret, revealed, type Secret } from '../secrets/secret.ts'
 import { callSite, isInCaravan } from '../text/call-site.ts'
 import { AS_USER, keptSecret, SURROUNDINGS, type Surroundings, setupOf, surrounded } from './as-user.ts'
-import { mayHavePipe, withMarkedStages } from './pipe-stages.ts'
+import { firstLines, mayHavePipe, trapsErrors, withMarkedStages } from './pipe-stages.ts'
 import { heredocs, quote } from './shell.ts'
 
 export const SCRIPT_OPTIONS = {
@@ -43,23 +43,30 @@ const OPTIONS = {
 } as const
 
 /**
- * Runs in each writer of a pipe. A write to a closed pipe ends most programs with 141, curl with 23, Python with 120
- * and xargs with 125. `read -t 0` succeeds on a pipe that has no reader. Source: poll(2), POLLERR; curl(1); xargs(1)
+ * Runs in each writer of a pipe. A write to a closed pipe ends it with 141, or with the status in the argument.
+ * `read -t 0` succeeds on a pipe that has no reader. The redirections hide this code from `set -x`.
+ * Source: poll(2), POLLERR
  */
 const FORGIVE_CLOSED_PIPE = `caravan_writer_ended() {
-  case $1 in 141 | 23 | 120 | 125) if read -r -t 0 <&1; then exit 0; fi ;; esac
+  case $1 in 141 | "$2") if read -r -t 0 <&1; then exit 0; fi ;; esac
 }
-caravan_writer='trap "caravan_writer_ended \\$?" EXIT'`
+caravan_writer_begins() {
+  set -- "$?" "$1"
+  trap "{ caravan_writer_ended \\$? $2; } 2>/dev/null" EXIT
+  return "$1"
+}
+caravan_writer=caravan_writer_begins`
 
 /** Prints where the script ended. Its arguments are the line and the status of each stage. */
 const REPORT_FAILURE = `caravan_failed() {
   local line=$1 stage=0 where='' text='' status
   shift
   case $BASH_SUBSHELL:\${caravan_assigning-}:$- in
-    0::*e*) case $BASH_COMMAND in *caravan_assigning=* | *caravan_script*) return 0 ;; esac ;;
+    0::*e*) case $#:$BASH_COMMAND in 1:*caravan_assigning=* | 1:*caravan_script*) return 0 ;; esac ;;
     1:[0-9]*) line=$caravan_assigning ;;
     *) return 0 ;;
   esac
+  line=\${caravan_first_lines[line]-$line}
   for status; do
     stage=$((stage + 1))
     if [ $# -gt 1 ] && [ "$status" != 0 ]; then where="\${where:- in stage}\${where:+ and} $stage"; fi
@@ -68,10 +75,10 @@ const REPORT_FAILURE = `caravan_failed() {
     mapfile -t -s $((line - 1)) -n 1 text <<<"$caravan_source"
     read -r -n 200 text <<<"\${text[*]}" || :
   fi
-  printf '%s\\n' "line $line failed\${where:+$where of its pipe}\${text:+: $text}" >&2
+  printf '%s\\n' "line $line failed\${where:+$where of its pipe}\${text:+: $text}"
 }
 set -E
-trap 'caravan_failed "$LINENO" "\${PIPESTATUS[@]}"' ERR`
+trap '{ caravan_failed "$LINENO" "\${PIPESTATUS[@]}"; } >&2 2>/dev/null' ERR`
 
 /** The line that `REPORT_FAILURE` prints, as an extended regular expression. */
 export const FAILED_LINE = '^line [0-9]+ failed'
@@ -82,8 +89,13 @@ type Report = 'text' | 'number' | 'nothing'
 const reporting = (script: string, report: Report): readonly string[] => {
   const hasSteps = /[\n;]/.test(script.trim()) || mayHavePipe(script)
   // `set -E` would change when the script's own trap runs
-  if (report === 'nothing' || !hasSteps || /\bERR\b/.test(script)) return []
-  return [REPORT_FAILURE, ...(report === 'text' ? [`caravan_source=${quote(script)}`] : [])]
+  if (report === 'nothing' || !hasSteps || trapsErrors(script)) return []
+  const firsts = firstLines(script).map(([line, first]) => `[${line}]=${first}`)
+  return [
+    REPORT_FAILURE,
+    ...(firsts.length > 0 ? [`caravan_first_lines=(${firsts.join(' ')})`] : []),
+    ...(report === 'text' ? [`caravan_source=${quote(script)}`] : []),
+  ]
 }
 
 // Both texts come from descriptors, so that stdin stays free and no process list shows them.
@@ -122,7 +134,7 @@ export const inShell = (what: string, script: string | Secret, launch: Launch & 
 
 /** A check of `ready` or `precondition`. It needs bash only for `&>`, which `sh` reads as `&` and so always passes. */
 export const checkOf = <Script extends string | Secret>(what: string, check: Script): Script =>
-  typeof check === 'string' && check.includes('&>') ? (inBash(what, check, { kind: 'guard' }) as Script) : check
+  (revealed(check) as string).includes('&>') ? (inBash(what, check, { kind: 'guard' }) as Script) : check
 
 /**
  * Ends a failed fragment's output with the program's last line and the failed line together, because the engine shows

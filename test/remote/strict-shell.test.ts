@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are scripts
 import test from 'ava'
-import { inBash } from '../../core/remote/strict-shell.ts'
+import { checkOf, inBash } from '../../core/remote/strict-shell.ts'
 import { revealed, Secret } from '../../core/secrets/secret.ts'
 import { needs } from '../programs/needs.ts'
 import { sh } from '../resources/sh.ts'
@@ -33,6 +33,14 @@ for (const [script, stdout] of [
   ["trap 'echo end' EXIT; echo a | cat", 'a\nend'],
   ['f() { echo a | cat; }; export -f f; bash -euc f', 'a'],
   ['sleep 1 >/dev/null 2>&1 & jobs -p | wc -l', '1'],
+  ['sleep 5 | cat &\nsleep .2; kill $(jobs -p); wait; echo $((SECONDS < 5))', '1'],
+  ['f() { echo $?; }; (exit 3) || f | cat', '3'],
+  [`eval 'f() { echo $?; }'; (exit 3) || f | cat`, '3'],
+  ['f() { echo $?; }; g() { (exit 3) || f | cat; }; export -f f g; bash -euc g', '3'],
+  ['f() { echo "${PIPESTATUS[*]}"; }; g() { f; }; (exit 3) | true || g | cat', '3 0'],
+  ['f() { echo "$_"; }; : word; { f; } | cat', 'word'],
+  [`f=$(mktemp); sh -c 'echo o; echo e >&2' >"$f" |& cat >/dev/null; cat "$f"; rm "$f"`, 'o\ne'],
+  ["trap 'echo own' ERR; f() { false; :; }; set +e; f; false; :", 'own'],
   ['export UID=7; printenv UID; echo "$EUID" | grep -c .', '7\n1'],
 ] as const)
   test(`succeeds without a complaint: ${JSON.stringify(script)}`, async (t) => {
@@ -60,6 +68,17 @@ for (const [script, code, report] of [
   [':\nn=$(grep -s a /dev/null | wc -l)', 1, 'line 2 failed in stage 1 of its pipe: n=$(grep -s a /dev/null | wc -l)'],
   ['a=$(echo a | cat)\n: <<END\n\nEND\nb=$(false)\necho on', 1, 'line 5 failed: b=$(false)'],
   ['f() {\n  false\n}\nf', 1, 'line 2 failed: false'],
+  ["sh -c 'sleep .2; exit 23' | true", 23, "line 1 failed in stage 1 of its pipe: sh -c 'sleep .2; exit 23' | true"],
+  ['(sleep .2; exit 125) | true', 125, 'line 1 failed in stage 1 of its pipe: (sleep .2; exit 125) | true'],
+  [':\nseq 3 |\n grep 9 |\n sort\n:', 1, 'line 2 failed in stage 2 of its pipe: seq 3 |'],
+  [':\n( cd /\n false\n)\n:', 1, 'line 2 failed: ( cd /'],
+  [
+    'seq 2 | while read -r n; do\n test $n = 1\ndone\n:',
+    1,
+    'line 1 failed in stage 2 of its pipe: seq 2 | while read -r n; do',
+  ],
+  ['if :; then\n false\nfi', 1, 'line 2 failed: false'],
+  [': "ERR: none"\nfalse', 1, 'line 2 failed: false'],
   [':\nexit 3', 3, ''],
   [':\nfalse && :', 1, ''],
   ['false', 1, ''],
@@ -69,6 +88,17 @@ for (const [script, code, report] of [
     const ran = await strictly(script, { cwd: '/', env: { LINES: 'a\nb' } })
     t.deepEqual({ ...ran, stderr: ran.stderr.trim() }, { code, stdout: '', stderr: report })
   })
+
+test('traces only the commands of the script under set -x', async (t) => {
+  const { stderr } = await strictly('set -x\necho a | cat\nfalse')
+  t.notRegex(stderr, /caravan|printf/)
+  t.regex(stderr, /\+ echo a\n.*line 3 failed: false\n$/s)
+})
+
+test('runs a secret check with &> in bash, and keeps it secret', async (t) => {
+  const check = checkOf('test', Secret.of('check', 'false &>/dev/null'))
+  t.is((await sh(check.reveal())).code, 1)
+})
 
 test('leaves a script with a syntax error to bash', async (t) => {
   const { code, stderr } = await strictly('echo a | cat\nif then')
