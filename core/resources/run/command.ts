@@ -58,9 +58,9 @@ export type CommandOptions = OptionsOf<typeof COMMAND_OPTIONS> & ScriptOptions
 
 /**
  * Whether the guard holds. `unfinished`: the last run failed or was cut off, so the guard does not count. `edited`: it
- * holds, but another script ran last.
+ * holds, but another script ran last. `failed`: it holds, but the last run in the shell `sh` failed.
  */
-export type CommandHave = boolean | 'unfinished' | 'edited'
+export type CommandHave = boolean | 'unfinished' | 'edited' | 'failed'
 
 export const commandType: ResourceType<CommandWant, CommandHave> = {
   name: 'command',
@@ -79,11 +79,12 @@ ${all.map(({ want }, index) => `last_run ${index} ${want.records} ${digestOf(wan
       const lastRun = lastRuns.get(index)
       // the guards of Caravan's roles cover every step, and scripts such as mkfs must not run twice
       if (lastRun === undefined || isInCaravan(resource.at)) return have
-      return lastRun === 'unfinished' ? lastRun : have === true ? 'edited' : have
+      if (lastRun === 'unfinished') return lastRun
+      return have !== true ? have : lastRun === 'failed' ? lastRun : 'edited'
     })
   },
   diff: ({ run, after = [], on }, have, plan) => {
-    const isDone = have === true || have === 'edited'
+    const isDone = have === true || have === 'edited' || have === 'failed'
     if (isDone && ![...after, ...(on ?? [])].some((input) => plan.triggersRestart(input))) return []
     if (have === 'unfinished') return [{ property: 'state', from: 'its last run did not succeed', ...willRun(run) }]
     return [
@@ -94,6 +95,7 @@ ${all.map(({ want }, index) => `last_run ${index} ${want.records} ${digestOf(wan
   },
   apply: ({ want, have }) => applyCommand(want, have === 'unfinished'),
   warnings: ({ name, records, reboots, on }, have) => [
+    ...(have === 'failed' ? [failedWarning(name, records)] : []),
     ...(have === 'edited' ? [editedWarning(name, records)] : []),
     ...(reboots && (have === false || on !== undefined)
       ? [{ ...REBOOT_WARNING, message: `command ${name} ${REBOOT_WARNING.message}` }]
@@ -112,6 +114,11 @@ const willRun = (run: string | Secret): Pick<Change, 'to' | 'diff'> => {
   if (more.length === 0) return { to: `will run: ${first}` }
   return { to: `will run: ${first} … (${more.length + 1} lines)`, diff: { from: '', to: `${run.trim()}\n` } }
 }
+
+const failedWarning = (name: string, records: string): Warning => ({
+  message: `command ${name} failed in its last run, and does not run again because its guard holds`,
+  hint: `to run it again: npx caravan exec 'touch ${records}.due'; to keep the result: npx caravan exec 'rm -f ${records}.failed'`,
+})
 
 const editedWarning = (name: string, records: string): Warning => ({
   message: `command ${name} was edited after it ran, and does not run again for that`,

@@ -118,17 +118,41 @@ const plansOf = async (runs: ReturnType<typeof wholeRuns>, ...resources: readonl
 
 const warningsIn = ({ events }: ToyRun) => events.flatMap((event) => (event.event === 'warning' ? [event] : []))
 
-for (const shell of ['strict', 'sh'] as const)
-  test(`repeats a script that failed after it satisfied its guard, in the shell ${shell}`, async (t) => {
-    const runs = wholeRuns(t)
-    const run = 'echo abc >token\ntest -e ready && chmod 400 token'
-    const token = command('token', { cwd: runs.at, run, unless: 'test -s token', shell })
-    t.is((await runs.run([token])).exit, 1)
-    t.regex((await plansOf(runs, token)).join(), /its last run did not succeed/)
-    t.is((await runs.run([token])).exit, 1)
-    await runs.shell('touch ready')
-    await runs.converge(token)
-    t.is(await runs.shell('stat -c %a token'), '400')
+test('repeats a strict script that failed after it satisfied its guard', async (t) => {
+  const runs = wholeRuns(t)
+  const run = 'echo abc >token\ntest -e ready && chmod 400 token'
+  const token = command('token', { cwd: runs.at, run, unless: 'test -s token' })
+  t.is((await runs.run([token])).exit, 1)
+  t.regex((await plansOf(runs, token)).join(), /its last run did not succeed/)
+  t.regex(await runs.errors(token), /failed and printed nothing/)
+  await runs.shell('touch ready')
+  await runs.converge(token)
+  t.is(await runs.shell('stat -c %a token'), '400')
+})
+
+test('warns of a script for sh that failed after it satisfied its guard, and repeats it only on request', async (t) => {
+  const runs = wholeRuns(t)
+  const once = command('once', { cwd: runs.at, run: 'echo a >>log; test -e ready', unless: 'test -s log', shell: 'sh' })
+  t.is((await runs.run([once])).exit, 1)
+  const second = await runs.run([once])
+  t.deepEqual([second.exit, await runs.shell('cat log')], [0, 'a'])
+  const [, mark] = /failed in its last run.*?touch (\S+\.due)/.exec(JSON.stringify(warningsIn(second))) ?? []
+  await runs.shell(`touch ready ${mark?.replace('/var/lib/caravan', 'lib')}`)
+  await runs.converge(once)
+  t.deepEqual([warningsIn(await runs.run([once], true)), await runs.shell('cat log')], [[], 'a\na'])
+})
+
+for (const [run, code, output] of [
+  ["alias greet='echo hello'\ngreet", 0, /hello/],
+  ['echo hello; exit 0\nnot ( a script', 0, /hello/],
+  ['cat <<END\nhello', 0, /hello/],
+  [':\nno-such-program', 127, /sh: (line )?2: no-such-program/],
+] as const)
+  test(`runs a script for sh line by line: ${JSON.stringify(run)}`, async (t) => {
+    const text = await unobserved(command('x', { run, unless: 'test -e /no/such', shell: 'sh' }))
+    const ran = await fragment(text.replaceAll('/var/lib/caravan', `${wholeRuns(t).at}/lib`))
+    t.is(ran.code, code)
+    t.regex(JSON.stringify(ran), output)
   })
 
 test('repeats a script that was killed, until the mark that its error names is deleted', async (t) => {
