@@ -89,6 +89,20 @@ export const OF_BASH: Idioms = {
   'trap-err': "trap 'echo failed' ERR\nset +e\nf() { false; }\nf\necho on",
 }
 
+/** A change to the stages of their pipes would alter these. They are for bash. */
+export const AROUND_PIPES: Idioms = {
+  'kill-job': 'sleep 9 | cat >seen &\nsleep 1\nkill $(jobs -p)\nwait\necho $((SECONDS < 9))',
+  'status-in-function': 'finish() { rc=$?; echo "$rc"; exit $rc; }\nsh -c "exit 3" || finish | tee log || echo failed',
+  'streams-to-file': "sh -c 'echo o; echo e >&2' >both |& cat",
+}
+
+/** These need a shell that parses a script line by line. They are for `sh`. */
+export const LINE_BY_LINE: Idioms = {
+  alias: "alias greet='echo hello'\ngreet >greeting",
+  'open-heredoc': 'cat >note <<END\nhello',
+  'text-after-exit': 'echo hello >note\nexit 0\nnot ( a script',
+}
+
 /** 0.1.0 continues after their failure, and 1.0.0 ends there. */
 export const IN_CONFLICT: Idioms = {
   'count-without-match': 'n=$(grep nfs /dev/null | wc -l)\necho "$n"',

@@ -1,6 +1,6 @@
 import type * as Caravan from '../../../index.ts'
 import { AT, type Entry } from '../entry.ts'
-import { EARLY_READERS, EVERYDAY, type Idioms, IN_CONFLICT, OF_BASH } from './idioms.ts'
+import { AROUND_PIPES, EARLY_READERS, EVERYDAY, type Idioms, IN_CONFLICT, LINE_BY_LINE, OF_BASH } from './idioms.ts'
 
 const scriptsOf = (idioms: Idioms) =>
   Object.entries(idioms).map(([name, text]) => ({
@@ -71,6 +71,8 @@ export const SCRIPTS: readonly Entry[] = [
     corrected: { in: ['9d6b7069'], why: 'a closed pipe counted as a failure', to: 'f60273a6' },
   }),
   ...everywhere('idioms of bash', OF_BASH, { since: '9d6b7069' }),
+  { name: 'command: unchanged meaning of pipes', ...PLACES.command(AROUND_PIPES), since: '9d6b7069' },
+  { name: 'command: unchanged meaning of lines', ...PLACES.command(LINE_BY_LINE) },
   ...everywhere('a failed stage', { dump: 'false | gzip >/dev/null' }),
   ...Object.entries(IN_CONFLICT).map(([name, text]) => ({
     name: `command: ${name}`,
