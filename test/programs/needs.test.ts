@@ -4,7 +4,8 @@ import { sh } from '../resources/sh.ts'
 import { onPath } from './known.ts'
 import { needs } from './needs.ts'
 
-const SCRIPTS = '.ci/run .ci/declared-only .ci/in-container .ci/new-root lab/unusual.sh test/stand-ins/systemctl'
+const SCRIPTS =
+  '.ci/run .ci/lab-files .ci/declared-only .ci/in-container .ci/new-root lab/unusual.sh test/stand-ins/systemctl'
 
 needs('shellcheck')('starts a declared program from a script without the environment', async (t) => {
   t.like(await sh(`shellcheck ${SCRIPTS}`), { code: 0, stdout: '' })

@@ -29,7 +29,7 @@ marked_edits() {
 
 const RECORD = 'record=$(git rev-parse --git-path caravan-marks)'
 
-const mark = (option: string): string => `git update-index -z --${quote(option)} --stdin`
+const mark = (option: string): string => ['git update-index -z', `--${option}`, '--stdin'].join(' ')
 
 const restore = (tags: string, option: string): string =>
   `LC_ALL=C sed -zn 's/^[${tags}] //p' "$record" | xargs -0r git --literal-pathspecs ls-files -z -- | ${mark(option)}`
