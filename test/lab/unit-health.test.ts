@@ -108,10 +108,16 @@ test('a service does not run while its part has failed or is stopped', async (t)
   ends(t, playbook('site', grouped('good', { 'toy@main': { running: false } }), '--check'), 0)
   ends(t, site(grouped('good')), 0, /parts: toy@main.service is inactive → active/)
   t.is((await on(NODE, 'systemctl is-active toy@main')).trim(), 'active')
+  ends(
+    t,
+    site(grouped('bad', { toy: { enabled: true } })),
+    1,
+    /does not start at boot.*its part toy@main.service has failed/,
+  )
 })
 
 test('status fails until the job of a timer has succeeded, and a run does not', async (t) => {
-  const units = { timers: { toy: 'cat /etc/toy.input' } }
+  const units = { timers: { toy: 'cat /etc/toy.input' }, services: { toy: { running: false } } }
   ends(t, site(units), 0)
   ends(t, status(units), 0)
   await on(NODE, 'systemctl start toy || :')
@@ -125,13 +131,15 @@ test('status fails until the job of a timer has succeeded, and a run does not', 
   ends(t, status(units), 0)
 })
 
-test('status fails for a start that times out, a stopped oneshot part and a job that stays active', async (t) => {
+test('status fails for a start that times out, a stopped oneshot part and timers without a next run', async (t) => {
   const once = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true'
   const files = {
     'toy-part.service': `[Unit]\nPartOf=toy.target\n${once}`,
     'toy.target': '[Unit]\nWants=toy-part.service',
     'toy-job.service': once,
     'toy-job.timer': '[Timer]\nOnCalendar=daily',
+    'toy-beat.service': '[Service]\nExecStart=/bin/true',
+    'toy-beat.timer': '[Timer]\nOnUnitActiveSec=1h',
     'toy.service': '[Service]\nType=notify\nExecStart=/bin/sleep 600\nTimeoutStartSec=3\nRestart=always',
   }
   await on(
@@ -139,12 +147,19 @@ test('status fails for a start that times out, a stopped oneshot part and a job 
     `${Object.entries(files)
       .map(([name, text]) => `echo '${text}' >${SYSTEM}/${name}`)
       .join('\n')}
-systemctl daemon-reload; systemctl start toy.target toy-job toy-job.timer; systemctl stop toy-part
+systemctl daemon-reload; systemctl start toy.target toy-job toy-job.timer toy-beat.timer; systemctl stop toy-part
 systemctl start --no-block toy; until [ "$(systemctl show -p NRestarts --value toy)" -ge 2 ]; do sleep 1; done`,
   )
   const running = { running: true }
-  const result = status({ services: { toy: running, 'toy.target': running, 'toy-job.timer': running } })
-  for (const cause of [/toy keeps crashing/, /toy-part is stopped/, /toy-job is never started again/])
+  const result = status({
+    services: { toy: running, 'toy.target': running, 'toy-job.timer': running, 'toy-beat.timer': running },
+  })
+  for (const cause of [
+    /toy keeps crashing/,
+    /toy-part is stopped/,
+    /toy-job is never started again/,
+    /toy-beat is never started,/,
+  ])
     ends(t, result, 1, cause)
 })
 

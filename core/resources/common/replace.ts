@@ -120,6 +120,7 @@ said=$(cd -- "$check" && validator "$check"/${quote(nameOf(path))} 2>&1) || stat
   # the cause stands somewhere among versions, notices and sums
   why=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -iE 'alert|error|fatal|fail|invalid|unknown|unable|cannot') ||
     why=$(printf %s "$said" | tail -n 1)
+  [ -z "$why" ] || where=
   printf 'the validator rejects the new content%s%s (exit %s)\\n' "\${why:+: $why}" "\${where:+ ($where)}" $status >&2
   exit 1
 }`

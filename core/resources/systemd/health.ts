@@ -6,8 +6,6 @@ import type { States, UnitState } from './states.ts'
 
 type Want = Readonly<{
   running?: boolean
-  restartOn?: readonly unknown[]
-  reloadOn?: readonly unknown[]
   ownHealth?: boolean
   /** The host's other declared units. Their own declarations decide about them. */
   declared?: readonly string[]
@@ -17,6 +15,8 @@ type Want = Readonly<{
 const EARLY = 2
 /** Seconds that a run gives a crashed unit, which may only have missed a program that the run started later. */
 const RECOVERY = 15
+/** Seconds after a run's restart of a unit. */
+const JUST_RESTARTED = 120
 /** Seconds. Crashes that are further apart do not count as a loop. */
 const LOOP = 60
 
@@ -31,26 +31,28 @@ export const stoppedParts = (want: Want, { parts }: States): readonly UnitState[
     ({ active, staysActive }) => active === 'failed' || (staysActive && !isRunning(active)),
   )
 
-export const serviceHealth = (id: string, want: Want, { loaded, states }: ServiceHave): readonly Finding[] => {
+export const serviceHealth = (id: string, want: Want, have: ServiceHave): readonly Finding[] => {
   if (want.running === false) return []
+  const { loaded, states, marker } = have
   const { own, now } = states
   const parts = isRunning(own.active) ? undeclared(states.parts, want) : []
-  const mustRun = (part: UnitState) => want.running === true && part.staysActive
   const findings = [
     ...(want.running || loaded !== 'not-found' ? [runs({ ...own, id }, want.running === true, now, loaded)] : []),
-    ...parts.map((part) => runs(part, mustRun(part), now)),
+    ...parts.map((part) => runs(part, want.running === true && part.staysActive, now)),
   ]
-  const isAwaited = want.running || want.restartOn?.length || want.reloadOn?.length
+  // without `running`, a run answers only for a unit that it has just restarted
+  const isAwaited = want.running || now - (marker?.writtenAt ?? 0) < JUST_RESTARTED
   return [
     ...findings.map(({ patience, ...finding }) =>
-      // a unit that is only restarted may have failed long ago
-      isAwaited && patience !== undefined && (want.running || patience > 0) ? { ...finding, patience } : finding,
+      isAwaited && patience !== undefined ? { ...finding, patience } : finding,
     ),
-    ...(want.ownHealth
-      ? []
-      : undeclared(states.jobs, want).map((job) => (states.repeats && job.remains ? neverAgain(job) : lastRun(job)))),
+    ...(want.ownHealth ? [] : jobsOf(id, want, states).map((job) => whyNoNextRun(job, states) ?? lastRun(job))),
   ]
 }
+
+/** A socket with `Accept=yes` starts an instance for each connection, which any visitor can make fail. */
+const jobsOf = (id: string, want: Want, { jobs }: States): readonly UnitState[] =>
+  id.endsWith('.timer') ? jobs : undeclared(jobs, want).filter((job) => !/@\d+-/.test(job.id))
 
 const runs = (unit: UnitState, mustRun: boolean, now: number, loaded = 'loaded'): Finding => {
   const name = shortName(unit)
@@ -94,13 +96,19 @@ const lastRun = (job: UnitState): Finding => {
   }
 }
 
-// Source: systemd.timer(5), "Description"
-const neverAgain = (job: UnitState): Finding => ({
-  name: `last run of ${shortName(job)}`,
-  well: false,
-  answer: `${shortName(job)} is never started again, because it stays active: remove its RemainAfterExit=`,
-  repair: `systemctl stop ${quote(job.id)}`,
-})
+// Source: systemd.timer(5), "Description" and OnUnitActiveSec=
+const whyNoNextRun = (job: UnitState, { repeats, awaitsFirstRun }: States): Finding | undefined => {
+  const never = (why: string, verb: string): Finding => ({
+    name: `next run of ${shortName(job)}`,
+    well: false,
+    answer: `${shortName(job)} is never started${why}`,
+    repair: `systemctl ${verb} ${quote(job.id)}`,
+  })
+  if (repeats && job.remains) return never(' again, because it stays active: remove its RemainAfterExit=', 'stop')
+  if (awaitsFirstRun && !isRunning(job.active))
+    return never(', because its timer counts from its last run: add OnBootSec= or OnActiveSec=', 'start')
+  return undefined
+}
 
 const logOf = ({ id }: UnitState): string => `journalctl -n 50 -u ${quote(id)}`
 

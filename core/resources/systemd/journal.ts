@@ -1,5 +1,7 @@
 /** The output of `journal_of` in states.sh. Source: journalctl(1), "json"; systemd's catalog */
+
 import { stripVTControlCharacters } from 'node:util'
+import { withoutCredentials } from '../common/credentials.ts'
 
 export type Journal = Readonly<{
   /** When the last runs failed, in seconds since the epoch, the latest first. It ends at a run that succeeded. */
@@ -35,16 +37,19 @@ const parseLine = (text: string): readonly Line[] => {
 
 const ERROR = /emerg|panic|fatal|error|exception|fail|invalid|unknown|unable|cannot|can't|denied|not found|no such/i
 
+/** A long run of letters and digits, such as a generated secret of a role that the run does not select. */
+const TOKEN = /(?=[\w+-]*\d)(?=[\w+-]*[a-z])[\w+-]{20,}=*/gi
+
 /** The first error of the program, or else its last line. Only a silent program gets systemd's own reason. */
 const causeIn = (lines: readonly Line[]): string => {
   const own = lines.filter(({ _PID }) => _PID !== '1').flatMap(textOf)
   const systemds = lines.filter(({ _PID }) => _PID === '1').flatMap(textOf)
-  // the indented lines of a stack trace quote source code
+  // the indented lines of a stack trace quote source code, and a wrapper reports only a status
   const cause =
-    own.find((text) => ERROR.test(text) && !/^\s/.test(text)) ??
+    own.find((text) => ERROR.test(text) && !/^\s|exited with status/.test(text)) ??
     own.at(-1) ??
     systemds.find((text) => /status=|Failed with result/.test(text))
-  return cause?.trim() ?? ''
+  return withoutCredentials(cause?.trim() ?? '').replaceAll(TOKEN, '(hidden)')
 }
 
 /** journalctl prints a message with colours or invalid UTF-8 as a list of bytes. */

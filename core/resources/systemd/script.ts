@@ -77,7 +77,7 @@ export const serviceScript = (work: ServiceWork): string => {
   // hash before the start, so that the next run detects any change in between
   parts.push(`restart=$(digest ${words(work.restartPaths)})`, `reload=$(digest ${words(work.reloadPaths)})`)
   parts.push(...starting(work), 'mark "$restart" "$reload"')
-  if (want.running) parts.push(refuseFailedParts(want.declared ?? []))
+  if (want.running || changes.has('restart')) parts.push(refuseFailedParts(want.declared ?? []))
   return parts.join('\n')
 }
 

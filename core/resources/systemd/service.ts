@@ -87,6 +87,16 @@ export const serviceType: ResourceType<Want, Have> = {
       within: withinOf(id, want),
     }),
   health: serviceHealth,
+  warnings: ({ enabled }, { unitFile, states }) =>
+    enabled && unitFile === 'static' && !states.isStartedByOthers
+      ? [
+          {
+            message: `${states.own.id} does not start at boot, because it has no [Install] section`,
+            hint: 'add [Install] with WantedBy=multi-user.target to it',
+            name: 'static-unit',
+          },
+        ]
+      : [],
   paths: {
     among: ({ id, want }, resources) => ({
       ...want,

@@ -7,7 +7,10 @@ related_units() {
     case $key in ConsistsOf | Triggers | Also) ;; *) continue ;; esac
     # systemctl quotes a name that has a backslash
     case $value in *\"*) value=$(printf '%s\n' "$value" | sed 's/"//g; s/\\\\/\\/g') ;; esac
-    printf ' %s' "$value"
+    for unit in $value; do
+      # systemctl rejects a template
+      case $unit in *@.*) ;; *) printf ' %s' "$unit" ;; esac
+    done
   done
 }
 

@@ -32,6 +32,10 @@ export type States = Readonly<{
   jobs: readonly UnitState[]
   /** Whether it is a timer that fires more than once. */
   repeats: boolean
+  /** Whether it is a timer that counts only from its job's last run, and there was none. */
+  awaitsFirstRun: boolean
+  /** Whether another unit starts it. */
+  isStartedByOthers: boolean
   /** The units of its `Also=`, if it is `indirect`. */
   also: readonly UnitState[]
 }>
@@ -39,8 +43,10 @@ export type States = Readonly<{
 const OF_ANY_UNIT =
   'Id,LoadState,ActiveState,SubState,UnitFileState,InvocationID,Result,Type,NRestarts,RemainAfterExit,ExecMainStartTimestamp,ExecMainExitTimestamp,TriggeredBy,ConditionResult,ConditionTimestamp'
 
+const STARTED_BY = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy', 'TriggeredBy']
+
 /** The properties that `parseStates` requires of declared units. */
-export const STATE_PROPERTIES = `${OF_ANY_UNIT},ConsistsOf,Wants,Requires,Triggers,LastTriggerUSec,TimersCalendar,TimersMonotonic`
+export const STATE_PROPERTIES = `${OF_ANY_UNIT},ConsistsOf,Wants,Requires,Triggers,LastTriggerUSec,TimersCalendar,TimersMonotonic,${STARTED_BY}`
 
 /** A fragment. `$shown` is the output of `systemctl show` for the declared units. */
 export const probeStates = (): string =>
@@ -61,13 +67,16 @@ export const parseStates = (output: string): ((declared: Properties) => States) 
   const statesOf = (ids: readonly string[]) => ids.flatMap((id) => related.get(id) ?? [])
   return (declared) => {
     const shown = new Map(declared)
+    const schedule = declared.flatMap(([key, value]) => (key.startsWith('Timers') ? value : [])).join()
     const started = [...namesIn(shown.get('Wants')), ...namesIn(shown.get('Requires'))]
     return {
       now,
       own: stateOf(declared),
       parts: statesOf(namesIn(shown.get('ConsistsOf')).filter((id) => started.includes(id))),
       jobs: statesOf(namesIn(shown.get('Triggers'))),
-      repeats: declared.some(([key, value]) => key.startsWith('Timers') && /OnCalendar|OnUnit/.test(value)),
+      repeats: /OnCalendar|OnUnit/.test(schedule),
+      awaitsFirstRun: schedule.includes('OnUnit') && shown.get('SubState') === 'elapsed',
+      isStartedByOthers: STARTED_BY.some((key) => shown.get(key)),
       also: statesOf(namesIn(shown.get('Also'))),
     }
   }
