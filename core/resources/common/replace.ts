@@ -1,4 +1,5 @@
 import { type OptionsOf, optional } from '../../declare/options.ts'
+import { needsBash } from '../../remote/bashisms.ts'
 import { printBytes, quote, words } from '../../remote/shell.ts'
 import { FAILED_LINE, inBash } from '../../remote/strict-shell.ts'
 import { asActor, give } from './actor.ts'
@@ -104,6 +105,11 @@ exec 7<${quote(source)}`
 export const validating = (path: string, { validate, siblings = [] }: Validation): string =>
   validate === undefined ? '' : validateCandidate(path, validate, siblings)
 
+const validatorOf = (validate: string): string =>
+  needsBash(validate)
+    ? `${inBash('validate', validate, { kind: 'validator', report: 'text', words: 'validate "$1"' })}`
+    : `sh -ec ${quote(validate)} validate "$1"\n`
+
 // CARAVAN_RUN_DIRECTORY is for tests that do not run as root
 const validateCandidate = (path: string, validate: string, siblings: readonly string[]): string => `
 check=\${CARAVAN_RUN_DIRECTORY:-/run/caravan}/validate
@@ -111,16 +117,15 @@ if [ "\${how-}" = theirs ]; then check=$(mktemp -d); else rm -rf -- "$check"; mk
 cp -p -- "$tmp" "$check"/${quote(nameOf(path))}
 ${siblings.length === 0 ? '' : `for sibling in ${words(siblings)}; do [ ! -f "$sibling" ] || cp -p -- "$sibling" "$check"; done`}
 status=0
-validator() { timeout 60 ${inBash('validate', validate, { kind: 'validator', report: 'text', words: 'validate "$1"' })}}
+validator() { timeout 60 ${validatorOf(validate)}}
 said=$(cd -- "$check" && validator "$check"/${quote(nameOf(path))} 2>&1) || status=$?
 [ $status = 0 ] || {
   printf '%s\\n' "$said"
   where=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -E '${FAILED_LINE}') || :
   said=\${said%"$where"}
   # the cause stands somewhere among versions, notices and sums
-  why=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -iE 'alert|error|fatal|fail|invalid|unknown|unable|cannot') ||
+  why=$(printf '%s\\n' "$said" | LC_ALL=C grep -a -m 1 -iE 'alert|error|fatal|fail|invalid|unknown|unable|cannot') && where= ||
     why=$(printf %s "$said" | tail -n 1)
-  [ -z "$why" ] || where=
   printf 'the validator rejects the new content%s%s (exit %s)\\n' "\${why:+: $why}" "\${where:+ ($where)}" $status >&2
   exit 1
 }`

@@ -100,7 +100,7 @@ export const applyCommand = (want: CommandWant, isUnfinished: boolean): string =
   // a reboot cuts the script off, so a mark would repeat it in every run. Only a plain failure is marked then.
   const begin = reboots ? 'clear_due' : 'mark_due'
   return `${STEPS}
-guard() { ${limited('-k 1 60', unless)}
+guard() { timeout -k 1 60 ${unseenShell(revealed(unless) as string)}
 }
 run() { ${start}
 } </dev/null

@@ -12,6 +12,7 @@ import {
 } from '../../declare/resource.ts'
 import { FIRST_CHANGE } from '../../declare/stamps.ts'
 import { checkEnvironment, NO_USER } from '../../remote/as-user.ts'
+import { needsBash } from '../../remote/bashisms.ts'
 import { requestsOf } from '../../remote/requests.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { chooseShell, inShell, SCRIPT_OPTIONS, type ScriptOptions } from '../../remote/strict-shell.ts'
@@ -164,7 +165,11 @@ export const command = (name: string, options: CommandOptions): Resource<Command
 
 /** A guard of `withApi` stays in the probe's own `sh`, which has the responses. */
 const guardOf = (resource: string, unless: string | Secret, launch: CommandWant['launch']) =>
-  inShell(resource, unless, { ...launch, kind: 'guard', ...(requestsOf(unless).length > 0 && { shell: 'sh' }) })
+  inShell(resource, unless, {
+    ...launch,
+    kind: 'guard',
+    ...((requestsOf(unless).length > 0 || !needsBash(unless)) && { shell: 'sh' }),
+  })
 
 /** A record on the host holds the state of the inputs at the last success, so a run that is cut off loses nothing. */
 const following = (records: string, on: readonly Resource[], unless: string | Secret, alreadyDone = false) => {

@@ -2,6 +2,7 @@ import { checkOptions } from '../../declare/options.ts'
 import { type Change, declare, type Resource, type ResourceType, stamped, Unknown } from '../../declare/resource.ts'
 import type { Shell } from '../../local/project-shell.ts'
 import { STRICT, surrounded } from '../../remote/as-user.ts'
+import { needsBash } from '../../remote/bashisms.ts'
 import { unseenShell } from '../../remote/shell.ts'
 import { chooseShell, inBash, JOIN_REASON } from '../../remote/strict-shell.ts'
 import { hidden, revealed, secretsIn } from '../../secrets/secret.ts'
@@ -64,7 +65,10 @@ const launchersOf = (runner: Runner, shell: Shell): Launchers => {
   const { name, user } = runner
   if (shell === 'sh') return { probe: inPlainShell(runner), apply: inPlainShell(runner) }
   return {
-    probe: (script) => revealed(inBash(name, script, { kind: 'probe', user })) as string,
+    probe: (script) =>
+      needsBash(script)
+        ? (revealed(inBash(name, script, { kind: 'probe', user })) as string)
+        : inPlainShell(runner)(script),
     // the text of a line may hold a secret
     apply: (script) => revealed(inBash(name, script, { kind: 'apply', report: 'number', user })) as string,
   }
