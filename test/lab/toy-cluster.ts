@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type ClusterRole, defineRole, directory, file, service } from '../../core/index.ts'
+import { type ClusterRole, command, defineRole, directory, file, service } from '../../core/index.ts'
 
 const PORT = 7777
 
@@ -23,7 +23,7 @@ export const toyRole = defineRole('toy', ToyVars, ({ host, vars }) => {
     directory('/srv/toy', {}),
     definition,
     config,
-    ...(vars.broken === host.name ? [file('/srv/toy-missing/file', { content: '' })] : []),
+    ...(vars.broken === host.name ? [command('break', { run: 'false', unless: 'test -e /srv/toy-missing' })] : []),
     service('toy', { enabled: true, running: true, noBlock: true, restartOn: [definition, config] }),
   ]
 })
