@@ -51,6 +51,8 @@ test('makes the changes of its plan on empty machines, and none in a second run'
   t.deepEqual([...appliedIn(first)].sort(), [...plannedIn(first, 'firm', 'provisional')].sort())
   t.log(`${appliedIn(first).size} changes`)
   changedNothing(t, await exampleRun(words))
+  const status = succeeds(t, await exampleRun([], 'status'))
+  t.true(status.events.some((event) => 'check' in event && `${event.check}` === 'nginx runs'))
   t.deepEqual(await Promise.all(WEB.map(visit)), ['1 1', '1 1'])
   const login = [
     '-i',
