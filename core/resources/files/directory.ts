@@ -65,7 +65,7 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
     opens: (id, { owner, mode }) => (/^(root|0+)$/.test(owner) && /[0145][0145]$/.test(mode) ? undefined : id),
     writes: (path, { parents, ...ownership }) => [{ path, becomes: 'a directory', parents, user: ANY_USER, ownership }],
   },
-  restarts: { nonDisruptive: () => true },
+  restarts: { nonDisruptive: () => true, inputs: (id) => [`${id}/`] },
 }
 
 /** A directory. Its content stays. The apply fails if anything else is at the path. @throws DeclarationError */
