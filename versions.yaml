@@ -12,6 +12,7 @@ sets:
     dataplaneapi: 2.9.27
     # for hosts with HAProxy 3
     dataplaneapi-3: 3.0.23
+    docker-compose: 5.5.1
     crate: 6.4.3
   # the newest Nomad and Consul under an open source licence, of the series that the lab proves; its known vulnerabilities are below
   open-source:
@@ -21,6 +22,7 @@ sets:
     coredns: 1.14.7
     dataplaneapi: 2.9.27
     dataplaneapi-3: 3.0.23
+    docker-compose: 5.5.1
     crate: 6.4.3
   # those of the hand-written set-up that Caravan began with
   seed:
@@ -29,6 +31,7 @@ sets:
     cni-plugins: 1.0.1
     coredns: 1.10.1
     dataplaneapi: 2.7.1
+    docker-compose: 5.5.1
     crate: 5.10.16
 
 # What is known to be unsafe in a release, as far as it concerns what Caravan sets up: not several namespaces, Enterprise, or
@@ -160,6 +163,13 @@ products:
       - versions: [2.7.1 - 2.7.5, 2.8.0]
         archive: https://github.com/haproxytech/dataplaneapi/releases/download/v{version}/dataplaneapi_{version}_Linux_{arch}.tar.gz
         member: build/dataplaneapi
+
+  docker-compose:
+    licences: { 0.1.0: Apache-2.0 }
+    architectures: { amd64: x86_64, arm64: aarch64 }
+    index: https://api.github.com/repos/docker/compose/releases
+    archive: https://github.com/docker/compose/releases/download/v{version}/docker-compose-linux-{arch}
+    sums: https://github.com/docker/compose/releases/download/v{version}/docker-compose-linux-{arch}.sha256
 
 # What jobs bring as images, by their tags.
 images:

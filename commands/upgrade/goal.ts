@@ -14,6 +14,7 @@ const ORDER = [
   'consul',
   'nomad',
   'dataplaneapi',
+  'docker-compose',
   'crate',
 ] as const satisfies readonly Program[]
 

@@ -98,7 +98,12 @@ const catalogueSchema = z.strictObject({
   proved: z.strictObject(forEach(bundled, z.record(versionSchema, z.string().min(1)).default({}))),
 })
 
-const TAKEN = [...bundled, ...LATER_LINES, 'set', 'accept', 'images', 'installed']
+/** Projects could have their own products of these names before Caravan had. Their entries win. */
+const REPLACEABLE = ['docker-compose']
+
+const TAKEN = [...bundled, ...LATER_LINES, 'set', 'accept', 'images', 'installed'].filter(
+  (name) => !REPLACEABLE.includes(name),
+)
 const ownName = z.string().refine((name) => /^[a-z][a-z0-9-]*$/.test(name) && !TAKEN.includes(name), {
   error: `must be a name in lower case, other than ${TAKEN.join(', ')}`,
 })

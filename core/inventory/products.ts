@@ -16,7 +16,9 @@ export const OWN_PRODUCTS = join(projectRoot, 'products.yaml')
 const own = existsSync(OWN_PRODUCTS) && parseDocument(readFileSync(OWN_PRODUCTS, 'utf8')).contents
 
 export const BUNDLED_PRODUCTS = namesIn('products')
-export const PRODUCTS = [...BUNDLED_PRODUCTS, ...(isMap(own) ? own.items.map(({ key }) => String(key)) : [])]
+export const PRODUCTS = [
+  ...new Set([...BUNDLED_PRODUCTS, ...(isMap(own) ? own.items.map(({ key }) => String(key)) : [])]),
+]
 
 /** Programs that jobs run as images, with the version as the tag. */
 export const IMAGES = namesIn('images')

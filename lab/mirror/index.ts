@@ -100,6 +100,9 @@ export const ensureMirror = async (
   // builds run one at a time, because each uses all cores. Downloads run in parallel with them.
   const [downloads, builds] = [true, false].map((quick) => wanted.filter((one) => 'condaBuild' in one === quick))
   const theirs = await Promise.all([downloads, builds].map((some = []) => obtainAll(some, upstream?.fetch, log)))
+  // a running lab does not ask again for a program that it could not get
+  for (const program of PROGRAMS.filter(({ use }) => use === 'optional' && isNew))
+    await obtain(program, upstream?.fetch, log).catch((error: Error) => log(`${error.message}: the mirror lacks it`))
   if (!upstream || !((isNew && isCurrent) || theirs.some(Boolean))) return
   const key = await labKey()
   if (!isThere(dataplaneapi(), key)) await take(dataplaneapi(), upstream.fetch, key, log)

@@ -4,8 +4,11 @@ import type { Product } from '../../core/declare/products.ts'
 type Source = Readonly<{
   product: Product
   version: string
-  /** `lab`: installed. `spare`: installed where the `lab` one is missing. `by hand`: `lab.mjs mirror` gets it. */
-  use: 'lab' | 'spare' | 'by hand'
+  /**
+   * `lab`: installed. `spare`: installed where the `lab` one is missing. `optional`: the lab also starts without it.
+   * `by hand`: `lab.mjs mirror` gets it.
+   */
+  use: 'lab' | 'spare' | 'optional' | 'by hand'
 }>
 
 /** Built from a module in `modules/`, as its publisher builds it. */
@@ -114,6 +117,13 @@ export const PROGRAMS: readonly Program[] = [
   consul('1.15.4', 'lab', { commit: 'c3f767b1', date: '2023-06-23T23:14:17Z' }),
   cni('1.10.0', 'lab'),
   coredns('1.15.0', 'lab'),
+  {
+    product: 'docker-compose',
+    version: '5.5.1',
+    use: 'optional',
+    condaBuild: 'hfc2019e_0',
+    sha256: 'd75e97f3af6d7175468ac80fe0af503535aeb642a3bf39f22d6f8a7801f07bc4',
+  },
   // for a Go that is too old for those two
   cni('1.9.1', 'spare'),
   coredns('1.14.7', 'spare'),

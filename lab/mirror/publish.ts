@@ -1,7 +1,7 @@
 /** Stores programs in their publishers' layout: archives, checksums and signatures below `HOST/PATH`. */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { PrivateKey } from 'openpgp'
@@ -18,6 +18,9 @@ export type Published = Pick<Program, 'product' | 'version'>
 /** A finished archive, or a directory of binaries to pack. */
 export type Content = Readonly<{ archive: Uint8Array } | { binaries: string }>
 
+/** Any other download is the program itself. */
+const PACKED = /\.(zip|tgz|tar\.gz)$/
+
 /**
  * Writes a version's archive, checksum, signature and key in its publisher's layout. The lab signs. @throws LabError
  */
@@ -33,6 +36,7 @@ export const publish = async (
   if (!archive) throw new LabError(`lab: versions.yaml has no ${product} for ${ARCH}`)
   const file = join(site, pathOf(archive.url))
   if ('archive' in content) await put(site, archive.url, content.archive)
+  else if (!PACKED.test(file)) await put(site, archive.url, await readFile(join(content.binaries, product)))
   else await pack(content.binaries, file, member?.includes('/') ? dirname(member) : '')
   const sums = Buffer.from(`${await sha256(file)}  ${basename(file)}\n`)
   await put(site, archive.sums, sums)

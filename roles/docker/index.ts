@@ -1,6 +1,8 @@
 import { defineRole, directory, play, ready, service, withApi } from '../../core/index.ts'
 import base from '../base/index.ts'
+import { downloadFindings } from '../shared/downloads.ts'
 import { API, LEADER } from '../shared/nomad-api.ts'
+import { composePlugin } from './compose.ts'
 import { daemonFile } from './daemon.ts'
 import { dockerHealth } from './health.ts'
 import { install } from './install.ts'
@@ -35,6 +37,7 @@ const docker = defineRole(
       daemon.before,
       ...helpers,
       ...installed,
+      ...(vars.compose ? composePlugin(input.releases) : []),
       directory('/etc/docker', {}),
       daemon.config,
       // containerd starts Docker's containers
@@ -67,7 +70,12 @@ const docker = defineRole(
       }),
     ]
   },
-  { health: () => dockerHealth, uses: ({ vars }) => ({ directories: [vars.settings['data-root']] }) },
+  {
+    health: () => dockerHealth,
+    uses: ({ vars }) => ({ directories: [vars.settings['data-root']] }),
+    preflight: (input) => (input.vars.compose ? downloadFindings(input, 'docker-compose') : []),
+    products: ({ compose }) => (compose ? { 'docker-compose': undefined } : {}),
+  },
 )
 export default docker
 

@@ -22,6 +22,10 @@ const schema = z.strictObject({
     .min(1)
     .default(['9DC858229FC7DD38854AE2D88D81803C0EBFCD88'])
     .meta({ description: 'Which keys `aptKey` may hold; for a key that is newer than this list' }),
+  compose: z
+    .boolean()
+    .default(false)
+    .meta({ description: 'Installs Docker Compose from its publisher, for the resource type `compose`' }),
   logMaxSize: z
     .string()
     .regex(/^\d+[kmg]$/, 'must be a size such as 50m')

@@ -105,7 +105,9 @@ test('lock: writes versions.lock without contacting a host', async (t) => {
   t.deepEqual([status, stderr], [0, ''])
   t.true(stdout.startsWith(`${join(dir, 'versions.lock')} has `), stdout)
   const lock = readFileSync(join(dir, 'versions.lock'), 'utf8')
-  for (const product of PRODUCTS) t.true(lock.includes(`\n  ${used(product)}:\n`), product)
+  // only a var installs Compose
+  for (const product of PRODUCTS.filter((name) => name !== 'docker-compose'))
+    t.true(lock.includes(`\n  ${used(product)}:\n`), product)
 })
 
 test('rejects an unknown command', async (t) => {
