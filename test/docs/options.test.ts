@@ -7,6 +7,7 @@ import { projectRoot } from '../../core/local/project.ts'
 import { optionsIn, readSchemas, schemasOn, withOptionTables } from '../../docs/tables/options.ts'
 import * as caravan from '../../index.ts'
 import { crateUserSubject, IN_LAB, SWAP } from '../laws/trials/booted.ts'
+import { COMPOSE } from '../laws/trials/compose.ts'
 import { ON_PRIVATE_MACHINE } from '../laws/trials/index.ts'
 
 const page = readFileSync(join(projectRoot, 'docs/resources.md'), 'utf8')
@@ -14,7 +15,7 @@ const schemas = readSchemas()
 const secret = caravan.Secret.of('token', 'unused')
 
 // test/laws/coverage.test.ts requires a trial for each exported type
-const subjects = [...Object.values({ ...ON_PRIVATE_MACHINE, ...IN_LAB }), SWAP, crateUserSubject(secret)]
+const subjects = [...Object.values({ ...ON_PRIVATE_MACHINE, ...IN_LAB }), SWAP, COMPOSE, crateUserSubject(secret)]
 const WITHOUT_OPTIONS = ['defineResource', 'hostname', 'kernelModule', 'noConsulToken', 'notOverruled']
 const types = [...new Set(subjects.flatMap(({ exports }) => exports))].filter((type) => !WITHOUT_OPTIONS.includes(type))
 
@@ -64,13 +65,16 @@ const DECLARATIONS: Readonly<Record<string, (options: object) => Declared>> = {
   block: (options) => caravan.block('/a', { name: 'a', content: 'a', ...options }),
   certificate: (options) => caravan.certificate('/a', { subject: 'a', names: ['a'], ca, ...options }),
   command: (options) => caravan.command('a', { run: 'a', unless: 'b', ...options }),
+  compose: (options) => caravan.compose('/a', options),
   crateUser: (options) => caravan.crateUser('a', { job: 'a', task: 'a', password: secret, ...options }),
+  cron: (options) => caravan.cron('a', { at: '@daily', run: 'a', ...options }),
   directory: (options) => caravan.directory('/a', options),
   file: (options) => caravan.file('/a', { content: 'a', ...options }),
   git: (options) => caravan.git('/a', { repo: '/b', ...options }),
   group: (options) => caravan.group('a', options),
   haproxyConfig: (options) => caravan.haproxyConfig('/a', { content: 'global\n', ...options }),
   http: (options) => caravan.http('a', { ...api, ...options }),
+  ini: (options) => caravan.ini('/a', { settings: { a: 1 }, ...options }),
   line: (options) => caravan.line('/a', { line: 'a', ...options }),
   mariadbUser: (options) => caravan.mariadbUser('a', options),
   mount: (options) => caravan.mount('/a', { source: 'tmpfs', fsType: 'tmpfs', ...options }),
@@ -84,6 +88,7 @@ const DECLARATIONS: Readonly<Record<string, (options: object) => Declared>> = {
   timer: (options) => caravan.timer('a', { run: 'a', at: 'daily', ...options }),
   tree: (options) => caravan.tree('/a', { source: import.meta.dirname, ...options }),
   user: (options) => caravan.user('a', options),
+  venv: (options) => caravan.venv('/opt/a', options),
 }
 
 /** These types copy their options into `want`, so a default shows only in their script. */

@@ -2,6 +2,7 @@ import test from 'ava'
 import * as caravan from '../../index.ts'
 import { gapsIn } from './gaps.ts'
 import { crateUserSubject, IN_LAB, SWAP } from './trials/booted.ts'
+import { COMPOSE } from './trials/compose.ts'
 import { ON_PRIVATE_MACHINE } from './trials/index.ts'
 
 /** The exports that declare no resource, or only one of a type that has a trial. */
@@ -16,14 +17,14 @@ const OTHERS =
 const crate = crateUserSubject(caravan.Secret.of('token', 'unused'))
 
 test('each exported resource type has a trial of the four laws', (t) => {
-  const subjects = [...Object.values({ ...ON_PRIVATE_MACHINE, ...IN_LAB }), SWAP, crate]
+  const subjects = [...Object.values({ ...ON_PRIVATE_MACHINE, ...IN_LAB }), SWAP, COMPOSE, crate]
   const known = new Set([...OTHERS, ...subjects.flatMap(({ exports }) => exports)])
   t.deepEqual([...known].sort(), Object.keys(caravan).sort(), 'add a trial to test/laws/trials/')
 })
 
 // `lawsHold` requires the same of each trial that it runs, but CI does not run all of these
 test('each trial of the lab has an effect and a story for each declaration, and a story for each edit', async (t) => {
-  for (const subject of [...Object.values(IN_LAB), SWAP, crate])
+  for (const subject of [...Object.values(IN_LAB), SWAP, COMPOSE, crate])
     t.deepEqual(gapsIn(await subject.trial(t)), [], subject.exports.join())
 })
 

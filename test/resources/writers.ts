@@ -1,5 +1,5 @@
 import type { Resource } from '../../core/declare/resource.ts'
-import { line, swap } from '../../core/index.ts'
+import { ini, line, swap } from '../../core/index.ts'
 import { aptRepository } from '../../core/resources/apt/apt-repository.ts'
 import { artifact } from '../../core/resources/artifact/artifact.ts'
 import { certificate } from '../../core/resources/certificate/certificate.ts'
@@ -41,6 +41,7 @@ export const CHOSEN: Readonly<Record<string, Writer>> = {
   block: (path) => block(path, { name: 'x', content: 'new' }),
   json: (path) => json(path, { merge: { new: true } }),
   line: (path) => line(path, { line: 'new', create: true }),
+  ini: (path) => ini(path, { settings: { new: 1 }, create: true }),
   haproxyConfig: (path) => haproxyConfig(path, { content: 'global\n', state: path.replace(/x$/, 'tree') }),
   certificate: (path) => certificate(path, { subject: 'x', names: ['x'], ca }),
   artifact: (path, url) => artifact('x', { url: `${url}/x`, sha256: sha256(DOWNLOAD), to: path, by: 'controller' }),

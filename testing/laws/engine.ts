@@ -24,9 +24,12 @@ export type Outcome = Readonly<{
   reported: readonly string[]
 }>
 
-/** The id in a resource's name. An archive's name continues with its source, which is left out. */
+/** The id in a resource's name. An archive's name continues with its source, and a part's with its own name. Both are left out. */
 export const idIn = (resource: string): string =>
-  resource.slice(resource.indexOf(' ') + 1).replace(/^(\/.*?) from .*/s, '$1')
+  resource
+    .slice(resource.indexOf(' ') + 1)
+    .replace(/^(\/.*?) from .*/s, '$1')
+    .replace(/ \/\/ .*/s, '')
 
 const HOST: Host = { ...controllerHost, name: 'machine', privateIp: '', ssh: { ...controllerHost.ssh } }
 

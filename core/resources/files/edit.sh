@@ -98,6 +98,21 @@ write_edited() {
   fi
 }
 
+# write_filtered MODE COMMAND…
+# Like `write_edited`. The command gets the old file as its last argument, and prints the new one.
+write_filtered() {
+  local mode="$1"
+  shift
+  if [ -f "$edited" ]; then
+    "$@" "$edited" >"$tmp"
+    copy_attributes -- "$edited" "$tmp"
+  else
+    [ -n "$mode" ] || fail_with 'the file does not exist'
+    "$@" /dev/null >"$tmp"
+    chmod "$mode" -- "$tmp"
+  fi
+}
+
 # An actor cannot give the new file another owner or group, and then leaves it to `finish_edit`.
 end_edit() {
   local old new

@@ -1,5 +1,6 @@
 import type { Subject } from '../subject.ts'
 import { APIS } from './apis.ts'
+import { APPLICATIONS } from './applications.ts'
 import { COMMANDS } from './commands.ts'
 import { DATABASES } from './databases.ts'
 import { FILES } from './files.ts'
@@ -14,4 +15,5 @@ export const ON_PRIVATE_MACHINE: Readonly<Record<string, Subject>> = {
   ...COMMANDS,
   ...APIS,
   ...DATABASES,
+  ...APPLICATIONS,
 }

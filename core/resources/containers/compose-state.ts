@@ -1,0 +1,144 @@
+/** The observed state of a Compose project, its differences and its health. */
+import type { Finding } from '../../declare/health.ts'
+import { type Change, creation, type PlanSoFar, type Resource } from '../../declare/resource.ts'
+import { ForeignError, ProbeError } from '../../errors.ts'
+import { didYouMean } from '../../text/nearest.ts'
+import { unexpectedOutput } from '../common/observe.ts'
+import { writesAny } from '../common/writes-any.ts'
+import { type ComposeWant, namedServices } from './compose-script.ts'
+
+/** The lines of the probe that are drift, each with its reason for the plan. */
+const REASONS = {
+  missing: (service: string) => `${service} has no container`,
+  stopped: (container: string) => `${container} is stopped`,
+  paused: (container: string) => `${container} is paused`,
+  outdated: (container: string) => `${container} differs in configuration, image or replicas`,
+  stale: (container: string) => `${container} started before its files changed`,
+  superseded: (service: string) => `the registry has another image for ${service}`,
+  unbuilt: () => 'not built since its inputs changed',
+  blocked: (why: string) => `Compose reports: ${why}`,
+  rejected: (why: string) => `Compose rejects the present files: ${why}`,
+}
+
+/** outline.awk, containers.awk and down.sh explain these. */
+const FACTS = [
+  'project',
+  'service',
+  'job',
+  'idle',
+  'built',
+  'image',
+  'container',
+  'orphan',
+  'elsewhere',
+  'active',
+  'network',
+  'volume',
+] as const
+
+type Kind = keyof typeof REASONS | (typeof FACTS)[number]
+
+/** The rest of each line, sorted, by its first word. */
+export type ComposeHave = Readonly<Record<Kind, readonly string[]>>
+
+const CONTAINER = /^\S+ \S+ [a-z]+ -?\d+ \d+ \S+$/
+
+export const parseProject = (output: string): ComposeHave => {
+  const lines = new Map([...Object.keys(REASONS), ...FACTS].map((kind) => [kind, new Set<string>()]))
+  for (const line of output.split('\n').filter((text) => text !== '')) {
+    const [, kind = '', rest = ''] = /^(\w+) (.*)$/s.exec(line) ?? []
+    if (!lines.has(kind) || (kind === 'container' && !CONTAINER.test(rest))) unexpectedOutput('compose', line)
+    lines.get(kind)?.add(rest.trim())
+  }
+  return Object.fromEntries([...lines].map(([kind, rests]) => [kind, [...rests].sort()])) as Record<Kind, string[]>
+}
+
+/** Whether a resource writes something that Compose may read. */
+export const writesProject = ({ directory, files, envFiles }: ComposeWant, resource: Resource): boolean =>
+  writesAny(resource, [directory, ...files, ...envFiles])
+
+/** @throws ProbeError */
+export const projectChanges = (want: ComposeWant, have: ComposeHave, plan: PlanSoFar): readonly Change[] => {
+  const isRewritten = plan.follows?.((earlier) => writesProject(want, earlier)) ?? false
+  if (want.name === undefined && have.elsewhere.length > 0 && !isRewritten)
+    throw new ForeignError(`a project of the same name in another directory has ${have.elsewhere.join(', ')}`, {
+      hint: 'set name: a new one for a project of its own, or the same one to take those containers and volumes over',
+    })
+  if (want.state === 'stopped') return listed('containers', have.active, 'stopped')
+  if (want.state === 'absent') return removals(want, have)
+  if (plan.nothingBefore) requireValid(want, have)
+  const reasons = [
+    ...Object.entries(REASONS).flatMap(([kind, reasonOf]) => have[kind as Kind].map(reasonOf)),
+    ...(want.keepOrphans ? [] : have.orphan.map((container) => `${container} has no service, and is removed`)),
+    ...([...want.restartOn, ...want.buildOn].some(plan.triggersRestart) ? ['its inputs change'] : []),
+  ]
+  if (reasons.length === 0) return []
+  if (have.container.length + have.orphan.length + have.rejected.length === 0) return [creation(UP, 'containers')]
+  return [
+    { property: 'containers', from: [...reasons, ...(isRewritten ? ['its files change'] : [])].join('; '), to: UP },
+  ]
+}
+
+const UP = 'running as declared'
+
+const requireValid = (want: ComposeWant, { rejected: [why], service: services }: ComposeHave): void => {
+  if (why !== undefined)
+    throw new ProbeError(`Compose rejects the project: ${why}`, {
+      hint: `fix its files, or declare them before it. To check them: docker compose config -q in ${want.directory} on the host`,
+    })
+  const unknown = namedServices(want).find((service) => !services.includes(service))
+  if (unknown !== undefined)
+    throw new ProbeError(`the project has no active service ${unknown}${didYouMean(unknown, services)}`, {
+      hint: 'check jobs, restartOn and profiles',
+    })
+}
+
+const listed = (property: string, names: readonly string[], to: string): readonly Change[] =>
+  names.length === 0 ? [] : [{ property, from: names.join(', '), to }]
+
+export const doomedVolumes = ({ removeVolumes }: ComposeWant, have: ComposeHave) =>
+  (removeVolumes ? have.volume : []).map((line) => {
+    const [name = '', ...path] = line.split(' ')
+    return { name, path: path.join(' ') }
+  })
+
+const removals = (want: ComposeWant, have: ComposeHave): readonly Change[] => [
+  ...listed('containers', have.orphan, 'absent'),
+  ...listed('networks', have.network, 'absent'),
+  ...doomedVolumes(want, have).map(({ name, path }) => ({
+    property: 'volume',
+    from: name,
+    to: 'deleted',
+    loses: path.startsWith('/') ? [path] : [],
+  })),
+]
+
+/** Seconds that a run waits at its end, in the states that may pass by themselves. */
+const PATIENCE: Readonly<Record<string, number>> = { starting: 120, unhealthy: 15, restarting: 15 }
+
+const WELL = ['running', 'healthy', 'working', 'done']
+
+const containerHealth = (line: string): Finding => {
+  const [container, , state = '', code] = line.split(' ')
+  const name = `container ${container} works`
+  if (WELL.includes(state)) return { name, well: true, answer: state }
+  const problem = { exited: `has ended with status ${code}`, restarting: `keeps ending with status ${code}` }[state]
+  const patience = PATIENCE[state]
+  return {
+    name,
+    well: false,
+    answer: `the container ${container} ${problem ?? `is ${state}`}`,
+    hint: `docker logs --tail 50 ${container}`,
+    ...(state === 'starting' && { warns: true }),
+    ...(patience !== undefined && { patience }),
+  }
+}
+
+export const projectHealth = ({ project: [project], container, missing }: ComposeHave): readonly Finding[] => [
+  ...container.map(containerHealth),
+  ...missing.map((service) => ({
+    name: `service ${service} of ${project} works`,
+    well: false,
+    answer: `the service ${service} of ${project} has no container`,
+  })),
+]

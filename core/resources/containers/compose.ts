@@ -1,0 +1,152 @@
+import { resolve } from 'node:path/posix'
+import { isDeepStrictEqual } from 'node:util'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
+import { declare, describe, type Resource, type ResourceType, stamped, Unknown } from '../../declare/resource.ts'
+import { ConflictError } from '../../errors.ts'
+import { isPlainObject } from '../../secrets/secret.ts'
+import { checkAccount, checkInputs, checkPath, declarationError } from '../common/declared.ts'
+import { eachProbe } from '../common/each.ts'
+import { checkSeconds } from '../common/seconds.ts'
+import { ALL_SERVICES, type ComposeWant, endProject, probeProject, startProject } from './compose-script.ts'
+import {
+  type ComposeHave,
+  doomedVolumes,
+  parseProject,
+  projectChanges,
+  projectHealth,
+  writesProject,
+} from './compose-state.ts'
+
+const COMPOSE_OPTIONS = {
+  /** The prefix of its containers and volumes. Default: `name` of the Compose file, or the name of the directory. */
+  name: optional('text'),
+  /** Compose files on the host, relative to the directory. Default: those that Compose finds, such as compose.yaml. */
+  files: optional('list'),
+  /** Files on the host with the variables of the Compose files. Default: the file `.env`, if it exists. */
+  envFiles: optional('list'),
+  /** The active profiles. */
+  profiles: optional('list'),
+  /** Services that are meant to end with status 0. A service whose completion another one depends on is a job anyway. */
+  jobs: optional('list'),
+  /** Restarts the containers that started before one of these changed. An object has a list for each service. */
+  restartOn: optional<readonly Resource[] | Readonly<Record<string, readonly Resource[]>>>('any'),
+  /** Builds the images again after one of these changed, such as a checkout. Default: only missing images are built. */
+  buildOn: optional<readonly Resource[]>('list'),
+  /** Each probe asks the registries, and a tag that has moved is drift. Default: `false`. */
+  latest: optional('flag'),
+  /** Keeps containers whose service was removed or whose profile is off, as Ansible does. Default: `false`. */
+  keepOrphans: optional('flag'),
+  /** The user who runs Compose, and who alone may change the directory. It needs access to Docker. Default: `'root'`. */
+  owner: optional('text'),
+  /** The timeout of each of pulling, building, starting and becoming healthy. Default: `'600s'`. */
+  within: optional('seconds'),
+  /** With `false`, the containers are stopped and kept. Default: `true`. */
+  running: optional('flag'),
+  /** Removes the containers and networks. Volumes, images and files stay. Default: `false`. */
+  absent: optional('flag'),
+  /** With `absent`, also deletes the named volumes that Compose created. The plan lists them. Default: `false`. */
+  removeVolumes: optional('flag'),
+}
+
+export type ComposeOptions = OptionsOf<typeof COMPOSE_OPTIONS>
+
+export const composeType: ResourceType<ComposeWant, ComposeHave> = {
+  name: 'compose',
+  ...eachProbe<ComposeWant, ComposeHave>('compose', (_, want) => probeProject(want), parseProject),
+  diff: projectChanges,
+  apply: ({ want, have }) =>
+    want.state === 'running'
+      ? startProject(want)
+      : endProject(want, Unknown.is(have) ? [] : doomedVolumes(want, have).map(({ name }) => name)),
+  health: (_id, _want, have) => projectHealth(have),
+  prominent: true,
+  owners: { merge: (first, second) => merged(first, second) },
+  paths: {
+    writes: (_, { directory, owner }) => [{ path: `${directory}/`, becomes: 'as it is', user: owner }],
+    among: (resource, resources) => requireOwnName(resource, resources),
+  },
+  restarts: { inputs: stamped, reasons: ['containers'] },
+  order: {
+    asksProgram: true,
+    rechecks: ({ state }) => state === 'running',
+    outdatedBy: (want, earlier) => want.state === 'running' && writesProject(want, earlier),
+  },
+}
+
+const MUST_AGREE = ['owner', 'state', 'files', 'envFiles', 'removeVolumes'] as const
+
+const merged = (first: ComposeWant, second: ComposeWant): ComposeWant | undefined =>
+  MUST_AGREE.every((key) => isDeepStrictEqual(first[key], second[key]))
+    ? {
+        ...first,
+        profiles: [...new Set([...first.profiles, ...second.profiles])],
+        jobs: [...new Set([...first.jobs, ...second.jobs])],
+        restartsOf: [...first.restartsOf, ...second.restartsOf],
+        restartOn: [...first.restartOn, ...second.restartOn],
+        buildOn: [...first.buildOn, ...second.buildOn],
+        latest: first.latest || second.latest,
+        keepOrphans: first.keepOrphans || second.keepOrphans,
+        within: Math.max(first.within, second.within),
+      }
+    : undefined
+
+const requireOwnName = (resource: Resource<ComposeWant>, resources: readonly Resource[]): ComposeWant => {
+  const { id, want, at } = resource
+  const rival = resources.find(
+    (other) => other.type === composeType && other.id !== id && other.want.name === want.name,
+  )
+  if (want.name === undefined || rival === undefined) return want
+  throw new ConflictError(`${describe(resource)} (${at}) and ${describe(rival)} (${rival.at}) have the same name`, {
+    hint: 'give each project a name of its own',
+  })
+}
+
+/** The containers of the Docker Compose project in a directory of the host. Declare its files first. @throws DeclarationError */
+export const compose = (directory: string, options: ComposeOptions = {}): Resource<ComposeWant> => {
+  const resource = `compose ${directory}`
+  checkPath('compose', directory)
+  checkOptions(resource, options, COMPOSE_OPTIONS)
+  const problem = problemOf(directory, options)
+  if (problem !== undefined) throw declarationError(resource, problem)
+  const { name, files = [], envFiles = [], profiles = [], jobs = [], buildOn = [] } = options
+  const restartsOf = restartsIn(options)
+  const restartOn = restartsOf.flatMap(([, inputs]) => inputs)
+  checkInputs(resource, [...restartOn, ...buildOn])
+  const absolute = (path: string): string => checkPath('compose', resolve(directory, path))
+  return declare(composeType, name === undefined ? directory : `${directory} // ${name}`, {
+    directory,
+    name,
+    owner: checkAccount(resource, 'owner', options.owner ?? 'root'),
+    state: options.absent ? 'absent' : options.running === false ? 'stopped' : 'running',
+    files: files.map(absolute),
+    envFiles: envFiles.map(absolute),
+    profiles,
+    jobs,
+    restartsOf,
+    restartOn,
+    buildOn,
+    latest: options.latest ?? false,
+    keepOrphans: options.keepOrphans ?? false,
+    removeVolumes: options.removeVolumes ?? false,
+    within: checkSeconds(resource, 'within', options.within ?? '600s'),
+  })
+}
+
+const restartsIn = ({ restartOn = {} }: ComposeOptions): ComposeWant['restartsOf'] =>
+  Object.entries(isPlainObject(restartOn) ? restartOn : { [ALL_SERVICES]: restartOn })
+
+// Source of the names: the schema of github.com/compose-spec/compose-spec
+const problemOf = (directory: string, options: ComposeOptions): string | undefined => {
+  const { name, files = [], envFiles = [], profiles = [], jobs = [], absent, running, removeVolumes } = options
+  if (/\.ya?ml$/.test(directory)) return 'it takes the directory of the project: list its Compose file in "files"'
+  if (/^\/$|[\t\n]/.test(directory)) return 'the directory cannot be / or have a tab or a line break'
+  if (name !== undefined && !/^[a-z0-9][a-z0-9_-]*$/.test(name))
+    return 'the name must have only lower-case letters, digits, "-" and "_"'
+  if ([...files, ...envFiles].some((path) => typeof path !== 'string')) return '"files" and "envFiles" take paths'
+  if (restartsIn(options).some(([, inputs]) => !Array.isArray(inputs)))
+    return '"restartOn" takes a list of resources, or such a list for each service'
+  const wrong = [...profiles, ...jobs].filter((word) => typeof word !== 'string' || !/^([\w.-]+|\*)$/.test(word))
+  if (wrong.length > 0) return `${JSON.stringify(wrong[0])} is not the name of a service or profile`
+  if (absent && running) return 'it cannot be both absent and running'
+  return removeVolumes && !absent ? '"removeVolumes" requires "absent"' : undefined
+}

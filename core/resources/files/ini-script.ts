@@ -1,0 +1,104 @@
+/** Observes, compares and edits one section of an INI file. */
+import { type Change, creation, type PlanSoFar } from '../../declare/resource.ts'
+import { ProbeError } from '../../errors.ts'
+import { hostFunctions, sequence } from '../../local/host-script.ts'
+import { hidden, isSecret, revealed, type Secret } from '../../secrets/secret.ts'
+import { needPath } from '../common/need.ts'
+import { unexpectedOutput } from '../common/observe.ts'
+import { type Validation, validating } from '../common/replace.ts'
+import { asEditor, parseShared, propertyIn, requireFile, type SharedFile } from './edit.ts'
+import { isPublic } from './old-content.ts'
+
+const sh = hostFunctions('resources/files/ini.sh')
+
+/** A key and its lines. `true` is a line without a value. No values: the key is removed. */
+export type Setting = readonly [key: string, values: readonly (string | Secret | true)[]]
+
+export type IniWant = Validation &
+  Readonly<{
+    path: string
+    section: string | undefined
+    where: Readonly<Record<string, string>> | undefined
+    settings: readonly Setting[]
+    separator: string | undefined
+    ignoreCase: boolean
+    keepOthers: boolean
+    absent: boolean
+    /** The mode of a new file. Undefined: the file must exist. */
+    create: string | undefined
+  }>
+
+/** `lines`: the report of ini.awk. */
+export type IniHave = 'absent' | (SharedFile & Readonly<{ lines: readonly string[] }>)
+
+const wishesOf = (want: IniWant): string =>
+  [
+    ...(['section', 'separator'] as const).flatMap((name) => (want[name] === undefined ? [] : `${name} ${want[name]}`)),
+    ...(['ignoreCase', 'keepOthers', 'absent'] as const).filter((name) => want[name]),
+    ...(want.where ? ['chosen', ...Object.entries(want.where).map(([key, value]) => `where ${key}=${value}`)] : []),
+    ...want.settings.flatMap(([key, values]) => [
+      `key ${key}`,
+      ...values.map((value) => (value === true ? 'flag' : `value ${revealed(value)}`)),
+    ]),
+  ].join('\n')
+
+const onlyRemoves = ({ settings }: IniWant): boolean => settings.every(([, values]) => values.length === 0)
+
+export const probeIni = (want: IniWant): string => sh.call('probe_ini', want.path, wishesOf(want))
+
+export const parseIni = (output: string): IniHave => {
+  const have = parseShared(output)
+  const isKnown = (line: string) => /^(old \d+ .*|differs \d+|repeated|encoded)$/s.test(line)
+  return have === 'absent' || have.lines.every(isKnown) ? have : unexpectedOutput('ini', 'a line of another form')
+}
+
+const shown = ([key, values]: Setting): string =>
+  values
+    .map((value) => (value === true ? key : `${key} = ${isSecret(value) ? hidden(value.reveal()) : value}`))
+    .join(' ⏎ ') || 'absent'
+
+/** @throws ProbeError */
+export const iniChanges = (want: IniWant, have: IniHave, plan: PlanSoFar): readonly Change[] => {
+  if (have === 'absent') {
+    if (onlyRemoves(want)) return []
+    needPath(plan, want.path, want.create !== undefined, 'there is no such file')
+    return [
+      creation(
+        want.settings
+          .filter(([, values]) => values.length > 0)
+          .map(shown)
+          .join(' ⏎ '),
+      ),
+    ]
+  }
+  requireFile(have)
+  if (have.lines.includes('encoded'))
+    throw new ProbeError('the file is in UTF-16', { hint: 'convert it to UTF-8, or declare all of it with file()' })
+  if (have.lines.includes('repeated'))
+    throw new ProbeError('the file has this section several times', {
+      hint: "choose one by its settings, as in where: { Name: 'a' }, or all with where: {}",
+    })
+  const wholeSection: Setting = ['section', []]
+  return [wholeSection, ...want.settings].flatMap((setting, number) => {
+    if (!have.lines.includes(`differs ${number}`)) return []
+    const [key, values] = setting
+    const prefix = `old ${number} `
+    const old = have.lines.flatMap((line) => (line.startsWith(prefix) ? line.slice(prefix.length) : [])).join(' ⏎ ')
+    const isHidden = values.some(isSecret) || !isPublic(have.mode, plan)
+    const from = old === '' ? 'absent' : isHidden ? hidden(old) : old
+    // the engine reads properties such as `mode` and `state`, which are common keys too
+    return { property: propertyIn(number === 0 ? key : `key ${key}`, have), from, to: shown(setting) }
+  })
+}
+
+export const editIni = (want: IniWant): string =>
+  asEditor(
+    want.path,
+    sequence(
+      sh.define('filter_ini'),
+      sh.call('begin_edit', want.path, onlyRemoves(want)),
+      sh.call('write_filtered', want.create ?? '', 'filter_ini', wishesOf(want)),
+      validating(want.path, want),
+      sh.call('end_edit'),
+    ),
+  )

@@ -1,0 +1,176 @@
+# Reads the wishes and then an INI file. With the variable `report`, it prints the differences, and otherwise the new file.
+#
+#   wishes   section NAME, where KEY=VALUE, key KEY and then its `value TEXT` or `flag`, separator TEXT,
+#            and the switches ignoreCase, keepOthers, chosen and absent
+#   report   `differs N` and each `old N LINE` for the N-th key, or 0 for the section; `repeated`; `encoded`
+function trim(text) {
+  sub(/^[ \t]+/, "", text)
+  sub(/[ \t]+$/, "", text)
+  return text
+}
+
+function fold(name) { return ("ignoreCase" in wish) ? tolower(name) : name "" }
+function indent_of(text) { match(text, /^[ \t]*/); return substr(text, 1, RLENGTH) }
+function looks_like_setting(text) { return text ~ /^[ \t]*[A-Za-z_][-A-Za-z0-9_.:* \t]*(\[\])?[ \t]*=([^=]|$)/ }
+
+# Whether a line sets a key. If so, `head` is its text before the value, and `tail` the value, or FLAG without one.
+function sets(text, key,   start, rest) {
+  start = length(indent_of(text))
+  if (fold(substr(text, start + 1, length(key))) != fold(key)) return 0
+  rest = substr(text, start + length(key) + 1)
+  if (rest ~ /^[ \t]*$|^[ \t]+[#;]/) { head = ""; tail = FLAG; return 1 }
+  # a colon may be a part of a longer key, as in Samba's fruit:model
+  if (rest ~ /^(:|[ \t]+:[ \t]*)[A-Za-z_][A-Za-z0-9_ ]*=/ || !match(rest, /^[ \t]*[=:][ \t]*/)) return 0
+  head = substr(text, 1, start + length(key) + RLENGTH)
+  tail = trim(substr(rest, RLENGTH + 1))
+  if (head ~ / =$/ && tail == "") head = head " "
+  return 1
+}
+
+# systemd continues a value after a backslash, and Python on a deeper line. Samba and git indent settings freely.
+function continues(text, first, previous) {
+  if (previous ~ /[ \t]\\$/) return 1
+  if (previous ~ /\\$/) return text ~ /^[ \t]/ || !(looks_like_setting(text) || text ~ /^\[/)
+  if (first !~ /[=:]/ || length(indent_of(text)) <= length(indent_of(first)) || text ~ /^[ \t]*\[.*\][ \t]*$/) return 0
+  return !looks_like_setting(text) || first ~ /^[^ \t=]+[ \t]*=[ \t]*$/ || previous ~ /,$/
+}
+
+function read_wish(   text) {
+  text = substr($0, length($1) + 2)
+  if ($1 == "key") keys[++key_count] = text
+  else if ($1 == "value" || $1 == "flag") values[key_count, ++value_count[key_count]] = $1 == "flag" ? FLAG : text
+  else if ($1 == "where") {
+    where_key[++where_count] = substr(text, 1, index(text, "=") - 1)
+    where_value[where_count] = substr(text, index(text, "=") + 1)
+  } else wish[$1] = text
+}
+
+# Part 0 precedes the first header. `setting_end` has the last line of each setting, by its first.
+function read_line(text,   name) {
+  if (++count == 1 && sub(/^\357\273\277/, "", text)) mark = "\357\273\277"
+  if (count == 1 && text ~ /^(\377\376|\376\377)/) refusal = "encoded"
+  ending[count] = sub(/\r$/, "", text) ? "\r" : ""
+  lines[count] = text
+  if (text ~ /^[ \t]*([#;!]|$)/) is_remark[count]
+  else if (setting && continues(text, lines[setting], lines[setting_end[setting]])) setting_end[setting] = count
+  else if (text ~ /^[ \t]*\[.*\][ \t]*([#;].*)?$/) {
+    name = trim(text)
+    sub(/\][ \t]*([#;].*)?$/, "", name)
+    names[++parts] = trim(substr(name, 2))
+    part_start[parts] = count
+    setting = 0
+  } else {
+    setting = count
+    setting_end[count] = count
+    indent[parts] = indent_of(text)
+    if (separator == "" && match(text, /[ \t]?=[ \t]?[^ \t]/)) separator = RLENGTH > 2 ? " = " : "="
+  }
+  part_of[count] = parts
+  if (!(count in is_remark)) part_end[parts] = count
+}
+
+function has_setting(part, key, value,   at) {
+  for (at = part_start[part] + 1; at <= part_end[part]; at++)
+    if ((at in setting_end) && sets(lines[at], key) && (value == ANY || tail == value)) return 1
+  return 0
+}
+
+function is_meant(part,   at) {
+  if (("section" in wish) ? part == 0 || fold(names[part]) != fold(wish["section"]) : part > 0) return 0
+  for (at = 1; at <= where_count; at++) if (!has_setting(part, where_key[at], where_value[at])) return 0
+  return 1
+}
+
+function line_for(key, value) { return value == FLAG ? key : trim(key separator value) }
+function add_after(at, text) { added[at] = added[at] text ending[1] "\n" }
+
+function drop(number, from, to,   at) {
+  differs[number]
+  for (at = from; at <= to; at++) {
+    if (number > 0 && (at in is_remark)) continue
+    dropped[at]
+    if (report) print "old", number, lines[at]
+  }
+}
+
+# A new key follows its example in a comment, or else the last setting of the part.
+function place_for(part, key,   at, text, busy_until) {
+  for (at = part_start[part] + 1; at <= count && part_of[at] == part; at++) {
+    if (at in setting_end) busy_until = setting_end[at]
+    text = lines[at]
+    if (at < busy_until || !sub(/^[ \t]*[#;]+/, "", text)) continue
+    if (text ~ /^[ \t]*\[.*\][ \t]*$/) break
+    if (sets(text, key) && head ~ /=/) return at
+  }
+  return part_end[part] + 0
+}
+
+function set_key(part, number,   key, at, found, starts, old, is_there, is_equal, place, start, value) {
+  key = keys[number]
+  for (at = part_start[part] + 1; at <= part_end[part]; at++) {
+    if (!(at in setting_end) || !sets(lines[at], key)) continue
+    starts[++found] = at
+    old[found] = setting_end[at] == at ? tail : ANY
+    is_there[old[found]]
+    start = head
+  }
+  is_equal = found + 0 == value_count[number] + 0
+  for (at = 1; at <= found; at++) if (old[at] != values[number, at]) is_equal = 0
+  if (is_equal) return
+  place = found ? setting_end[starts[found]] : place_for(part, key)
+  if (!("keepOthers" in wish) || !value_count[number])
+    for (at = 1; at <= found; at++) drop(number, starts[at], setting_end[starts[at]])
+  for (at = 1; at <= value_count[number]; at++) {
+    value = values[number, at]
+    if (("keepOthers" in wish) && (value in is_there)) continue
+    differs[number]
+    if (start == "" || value == FLAG || value == "" || ("separator" in wish)) add_after(place, indent[part] line_for(key, value))
+    else add_after(place, start value)
+  }
+}
+
+# A repeated header either continues its section, or begins another thing, such as a peer of WireGuard.
+function set_in_parts(number,   at, holders) {
+  for (at = 1; at <= meant_count; at++) {
+    if (!("chosen" in wish) && !has_setting(meant[at], keys[number], ANY)) continue
+    holders++
+    set_key(meant[at], number)
+  }
+  if (!holders) set_key(meant[meant_count], number)
+  if (meant_count > 1 && (number in differs) && !("chosen" in wish)) refusal = "repeated"
+}
+
+function add_section(   number, at) {
+  for (number = 1; number <= key_count; number++) if (value_count[number]) { differs[number]; at = 1 }
+  if (!at) return
+  if (trim(lines[count]) != "") add_after(count, "")
+  add_after(count, "[" wish["section"] "]")
+  for (at = 1; at <= where_count; at++) add_after(count, line_for(where_key[at], where_value[at]))
+  for (number = 1; number <= key_count; number++)
+    for (at = 1; at <= value_count[number]; at++) add_after(count, line_for(keys[number], values[number, at]))
+}
+
+BEGIN { FLAG = "\nflag"; ANY = "\nany"; count = parts = 0 }
+NR == FNR { read_wish(); next }
+{ read_line($0) }
+
+END {
+  if ("separator" in wish) separator = wish["separator"]
+  if (separator == "") separator = " = "
+  if (count > ended) ending[count] = ending[1]
+  for (part = 0; part <= parts; part++) if (is_meant(part)) meant[++meant_count] = part
+  if ("absent" in wish) {
+    for (at = 1; at <= meant_count; at++) drop(0, part_start[meant[at]], part_end[meant[at]])
+    if (meant_count > 1 && !("chosen" in wish)) refusal = "repeated"
+  } else if (meant_count) {
+    for (number = 1; number <= key_count; number++) set_in_parts(number)
+  } else add_section()
+
+  if (report) {
+    for (number in differs) print "differs", number
+    if (refusal) print refusal
+    exit
+  }
+  printf "%s%s", mark, added[0]
+  for (at = 1; at <= count; at++) printf "%s%s", ((at in dropped) ? "" : lines[at] ending[at] "\n"), added[at]
+}

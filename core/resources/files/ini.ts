@@ -1,0 +1,157 @@
+import { isDeepStrictEqual } from 'node:util'
+import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
+import { declare, describe, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { ConflictError } from '../../errors.ts'
+import { isPlainObject, isSecret, revealed, type Secret, secretsIn } from '../../secrets/secret.ts'
+import { complementaryIn } from '../common/complementary.ts'
+import { checkFilePath, declarationError } from '../common/declared.ts'
+import { eachProbe } from '../common/each.ts'
+import { VALIDATION, type Validation } from '../common/replace.ts'
+import { checkValidation } from '../common/validation.ts'
+import { editedAt } from './edit.ts'
+import { editIni, type IniHave, type IniWant, iniChanges, parseIni, probeIni, type Setting } from './ini-script.ts'
+
+type IniValue = string | number | boolean | Secret
+
+const INI_OPTIONS = {
+  ...VALIDATION,
+  /** The text between the brackets. A missing section is added at the end. Default: the lines before the first section. */
+  section: optional('text'),
+  /** Text, numbers, booleans or secrets, which are written without quotes. A list repeats its key, and `null` removes it. */
+  settings: optional<Readonly<Record<string, IniValue | readonly IniValue[] | null>>>('any'),
+  /** Keys without a value, such as `skip-name-resolve`. */
+  flags: optional('list'),
+  /** Chooses among sections of the same name by their settings, which a new section gets too. `{}` chooses all. */
+  where: optional<Readonly<Record<string, string>>>('any'),
+  /** Adds missing values, and keeps the other lines of their keys, as for PHP's `extension`. Default: `false`. */
+  keepOthers: optional('flag'),
+  /** Finds the section and the keys in any case. Default: `false`. */
+  ignoreCase: optional('flag'),
+  /** Such as `'='` or `': '`, for lines that are written. Default: that of the old line or of the file, or `' = '`. */
+  separator: optional('text'),
+  /** Removes the section with its settings. Default: `false`. */
+  absent: optional('flag'),
+  /** Creates a missing file, which is otherwise an error. It gets `0644`, or `0600` with a secret. Default: `false`. */
+  create: optional('flag'),
+}
+
+export type IniOptions = OptionsOf<typeof INI_OPTIONS> & Validation
+
+// A path has no empty part, so it never holds this.
+const AFTER_PATH = ' // '
+
+export const iniType: ResourceType<IniWant, IniHave> = {
+  name: 'ini',
+  ...eachProbe<IniWant, IniHave>('ini', (_, want) => probeIni(want), parseIni),
+  diff: iniChanges,
+  apply: ({ want }) => editIni(want),
+  sensitive: ({ settings }) => secretsIn(settings).length > 0,
+  recordsSecret: true,
+  prominent: true,
+  owners: {
+    partOf: (id) => pathIdentity(id.slice(0, id.indexOf(AFTER_PATH))),
+    merge: complementaryIn<IniWant>('validate', 'siblings', 'create', 'separator'),
+  },
+  paths: {
+    createsNothingElse: true,
+    writes: (_, { path }) => editedAt(path),
+    among: (resource, resources) => requireAgreement(resource, resources),
+  },
+  restarts: { nonDisruptive: () => true, inputs: (_, { path }) => [path] },
+  order: {
+    ifInstalled: ({ settings }, have) =>
+      have === 'absent' && settings.every(([, values]) => values.length === 0)
+        ? [{ property: 'state', from: '(a package may bring it)', to: 'absent' }]
+        : [],
+  },
+}
+
+/** Whether the first would remove something that the second sets. */
+const undoes = (first: IniWant, second: IniWant): boolean => {
+  const fold = (name = '') => (first.ignoreCase ? name.toLowerCase() : name)
+  if (first.path !== second.path || fold(first.section) !== fold(second.section)) return false
+  if (!isDeepStrictEqual(first.where ?? {}, second.where ?? {})) return false
+  return second.settings.some(([key, values]) => {
+    const kept = first.absent ? [] : first.settings.find(([other]) => fold(other) === fold(key))?.[1]
+    if (kept === undefined || (first.keepOthers && kept.length > 0)) return false
+    return values.some((value) => !kept.some((other) => isDeepStrictEqual(other, value)))
+  })
+}
+
+// Declarations of one section stay apart, so that each is applied in its own role.
+const requireAgreement = (resource: Resource<IniWant>, resources: readonly Resource[]): IniWant => {
+  const { want, at } = resource
+  const rival = resources.find(
+    (other) => other.type === iniType && (undoes(want, other.want) || undoes(other.want, want)),
+  )
+  if (rival === undefined) return want
+  throw new ConflictError(`${describe(resource)} (${at}) and ${describe(rival)} (${rival.at}) contradict each other`, {
+    hint: 'let one role set the key, or give both keepOthers',
+  })
+}
+
+/** Settings in one section of an INI file that has other owners too. The rest of the file stays. @throws DeclarationError */
+export const ini = (path: string, options: IniOptions): Resource<IniWant> => {
+  const resource = `ini ${path}`
+  checkOptions(resource, options, INI_OPTIONS)
+  checkFilePath('ini', path)
+  const problem = problemOf(options ?? {})
+  if (problem !== undefined) throw declarationError(resource, problem)
+  const { section, where, separator, flags = [], ignoreCase = false, keepOthers = false, absent = false } = options
+  const textOf = (value: IniValue) => (isSecret(value) ? value : String(value))
+  const settings = [
+    ...Object.entries(options.settings ?? {}).map(([key, value]): Setting => [key, [value ?? []].flat().map(textOf)]),
+    ...flags.map((key): Setting => [key, [true]]),
+  ]
+  const create = options.create ? (secretsIn(settings).length > 0 ? '0600' : '0644') : undefined
+  const want = { path, section, where, settings, separator, ignoreCase, keepOthers, absent, create }
+  return declare(iniType, idOf(want), { ...checkValidation(resource, path, options), ...want })
+}
+
+const idOf = ({ path, section, where = {}, settings, keepOthers }: IniWant): string => {
+  const nameOf = ([key, values]: Setting) =>
+    keepOthers ? `${key}=${values.map((value) => (isSecret(value) ? value.name : value)).join()}` : key
+  const words = [
+    section === undefined ? '' : `[${section}]`,
+    ...Object.entries(where).map(([key, value]) => `(${key}=${value})`),
+    settings.map(nameOf).join(', '),
+  ]
+  return `${path}${AFTER_PATH}${words.filter((word) => word !== '').join(' ')}`
+}
+
+const isLine = (text: unknown): text is string =>
+  typeof text === 'string' && text.isWellFormed() && !/[\0\r\n]|^[ \t]|[ \t]$/.test(text)
+
+const isValue = (value: unknown): boolean =>
+  typeof value === 'boolean' || Number.isFinite(value) || (isLine(value) && !value.endsWith('\\'))
+
+const problemOf = ({
+  section,
+  settings = {},
+  flags = [],
+  where,
+  separator,
+  absent,
+}: IniOptions): string | undefined => {
+  if (!isPlainObject(settings) || !isPlainObject(where ?? {})) return '"settings" and "where" must be objects'
+  const count = Object.keys(settings).length + flags.length
+  if (absent && count > 0) return '"absent" removes the whole section: to remove a key, set it to null'
+  if (!absent && count === 0) return 'it needs "settings", "flags" or "absent"'
+  if (section === undefined && (absent || where)) return '"absent" and "where" require "section"'
+  if (section !== undefined && (!isLine(section) || /^$|\]\s*[#;]/.test(section)))
+    return `${JSON.stringify(section)} is not the name of a section`
+  if (separator !== undefined && !/^[ \t]*[=:][ \t]*$/.test(separator))
+    return 'the separator must be "=" or ":", with or without spaces'
+  const keys = [...Object.keys(settings), ...flags, ...Object.keys(where ?? {})]
+  for (const [index, key] of keys.entries()) {
+    if (!isLine(key) || !/^[^#;![=][^=]*$/.test(key)) return `${JSON.stringify(key)} is not a key`
+    if (keys.indexOf(key) < index) return `the key ${key} is given twice`
+  }
+  const wrong = Object.entries({ ...settings, ...where }).find(
+    ([, value]) => value !== null && ![revealed(value)].flat().every(isValue),
+  )
+  return (
+    wrong &&
+    `the value of ${wrong[0]} must be a number, a boolean, or one line without outer spaces and a final backslash`
+  )
+}

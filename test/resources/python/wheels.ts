@@ -1,0 +1,17 @@
+/** A script that writes small wheels into its directory. `shop` requires `cart`, and `pdf` for its extra `print`. */
+export const WHEELS = `python3 - <<'END'
+import zipfile
+needs = 'Requires-Dist: cart\\nProvides-Extra: print\\nRequires-Dist: pdf; extra == "print"\\n'
+for name, version, more in ('shop', '1.0', needs), ('shop', '2.0', needs), ('cart', '1.0', ''), ('pdf', '1.0', ''):
+    info = f'{name}-{version}.dist-info/'
+    files = {
+        name + '.py': f'V = "{version}"\\ndef main(): print(V)\\n',
+        info + 'METADATA': f'Metadata-Version: 2.1\\nName: {name}\\nVersion: {version}\\n{more}',
+        info + 'WHEEL': 'Wheel-Version: 1.0\\nRoot-Is-Purelib: true\\nTag: py3-none-any\\n',
+        info + 'entry_points.txt': f'[console_scripts]\\n{name} = {name}:main\\n',
+    }
+    files[info + 'RECORD'] = ''.join(path + ',,\\n' for path in [*files, info + 'RECORD'])
+    with zipfile.ZipFile(f'{name}-{version}-py3-none-any.whl', 'w') as wheel:
+        for path, text in files.items():
+            wheel.writestr(zipfile.ZipInfo(path), text)
+END`
