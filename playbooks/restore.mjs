@@ -1,5 +1,5 @@
 #!/usr/bin/env zx
-// Puts a backup into a cluster: keys of Consul, jobs of Nomad, tables of CrateDB, and all tokens.
+// Restores directories and databases, or a cluster with its keys, jobs, tables and tokens.
 import 'caravan/start'
 
 const { restore } = await import('caravan/commands/restore')

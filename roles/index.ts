@@ -24,6 +24,8 @@ export { plays as updates } from './updates/index.ts'
 export const consul = consulPlays.cluster
 export const nomad = { servers: nomadPlays.servers, nodes: nomadPlays.nodes }
 export const backup = [...backupPlays.servers, ...backupPlays.volumes]
+/** Backups of directories and databases, for a site without the cluster. `backup` includes them. */
+export const serverBackups = backupPlays.withoutCluster
 export const dns: readonly Play[] = [...coredns, ...resolved, ...netplan]
 
 /** Takes the cluster's secrets off hosts that left the group `servers`. */

@@ -37,6 +37,7 @@ export const LONG = [
   'resources/files/symlink',
   'resources/http/http',
   'roles/backup-program',
+  'roles/server-backups',
   'remote/ssh',
   'roles/jobs-health',
   'converge/run',

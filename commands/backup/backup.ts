@@ -10,16 +10,23 @@ import { safeLine } from '../../core/text/safe.ts'
 import { secretsPlace } from '../shared/opening-secrets.ts'
 import { lockFile } from '../shared/releases.ts'
 import { type BootLab, type PlaybookInput, runPlaybook } from '../shared/runner.ts'
-import { savedVolumes, unsavedVolumes, type Volume, volumesNamed } from '../shared/volumes/program.ts'
+import {
+  requireVolumes,
+  savedVolumes,
+  unsavedVolumes,
+  type Volume,
+  volumeReaders,
+  volumesNamed,
+} from '../shared/volumes/program.ts'
 import { backupsAt, fetchArchive } from './archive.ts'
 import type { Table } from './catalog.ts'
 import { catalogOf } from './database.ts'
-import { common, findKeeper, type Keeper, partialIn, UnsupportedVerb, volumeFlag } from './program.ts'
+import { common, findKeeper, hasCluster, type Keeper, partialIn, UnsupportedVerb, volumeFlag } from './program.ts'
 import { listVolume, saveVolume, verifyVolume } from './volumes.ts'
 
 const usage = {
   playbook: 'backup',
-  summary: 'Takes a backup of the cluster and its volumes, lists them, or proves that one can be restored.',
+  summary: 'Takes a backup of directories, databases and the cluster, lists them, or proves that one can be restored.',
   positionals: 'now | list | tables [NAME] | verify [NAME]',
   examples: [
     'now      takes a backup in addition to the scheduled ones',
@@ -40,15 +47,19 @@ const usage = {
 type Input = PlaybookInput<Options<typeof usage.flags, (typeof common)[number]>>
 
 export const backup = (lab: BootLab): Promise<void> =>
-  runPlaybook({ ...usage, lab }, [], async (input) => {
+  runPlaybook({ ...usage, lab }, volumeReaders(), async (input) => {
     const [command, name, ...more] = input.options.positionals
     const work = { now, list, tables, verify }[command ?? '']
     if (work === undefined || more.length > 0 || (name !== undefined && command !== 'tables' && command !== 'verify'))
       throw unknownCommand(input.options.positionals, ['now', 'list', 'tables', 'verify'], usage.positionals)
     const { volume: named, accept } = input.options
-    const onlyVolumes = named.length > 0
-    if (onlyVolumes && command === 'tables') throw new UsageError('a volume has no tables: leave out --volume')
-    const volumes = onlyVolumes ? volumesNamed(named, input) : savedVolumes(input)
+    const isNamed = named.length > 0
+    const onlyVolumes = isNamed || !hasCluster(input)
+    if (isNamed && command === 'tables') throw new UsageError('a volume has no tables: leave out --volume')
+    if (onlyVolumes && command === 'tables') throw new UsageError("tables is for the cluster's CrateDB")
+    if (onlyVolumes && accept && !isNamed) throw new UsageError('--accept requires --volume')
+    const allVolumes = onlyVolumes ? requireVolumes : savedVolumes
+    const volumes = isNamed ? volumesNamed(named, input) : allVolumes(input)
 
     // a failed part must not keep the others from their backup
     const errors: unknown[] = []

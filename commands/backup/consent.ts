@@ -19,10 +19,14 @@ export const consent = async (
   )
 }
 
-/** @throws UsageError unless the user typed the cluster name. */
-export const agree = async (losses: readonly string[], { options, ui, inventory }: Input): Promise<true> => {
-  const { name } = inventory.cluster
-  const what = `the cluster ${name} has data that would be replaced: ${losses.map((one) => one.split(': ')[0]).join(', ')}`
+/** @throws UsageError unless the user typed the name of the cluster, or that of `host`. */
+export const agree = async (
+  losses: readonly string[],
+  { options, ui, inventory }: Input,
+  host?: string,
+): Promise<true> => {
+  const name = host ?? inventory.cluster.name
+  const what = `the ${host === undefined ? 'cluster' : 'host'} ${name} has data that would be replaced: ${losses.map((one) => one.split(': ')[0]).join(', ')}`
   const typed =
     options.over ?? (ui.canAsk ? await ui.ask(`${what}. Type its name`, { hint: `add --over ${name}` }) : '')
   if (typed === name) return true

@@ -1,4 +1,5 @@
 import type { Host } from '../../core/declare/host.ts'
+import { privateIpOf } from '../../core/declare/private-network.ts'
 import { isServer } from '../../core/declare/servers.ts'
 import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
@@ -13,10 +14,14 @@ export const volumeFlag = {
   value: 'NAMES',
   repeatable: true,
   list: true,
-  summary: 'only these volumes, such as uploads or uploads[0]',
+  summary: 'only these volumes, such as uploads, uploads[0] or uploads@web1',
 } as const
 
 export type Input = PlaybookInput<Pick<CommonOptions, (typeof common)[number]>>
+
+/** A site without the cluster has only volumes. Its inventory may have a group `servers` too. */
+export const hasCluster = ({ inventory }: Pick<Input, 'inventory'>): boolean =>
+  inventory.hosts.some((host) => isServer(host) && privateIpOf(host) !== undefined)
 
 /** A server that has the program of the role `backup`. That program accesses the backup location and the products. */
 export type Keeper = Readonly<{

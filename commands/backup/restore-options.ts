@@ -4,10 +4,10 @@ import { common, volumeFlag } from './program.ts'
 
 export const usage = {
   playbook: 'restore',
-  summary: 'Puts a backup into a cluster: keys of Consul, jobs of Nomad, tables of CrateDB and all tokens, or volumes.',
+  summary: 'Restores directories and databases, or a cluster with its keys, jobs, tables and tokens.',
   positionals: '[NAME]',
   examples: [
-    '                               the newest one, into a cluster that `site` has just made',
+    '                               the newest one, into a server or cluster that `site` has just made',
     'prod-20261217-061700           another one; `npx caravan backup list` names them',
     'prod-20261217-061700 --tables  only the CrateDB database of that backup',
     '--table shop.orders            one table of the newest backup',
@@ -23,8 +23,8 @@ export const usage = {
     path: { type: 'string', value: 'PATH', summary: 'with --volume: only this path, beside the original' },
     over: {
       type: 'string',
-      value: 'CLUSTER',
-      summary: 'replace the data of this cluster; without it you are asked to type its name',
+      value: 'NAME',
+      summary: 'replace the data of this cluster or plain server; without it you are asked to type its name',
     },
     withoutBackup: {
       type: 'boolean',

@@ -1,11 +1,12 @@
-/** `restore --volume` */
+/** `restore --volume`, and `restore` on a site without the cluster. */
 import { normalize } from 'node:path/posix'
 import { CaravanError, throwAll, UsageError } from '../../core/errors.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
 import { safeLine } from '../../core/text/safe.ts'
-import { despiteFailures, stateOf, volumesNamed } from '../shared/volumes/program.ts'
+import { despiteFailures, requireVolumes, stateOf, volumesNamed } from '../shared/volumes/program.ts'
 import { type Restore, restoreVolumes } from '../shared/volumes/restore.ts'
 import { agree } from './consent.ts'
+import { hasCluster } from './program.ts'
 import type { Input } from './restore-options.ts'
 
 type Found = Restore & Readonly<{ hasFiles: boolean }>
@@ -29,10 +30,46 @@ export const restoreNamedVolumes = async (input: Input, wanted: string | undefin
   throwAll(errors)
 }
 
+/** Restores all volumes of one host. A volume that has never had a backup stays as it is. @throws CaravanError */
+export const restoreHost = async (input: Input, wanted: string | undefined): Promise<void> => {
+  const volumes = requireVolumes(input)
+  const hosts = hostNamesOf(volumes)
+  if (hosts.length > 1)
+    throw new UsageError(`several hosts have volumes: ${hosts.join(', ')}`, {
+      hint: 'name one with --limit, or volumes with --volume',
+    })
+  const errors: unknown[] = []
+  const found = await despiteFailures(volumes, errors, async (volume) => {
+    const { backups, hasFiles } = await stateOf(volume)
+    const backup = backups.findLast(({ name }) => name === (wanted ?? name))
+    if (backup !== undefined) return [{ ...volume, backup, hasFiles }]
+    if (backups.length > 0) throw noBackup(volume.name, wanted, input)
+    input.ui.print(`${volume.id} has no backup, and stays as it is`)
+    return []
+  })
+  // a database and its files must not go back separately, unless --volume asks for that
+  throwAll(errors)
+  if (found.flat().length === 0)
+    throw new CaravanError(`${hosts[0]} has no backup`, {
+      hint: 'if the host had another name, set backup.storedAs to that, and run the site',
+    })
+  await restoreWhole(found.flat(), input, errors)
+  throwAll(errors)
+}
+
+const hostNamesOf = (volumes: readonly Pick<Restore, 'host'>[]) => [...new Set(volumes.map(({ host }) => host.name))]
+
+const noBackup = (name: string, wanted: string | undefined, { options }: Input): CaravanError =>
+  new CaravanError(`the volume ${name} has no backup ${safeLine(wanted ?? 'yet')}`, {
+    hint: `${commandOf('backup', options)} list`,
+  })
+
 const restoreWhole = async (restores: readonly Found[], input: Input, errors: unknown[]): Promise<void> => {
-  for (const { id, host, backup } of restores) input.ui.print(`${id} on ${host.name} goes back to ${backup.name}`)
+  for (const { id, name, isPlain, host, backup } of restores)
+    input.ui.print(`${isPlain ? name : id} on ${host.name} goes back to ${backup.name}`)
   const replaced = restores.filter(({ hasFiles }) => hasFiles).map(({ id }) => `the volume ${id}`)
-  if (replaced.length > 0) await agree(replaced, input).catch((error) => throwAll([...errors, error]))
+  const host = hasCluster(input) ? undefined : hostNamesOf(restores).join(',')
+  if (replaced.length > 0) await agree(replaced, input, host).catch((error) => throwAll([...errors, error]))
   await restoreVolumes(restores, input, errors)
 }
 
@@ -54,10 +91,7 @@ const findBackup = async (name: string, wanted: string | undefined, input: Input
     if (backup !== undefined) found.push({ ...volume, backup, hasFiles })
   }
   const [only, ...others] = found
-  if (only === undefined)
-    throw new CaravanError(`the volume ${name} has no backup ${safeLine(wanted ?? 'yet')}`, {
-      hint: `${commandOf('backup', input.options)} list`,
-    })
+  if (only === undefined) throw noBackup(name, wanted, input)
   if (others.length > 0)
     throw new UsageError(`several hosts have backups of ${name}`, {
       hint: `name one or more of them: --volume '${found.map(({ id }) => id).join(',')}'`,

@@ -4,22 +4,22 @@ import { commandOf } from '../../core/terminal/cli.ts'
 import { count, duration } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import { type BootLab, runPlaybook } from '../shared/runner.ts'
-import { savedVolumes } from '../shared/volumes/program.ts'
+import { savedVolumes, volumeReaders } from '../shared/volumes/program.ts'
 import { pendingRestores, restoreCommand } from '../shared/volumes/restore.ts'
 import { type Archive, fetchArchive } from './archive.ts'
 import { consent, keepPresent } from './consent.ts'
 import { restoreOneTable } from './one-table.ts'
-import { findKeeper, type Keeper, restartAll } from './program.ts'
+import { findKeeper, hasCluster, type Keeper, restartAll } from './program.ts'
 import { finishing, newestWhole, refuseNarrower, refuseOther, refusePartial } from './refusals.ts'
 import { type Input, usage } from './restore-options.ts'
-import { restoreNamedVolumes } from './restore-volumes.ts'
+import { restoreHost, restoreNamedVolumes } from './restore-volumes.ts'
 import { readMark, type Unfinished, writeMark } from './unfinished.ts'
 import { type DatabaseRestore, planDatabase } from './whole-database.ts'
 
 export type { Input }
 
 export const restore = (lab: BootLab): Promise<void> =>
-  runPlaybook({ ...usage, lab }, [], async (input) => {
+  runPlaybook({ ...usage, lab }, volumeReaders(), async (input) => {
     const { positionals, table, tables, as, volume, path } = input.options
     const [wanted, ...more] = positionals
     if (more.length > 0) throw new UsageError('one backup can be restored at a time')
@@ -29,8 +29,11 @@ export const restore = (lab: BootLab): Promise<void> =>
     const isForCrate = table !== undefined || tables
     if (volume.length > 0 && isForCrate) throw new UsageError('--volume excludes --table and --tables')
     if (volume.length > 0) await restoreNamedVolumes(input, wanted)
-    else await putBack(input, await findKeeper(input), wanted)
-    if (volume.length === 0 && !isForCrate) await pointToVolumes(input)
+    else if (hasCluster(input)) {
+      await putBack(input, await findKeeper(input), wanted)
+      if (!isForCrate) await pointToVolumes(input)
+    } else if (isForCrate) throw new UsageError("--table and --tables are for the cluster's CrateDB")
+    else await restoreHost(input, wanted)
     return 0
   })
 

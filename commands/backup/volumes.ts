@@ -5,7 +5,7 @@ import { restoreCopy, stateOf, type Volume } from '../shared/volumes/program.ts'
 
 type Lines = Promise<readonly string[]>
 
-const titleOf = ({ id, host }: Volume): string => `volume ${id} on ${host.name}`
+const titleOf = ({ id, name, isPlain, host }: Volume): string => `volume ${isPlain ? name : id} on ${host.name}`
 
 /** `accept`: the volume as it is now continues its backups, even if it is new, emptied or on a replaced machine. */
 export const saveVolume = async (volume: Volume, name: string, accept: boolean): Lines => {
@@ -34,7 +34,7 @@ export const verifyVolume = async (volume: Volume, wanted: string | undefined, i
   }
   const { size: bytes, notes } = await restoreCopy(volume, 'verify', backup.name)
   const proof = backup.isDump
-    ? `a copy of its task loaded the dump of ${bytes}`
+    ? `a copy of its ${volume.isPlain ? 'database' : 'task'} loaded the dump of ${bytes}`
     : `${bytes} of files match their checksums`
   return [`${titleOf(volume)} can be restored from ${backup.name}: ${proof}`, ...notes.map((note) => `  ${note}`)]
 }

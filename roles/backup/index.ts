@@ -21,7 +21,7 @@ import { withoutBackups } from './departure.ts'
 import { backupHealth } from './health.ts'
 import { program, repositoryOf } from './program.ts'
 import { BackupVars, DRILL_DAYS, hoursOf, place } from './vars.ts'
-import { volumeBackups } from './volumes/index.ts'
+import { serverBackups, volumeBackups } from './volumes/index.ts'
 
 const DIRECTORY = '/usr/local/lib/caravan'
 const PROGRAM = `${DIRECTORY}/backup`
@@ -52,6 +52,7 @@ export default backup
 export const plays = {
   servers: [play(backup, { on: 'servers', needs: ['consul', 'nomad'] })],
   volumes: [play(volumeBackups)],
+  withoutCluster: [play(serverBackups)],
   formerServers: [play(withoutBackups, { except: 'servers' })],
 }
 
@@ -118,4 +119,4 @@ export { DRILL_HOURS } from './health.ts'
 /** @internal */
 export { BackupVars, place } from './vars.ts'
 /** @internal */
-export { VOLUME_PROGRAM } from './volumes/index.ts'
+export { allVolumesOf, VOLUME_PROGRAM } from './volumes/index.ts'

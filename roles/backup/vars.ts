@@ -1,4 +1,5 @@
 import { z } from '../../core/index.ts'
+import { plainVolumes } from './volumes/vars.ts'
 
 const NAME = '[A-Za-z0-9][A-Za-z0-9._-]*'
 
@@ -28,6 +29,15 @@ export const BackupVars = z
       .regex(/^(\/[\w.-]+)+$/, 'must be an absolute path of letters, digits, dots, _ and -')
       .optional()
       .meta({ description: 'Instead of S3, a directory that all servers share, such as an NFS mount' }),
+    volumes: plainVolumes.optional().meta({
+      description:
+        'Directories and databases outside Nomad by name, each of `path`, and maybe `recipe`, `service`, `container`, `dump`, `load`, `stop` and `mayShrink`',
+    }),
+    storedAs: z
+      .string()
+      .regex(/^\w[\w.:-]*$/, 'must be the name of a host')
+      .optional()
+      .meta({ description: 'The former name of a renamed host, under which the backups of its `volumes` are stored' }),
     every: z
       .enum(['1h', '2h', '4h', '6h', '12h', '24h'])
       .default('6h')

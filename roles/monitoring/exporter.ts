@@ -8,13 +8,13 @@ import {
   ready,
   service,
   template,
+  varsOf,
 } from '../../core/index.ts'
 import { insideTask } from '../../hashicorp/index.ts'
-import { OWN, VOLUME_PROGRAM } from '../backup/index.ts'
+import { allVolumesOf, BackupVars, OWN, VOLUME_PROGRAM } from '../backup/index.ts'
 import { ROLE } from '../crate/index.ts'
 import { domainsOf, HTTPS_CERTIFICATE, SERVED } from '../haproxy/index.ts'
 import { PORTS } from '../shared/metrics.ts'
-import { savedVolumesOf } from '../storage/index.ts'
 import { curl, daemon } from './daemon.ts'
 import { publishedOn } from './sites.ts'
 import type { MonitoringVars } from './vars.ts'
@@ -61,7 +61,7 @@ export const exporter = ({ host, vars }: RoleInput<MonitoringVars>): readonly Re
     content: template('monitoring/collect-metrics.sh.ejs', {
       ...{ server: isServer(host), backups: OWN, seconds: vars.scrapeSeconds },
       ...{ served: SERVED, domains: [...domainsOf(publishedOn(host)).keys()], proxy: HTTPS_CERTIFICATE },
-      volumes: savedVolumesOf(host).map(({ name }) => name),
+      volumes: allVolumesOf(host, varsOf(host, BackupVars)).map(({ name }) => name),
       volumeProgram: VOLUME_PROGRAM,
       insideCrate: insideTask('crate'),
       sql: ROLE,

@@ -1,9 +1,8 @@
 import { type HealthInput, serversOf, varsOf } from '../../core/index.ts'
-import { BackupVars, DRILL_HOURS, place } from '../backup/index.ts'
+import { allVolumesOf, BackupVars, DRILL_HOURS, place } from '../backup/index.ts'
 import { CLEAN_UP } from '../base/index.ts'
 import { CrateVars } from '../crate/index.ts'
 import { SERVED } from '../haproxy/index.ts'
-import { savedVolumesOf } from '../storage/index.ts'
 import { sitesWithService } from './sites.ts'
 import { isMonitored, type MonitoringVars } from './vars.ts'
 
@@ -152,7 +151,7 @@ const ofBackups = ({ host, hosts }: Input): readonly Alert[] => {
 }
 
 const ofVolumes = ({ hosts }: Input): readonly Alert[] => {
-  const saving = hosts.filter((host) => savedVolumesOf(host).length > 0)
+  const saving = hosts.filter((host) => allVolumesOf(host, varsOf(host, BackupVars)).length > 0)
   if (saving.length === 0) return []
   const settings = saving.map((host) => varsOf(host, BackupVars))
   const hours = 2 * Math.max(...settings.map(({ every }) => Number.parseInt(every, 10)))

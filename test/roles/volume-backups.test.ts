@@ -1,12 +1,11 @@
 // The role's program with the real restic. Dumps need Docker, so test/lab/database-recipes.test.ts has them.
 import { spawnSync } from 'node:child_process'
 import test, { type ExecutionContext } from 'ava'
-import { derivedIdentity, quote, Secret, type Secrets } from '../../core/index.ts'
+import { derivedIdentity, Secret, type Secrets } from '../../core/index.ts'
 import { VOLUME_PROGRAM, volumeBackups } from '../../roles/backup/volumes/index.ts'
 import { needs } from '../programs/needs.ts'
-import { privateHost } from '../resources/private-host.ts'
-import { sh } from '../resources/sh.ts'
 import { declared, facts, hosts, input, names, secretsOf, textOf } from './fixtures.ts'
+import { volumeHost } from './volume-host.ts'
 
 const SECRETS = secretsOf(volumeBackups.secrets)
 const DIRECTORY = { directory: '/mnt/backups', keep: 2, keepDaily: 0, keepWeekly: 0 }
@@ -40,7 +39,9 @@ test("rejects backup without a location, on CrateDB's volume, and with a dump th
 })
 
 needs('shellcheck')('writes a program that passes shellcheck', (t) => {
-  const recipes = ['postgres', 'mariadb'].map((name) => `/usr/local/lib/caravan/volume-recipes/${name}.sh`)
+  const recipes = ['postgres', 'mariadb', 'packaged-twin'].map(
+    (name) => `/usr/local/lib/caravan/volume-recipes/${name}.sh`,
+  )
   for (const path of [VOLUME_PROGRAM, ...recipes]) {
     const input = textOf(resourcesOf(), path)
     t.like(spawnSync('shellcheck', ['-'], { input, encoding: 'utf8' }), { status: 0, stdout: '' })
@@ -89,23 +90,11 @@ test('status reports a location that cannot be read', (t) => {
   t.deepEqual(problemsIn('/mnt/backups does not exist', 1), ['backup: /mnt/backups does not exist'])
 })
 
-/** A host with the role's files. `run` returns a script's output, or `failed:` and its error. */
 const machine = async (t: ExecutionContext) => {
-  const { options } = await privateHost(t)
-  const run = async (script: string) => {
-    const { code, stdout, stderr } = await sh(`set -e; PATH=/usr/local/lib/caravan:$PATH\n${script}`, options)
-    return code === 0 ? stdout.trim() : `failed: ${stderr.trim()}`
-  }
-  const install = async (given: Given = {}) => {
-    const resources = resourcesOf(given)
-    for (const { type, id } of resources) {
-      if (type.name === 'directory') await run(`mkdir -p ${id}`)
-      if (type.name === 'file') await run(`printf %s ${quote(textOf(resources, id))} >${id}; chmod 700 ${id}`)
-    }
-  }
-  await run(`mkdir /mnt/backups ${UPLOADS}`)
-  await install()
-  return { run, install }
+  const { run, install } = await volumeHost(t)
+  await run(`mkdir ${UPLOADS}`)
+  await install(resourcesOf())
+  return { run, install: (given?: Given) => install(resourcesOf(given)) }
 }
 
 const withRestic = needs('private-host', 'restic', 'jq')
@@ -178,6 +167,15 @@ withRestic('keeps the last backup that was restored until a newer one is', async
   await run(`echo 1 >${UPLOADS}/file; volumes now uploads first; volumes verify uploads first`)
   t.is(await run(`volumes now uploads second >/dev/null; ${NAMES}`), 'first second')
   t.is(await run(`{ volumes verify uploads second; volumes now uploads third; } >/dev/null; ${NAMES}`), 'second third')
+})
+
+withRestic('keeps an older backup that was restored until one from after the restore is proved', async (t) => {
+  const { run, install } = await machine(t)
+  await run(`echo 1 >${UPLOADS}/file; volumes now uploads good; volumes now uploads bad
+volumes stage uploads good; volumes swap uploads good`)
+  await install({ vars: { ...DIRECTORY, keep: 1 } })
+  t.is(await run(`{ volumes verify uploads bad; volumes now uploads next; } >/dev/null; ${NAMES}`), 'good bad next')
+  t.is(await run(`{ volumes verify uploads next; volumes now uploads last; } >/dev/null; ${NAMES}`), 'next last')
 })
 
 withRestic('keeps a replaced machine from the backups, also if it has an older program', async (t) => {

@@ -1,6 +1,7 @@
 /** The inventory's volumes, and the program of the role `backup` that saves them on their hosts. */
 import { z } from 'zod'
 import type { Host } from '../../../core/declare/host.ts'
+import { defineRole, type Role } from '../../../core/declare/role.ts'
 import { asCaravanError, CaravanError, UsageError } from '../../../core/errors.ts'
 import { openHosts } from '../../../core/remote/open-hosts.ts'
 import { words } from '../../../core/remote/shell.ts'
@@ -12,14 +13,17 @@ import type { PlaybookInput } from '../runner.ts'
 
 const PROGRAM = '/usr/local/lib/caravan/volumes'
 const TIMEOUT_SECONDS = 24 * 3600
+const ADD_VOLUMES = 'list directories and databases in backup.volumes: docs/server-backups.md'
 
 type Input = Pick<PlaybookInput<unknown>, 'hosts' | 'fleet'>
 
 export type Volume = Readonly<{
   host: Host
   name: string
-  /** Its name in Nomad, such as `uploads[0]`. */
+  /** Its name in Nomad, such as `uploads[0]`. For a plain volume, such as `uploads@web1`. */
   id: string
+  /** True: it is from `backup.volumes`, and Nomad does not manage it. */
+  isPlain: boolean
   /** Runs a subcommand of the program, and returns its output. @throws CaravanError with the program's reason */
   call: (verb: string, args?: readonly string[], stdin?: string) => Promise<string>
 }>
@@ -29,21 +33,45 @@ const declared = z.object({
   storage: z
     .object({ volumes: z.record(z.string(), z.object({ backup: z.unknown().optional() })) })
     .catch({ volumes: {} }),
+  backup: z
+    .object({
+      volumes: z.record(
+        z.string(),
+        z.object({ recipe: z.unknown().optional(), dump: z.unknown().optional() }).catch({}),
+      ),
+    })
+    .catch({ volumes: {} }),
   nomad: z
     .object({ hostVolumes: z.record(z.string(), z.object({ readOnly: z.boolean().optional() })) })
     .catch({ hostVolumes: {} }),
   crate: z.object({ volume: z.string().optional(), backups: z.string().optional() }).catch({}),
 })
 
+/** An Ansible inventory gives a host only the vars of a command's roles. These ask for the volumes, and check nothing. */
+export const volumeReaders = (): readonly Role[] =>
+  ['backup', 'storage'].map((name) => defineRole(name, z.looseObject({ volumes: z.unknown().optional() }), () => []))
+
 const storedOn = (host: Host) =>
   host.slot === undefined ? [] : Object.entries(declared.parse(host.vars).storage.volumes)
 
-/** The volumes of these hosts that have `backup`. Dumps come first, as they do on a host's timer. */
+const savedOn = (host: Host) => [
+  ...storedOn(host).flatMap(([name, { backup }]) =>
+    backup ? [{ host, name, isPlain: false, isDump: backup !== true }] : [],
+  ),
+  ...Object.entries(declared.parse(host.vars).backup.volumes).map(([name, { recipe, dump }]) => ({
+    host,
+    name,
+    isPlain: true,
+    isDump: Boolean(recipe ?? dump),
+  })),
+]
+
+/** The volumes of these hosts that have backups. Dumps come first, as they do on a host's timer. */
 export const savedVolumes = ({ hosts, fleet }: Input): readonly Volume[] =>
   hosts
-    .flatMap((host) => storedOn(host).flatMap(([name, { backup }]) => (backup ? [{ host, name, backup }] : [])))
-    .toSorted((first, second) => Number(first.backup === true) - Number(second.backup === true))
-    .map(({ host, name }) => volumeAt(host, name, fleet))
+    .flatMap(savedOn)
+    .toSorted((first, second) => Number(second.isDump) - Number(first.isDump))
+    .map((volume) => volumeAt(volume, fleet))
 
 /** The names of the writable volumes that have no backup, except CrateDB's and those with `backup: false`. */
 export const unsavedVolumes = (hosts: readonly Host[]): readonly string[] => [
@@ -67,15 +95,28 @@ export const volumesNamed = (names: readonly string[], input: Input): readonly V
   const unknown = names.find((name) => !known.includes(name))
   if (unknown !== undefined)
     throw new UsageError(`these hosts back up no volume ${safeLine(unknown)}${didYouMean(unknown, known)}`, {
-      hint: 'a volume needs backup in storage.volumes: docs/day-2/volumes.md',
+      hint: input.hosts.some(({ slot }) => slot !== undefined)
+        ? 'a volume needs backup in storage.volumes: docs/day-2/volumes.md'
+        : ADD_VOLUMES,
     })
   return volumes.filter(({ name, id }) => names.includes(name) || names.includes(id))
 }
 
-const volumeAt = (host: Host, name: string, fleet: Input['fleet']): Volume => {
-  const id = `${name}[${host.slot}]`
+/** The saved volumes of a site without the cluster. @throws CaravanError if there is none */
+export const requireVolumes = (input: Input): readonly Volume[] => {
+  const volumes = savedVolumes(input)
+  if (volumes.length === 0) throw new CaravanError('these hosts back up nothing', { hint: ADD_VOLUMES })
+  return volumes
+}
+
+const volumeAt = (
+  { host, name, isPlain }: Pick<Volume, 'host' | 'name' | 'isPlain'>,
+  fleet: Input['fleet'],
+): Volume => {
+  const id = isPlain ? `${name}@${host.name}` : `${name}[${host.slot}]`
   const call: Volume['call'] = async (verb, args = [], stdin = '') => {
-    const script = `[ -e /etc/caravan-volumes ] || { echo 'its backups are not set up on this host: run the site' >&2; exit 1; }
+    const advice = isPlain ? 'run the site, with roles.serverBackups or roles.backup in its plays' : 'run the site'
+    const script = `[ -e /etc/caravan-volumes ] || { echo 'its backups are not set up on this host: ${advice}' >&2; exit 1; }
 ${words([PROGRAM, verb, name, ...args])}`
     const errors: unknown[] = []
     const failed = (_: Host, error: unknown) => errors.push(error)
@@ -87,7 +128,7 @@ ${words([PROGRAM, verb, name, ...args])}`
     const reason = result.stderr.trim().split('\n').at(-1) || `${verb} failed (exit ${result.code})`
     throw new CaravanError(`volume ${id}: ${safeLine(reason)}`, { host: host.name })
   }
-  return { host, name, id, call }
+  return { host, name, id, isPlain, call }
 }
 
 const state = z.object({
@@ -100,6 +141,9 @@ const state = z.object({
 })
 
 export type State = z.infer<typeof state>
+
+/** A volume, and the backup that it gets. */
+export type Restore = Volume & Readonly<{ backup: State['backups'][number] }>
 
 /** @throws CaravanError */
 export const stateOf = async ({ call, id, host }: Volume): Promise<State> => {

@@ -14,12 +14,12 @@ import {
 } from '../../../hashicorp/nomad/pause.ts'
 import { onNomadServer } from '../nomad-server.ts'
 import type { PlaybookInput } from '../runner.ts'
-import { despiteFailures, restoreCopy, type State, savedVolumes, stateOf, type Volume } from './program.ts'
+import { despiteFailures, type Restore, savedVolumes, stateOf, type Volume } from './program.ts'
+import { replaceDirectory, restorePlain, stageCopy } from './restore-plain.ts'
 
 type Input = PlaybookInput<Pick<CommonOptions, 'lab' | 'inventory'> & Readonly<{ json?: boolean }>>
 
-/** A volume, and the backup that it gets. */
-export type Restore = Volume & Readonly<{ backup: State['backups'][number] }>
+export type { Restore }
 
 /**
  * The volumes of these hosts that are newer than their backups, each with its newest one, and those without a backup.
@@ -46,12 +46,15 @@ export const restoreVolumes = async (restores: readonly Restore[], input: Input,
   const print = (line: string) => void (options.json || ui.print(safeLine(line)))
   const surroundings = { onServer, print }
   const failures: unknown[] = []
-  const staged = await despiteFailures(restores, failures, (restore) => stage(restore, surroundings))
+  const { plain = [], ofNomad = [] } = Object.groupBy(restores, ({ isPlain }) => (isPlain ? 'plain' : 'ofNomad'))
+  const restoredPlain = await restorePlain(plain, print, { failures, errors })
+  const staged = await despiteFailures(ofNomad, failures, (restore) => stage(restore, surroundings))
   const { jobs, changed } = await whileStopped(staged, 'swap', surroundings, failures).catch((error) => {
     failures.push(error)
     return NOTHING
   })
-  const left = restores.filter((restore) => !changed.includes(restore))
+  const restored = [...restoredPlain, ...changed]
+  const left = restores.filter((restore) => !restored.includes(restore))
   const hint = `no data was deleted. Fix the cause, then: ${commandToRepeat(left, input)}`
   errors.push(...failures.map((error) => asCaravanError(error).with({ hint })))
   await despiteFailures(jobs, errors, async (job) => {
@@ -60,7 +63,7 @@ export const restoreVolumes = async (restores: readonly Restore[], input: Input,
         hint: `${commandOf('status', options)} shows the reason`,
       })
   })
-  for (const { id, backup } of changed) print(`${id} is restored from ${backup.name}`)
+  for (const { id, backup } of restored) print(`${id} is restored from ${backup.name}`)
 }
 
 const commandToRepeat = (restores: readonly Restore[], input: Input): string => {
@@ -74,15 +77,12 @@ type Surroundings = Readonly<{ onServer: OnServer; print: (line: string) => void
 
 /** Restores a copy beside the volume. */
 const stage = async (restore: Restore, surroundings: Surroundings): Promise<Restore> => {
-  const { id, call, backup } = restore
+  const { call, backup } = restore
   const { onServer, print } = surroundings
   // an interrupted restore may have left its jobs stopped
   await startJobs(JSON.parse((await call('stopped')) || '[]'), onServer)
   if (backup.isDump) await provideTask(restore, surroundings)
-  print(`${id}: restores a copy of ${backup.name}`)
-  const { size, notes } = await restoreCopy(restore, 'stage', backup.name)
-  for (const line of [`the copy is complete (${size})`, ...notes]) print(`${id}: ${line}`)
-  return restore
+  return stageCopy(restore, print)
 }
 
 /** A dump is loaded in a copy of its task. A database that is too broken to run gets an empty directory first. */
@@ -122,12 +122,7 @@ const whileStopped = async (
   let changed: readonly Restore[]
   try {
     await stopJobs(jobs, onServer)
-    changed = await despiteFailures(marked, errors, async (restore) => {
-      const { id, host, call, backup } = restore
-      const aside = await call(verb, [backup.name])
-      if (aside !== '') print(`${id}: its previous data stays in ${aside} on ${host.name}, until you delete it`)
-      return restore
-    })
+    changed = await despiteFailures(marked, errors, (restore) => replaceDirectory(restore, verb, print))
   } finally {
     if (jobs.length > 0) print(`starts ${names}`)
     await startJobs(jobs, onServer)

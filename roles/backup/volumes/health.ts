@@ -1,7 +1,7 @@
 import type { HealthCheck } from '../../../core/index.ts'
-import type { SavedVolume } from '../../storage/index.ts'
 import { DRILL_HOURS } from '../health.ts'
 import type { BackupVars } from '../vars.ts'
+import type { Volume } from './vars.ts'
 
 /** The output of the program's `state`. `age`: seconds since the newest backup, or since the volume was last seen empty. */
 type State = Readonly<{
@@ -19,10 +19,12 @@ type State = Readonly<{
 type Verdict = Readonly<{ age: number; failure: string; outside: string }>
 
 /** One check for each remedy. */
-export const volumeHealth = (program: string, volume: SavedVolume, vars: BackupVars): readonly HealthCheck[] => [
+export const volumeHealth = (program: string, volume: Volume, vars: BackupVars): readonly HealthCheck[] => [
   ...ofBackups(program, volume.name, vars),
   ...ofRestores(program, volume.name, vars),
-  ...(/\bpg_dump\b/.test(volume.dump ?? '') && !volume.dump?.includes('pg_dumpall') ? [lacksRoles(volume.name)] : []),
+  ...(/\bpg_dump\b/.test(volume.dump ?? '') && !volume.dump?.includes('pg_dumpall')
+    ? [lacksRoles(volume.name, volume.isPlain ? 'recipe' : 'backup')]
+    : []),
 ]
 
 const ofBackups = (program: string, volume: string, { every }: BackupVars): readonly HealthCheck[] => {
@@ -81,11 +83,11 @@ const ofRestores = (program: string, volume: string, { drill }: BackupVars): rea
   ]
 }
 
-const lacksRoles = (volume: string): HealthCheck => ({
+const lacksRoles = (volume: string, option: string): HealthCheck => ({
   name: `dump of the volume ${volume}`,
   ask: 'echo pg_dump',
-  expect: 'backup: postgres',
-  problem: `the volume ${volume}: pg_dump saves no roles, passwords or settings. Set backup: postgres`,
+  expect: `${option}: postgres`,
+  problem: `the volume ${volume}: pg_dump saves no roles, passwords or settings. Set ${option}: postgres`,
   remedy: ['docs', 'volumes'],
   standsAlone: true,
   warns: true,

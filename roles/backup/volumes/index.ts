@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import {
   absent,
   CaravanError,
@@ -6,58 +7,102 @@ import {
   defineRole,
   directory,
   file,
+  type Host,
   packages,
-  precondition,
   type Resource,
   type RoleInput,
   service,
   template,
-  varsOf,
 } from '../../../core/index.ts'
 import { CrateVars } from '../../crate/index.ts'
-import { type SavedVolume, StorageVars, savedVolumesOf } from '../../storage/index.ts'
+import { StorageVars, savedVolumesOf } from '../../storage/index.ts'
 import { BackupVars, DRILL_DAYS, hoursOf, place } from '../vars.ts'
 import { volumeHealth } from './health.ts'
+import { canBeReplaced, hasNoLink, refuseImpossible, refuseNested } from './refusals.ts'
 import { CONFIG, credentialsOf, passwordsOf, settingsOf } from './settings.ts'
+import { plainVolumesIn, type Volume } from './vars.ts'
 
 export const VOLUME_PROGRAM = '/usr/local/lib/caravan/volumes'
 const UNIT = 'caravan-volumes'
 const UNITS = [UNIT, `${UNIT}-drill`]
-const PARTS = ['repository', 'writer', 'task', 'twin', 'load', 'emptiness', 'take', 'restore', 'drill', 'verbs']
+const PARTS = [
+  'repository',
+  'writer',
+  'plain',
+  'pause',
+  'packaged',
+  'task',
+  'twin',
+  'load',
+  'emptiness',
+  'take',
+  'restore',
+  'drill',
+  'verbs',
+]
 const RECIPES = '/usr/local/lib/caravan/volume-recipes'
 // all of them, because a backup may be of a recipe that the inventory no longer has
-const RECIPE_FILES = ['postgres.sh', 'postgres-roles.awk', 'mariadb.sh']
+const RECIPE_FILES = ['postgres.sh', 'postgres-roles.awk', 'mariadb.sh', 'packaged-twin.sh']
+const PLAIN_HOME = '/var/lib/caravan-volumes'
+const SECRETS = { 'backup-secret-key': 'given', 'backup-encryption-key': 'key' } as const
 
 /** Each host saves its own volumes with restic, in one repository for each. */
 export const volumeBackups = defineRole(
   'backup',
   BackupVars,
   (input) => {
-    const volumes = savedVolumesOf(input.host)
-    if (volumes.length > 0) return saving(volumes, input)
-    return [
-      ...UNITS.map((unit) => service(`${unit}.timer`, { enabled: false, running: false })),
-      absent(CONFIG, { recursive: true }),
-    ]
+    for (const volume of savedVolumesOf(input.host)) refuseImpossible(volume, input)
+    return saving(allVolumesOf(input.host, input.vars), input)
   },
   {
-    secrets: { 'backup-secret-key': 'given', 'backup-encryption-key': 'key' },
+    secrets: SECRETS,
     reads: [CrateVars, StorageVars],
-    health: ({ host, vars }) => savedVolumesOf(host).flatMap((volume) => volumeHealth(VOLUME_PROGRAM, volume, vars)),
+    health: ({ host, vars }) => healthOf(allVolumesOf(host, vars), vars),
     isOff: ({ vars }) => place(vars) === undefined,
   },
 )
 
-const saving = (volumes: readonly SavedVolume[], input: RoleInput<BackupVars>): readonly Resource[] => {
+/** The same for a site without the cluster. It needs no secrets until the inventory has `backup.volumes`. */
+export const serverBackups = defineRole('backup', BackupVars, (input) => saving(ownVolumes(input.vars), input), {
+  secretsOf: (vars) => (ownVolumes(vars).length > 0 ? SECRETS : {}),
+  health: ({ vars }) => healthOf(ownVolumes(vars), vars),
+  isOff: ({ vars }) => ownVolumes(vars).length === 0,
+  yieldsName: true,
+})
+
+/** A project may have its own role `backup`. Its vars are not those that this schema has completed. */
+const ownVolumes = (vars: BackupVars): readonly Volume[] =>
+  vars.volumes && isDeepStrictEqual(BackupVars.safeParse(vars).data, vars) ? plainVolumesIn(vars.volumes) : []
+
+/** The saved volumes of a host of the cluster. */
+export const allVolumesOf = (host: Host, vars: BackupVars): readonly Volume[] => [
+  ...savedVolumesOf(host),
+  ...plainVolumesIn(vars.volumes),
+]
+
+const healthOf = (volumes: readonly Volume[], vars: BackupVars) =>
+  volumes.flatMap((volume) => volumeHealth(VOLUME_PROGRAM, volume, vars))
+
+const off = (): readonly Resource[] => [
+  ...UNITS.map((unit) => service(`${unit}.timer`, { enabled: false, running: false })),
+  absent(CONFIG, { recursive: true }),
+]
+
+const saving = (volumes: readonly Volume[], input: RoleInput<BackupVars>): readonly Resource[] => {
   const { vars } = input
-  for (const volume of volumes) refuseImpossible(volume, input)
+  if (volumes.length === 0) return off()
+  if (place(vars) === undefined)
+    throw new CaravanError('backup.volumes is set, but this host has no location for backups', {
+      hint: 'set backup.s3 or backup.directory: docs/server-backups.md',
+    })
+  refuseNested(volumes)
   const passwords = passwordsOf(volumes, input)
   const credentials = credentialsOf(input)
   const settings = settingsOf(volumes, input)
   const access = JSON.stringify([settings, passwords.reveal(), credentials?.reveal()])
   const fingerprint = createHash('sha256').update(access).digest('hex').slice(0, 16)
   return [
-    ...volumes.map(canBeReplaced),
+    ...volumes.map((volume) => (volume.isPlain ? hasNoLink(volume) : canBeReplaced(volume))),
     ...packages(['restic', 'curl', 'jq'].map((name) => ({ name, minimal: true }))),
     directory('/usr/local/lib/caravan'),
     directory('/var/cache/caravan-volumes', { mode: '0700', purge: true }),
@@ -70,17 +115,22 @@ const saving = (volumes: readonly SavedVolume[], input: RoleInput<BackupVars>): 
     directory(RECIPES),
     ...RECIPE_FILES.map((name) => file(`${RECIPES}/${name}`, { content: template(`backup/volumes/recipes/${name}`) })),
     file(VOLUME_PROGRAM, { content: program(), mode: '0755', validate: 'bash -n "$1"' }),
-    ...volumes.flatMap(({ name, path }) => [
-      directory(`${path}.caravan`, { mode: '0700', purge: true }),
-      // restic takes a second of CPU to open a repository, so this does not run every time
-      command(`backups of the volume ${name} can be written`, {
-        unless: `grep -qsx ${fingerprint} ${path}.caravan/tried || exit 1`,
-        run: `${VOLUME_PROGRAM} try ${name}\necho ${fingerprint} >${path}.caravan/tried`,
-        within: '1100s',
-        after: [],
-      }),
-    ]),
+    ...volumes.flatMap((volume) => tried(volume, fingerprint)),
     ...UNITS.flatMap((unit) => scheduled(unit, vars)),
+  ]
+}
+
+const tried = ({ name, path, isPlain }: Volume, fingerprint: string): readonly Resource[] => {
+  const mark = isPlain ? `${PLAIN_HOME}/${name}.tried` : `${path}.caravan/tried`
+  return [
+    isPlain ? directory(PLAIN_HOME, { mode: '0700' }) : directory(`${path}.caravan`, { mode: '0700', purge: true }),
+    // restic takes a second of CPU to open a repository, so this does not run every time
+    command(`backups of the volume ${name} can be written`, {
+      unless: `grep -qsx ${fingerprint} ${mark} || exit 1`,
+      run: `${VOLUME_PROGRAM} try ${name}\necho ${fingerprint} >${mark}`,
+      within: '1100s',
+      after: [],
+    }),
   ]
 }
 
@@ -101,20 +151,3 @@ const scheduled = (unit: string, { every, drill }: BackupVars): readonly Resourc
 // the directive at the top of a part lets shellcheck read it alone
 const program = (): string =>
   PARTS.map((part) => template(`backup/volumes/${part}.sh`).replace(/^# shellcheck .*\n/m, '')).join('')
-
-const refuseImpossible = ({ name }: SavedVolume, { host, vars }: RoleInput<BackupVars>): void => {
-  if (place(vars) === undefined)
-    throw new CaravanError(`storage.volumes.${name} has backup, but this host has no location for backups`, {
-      hint: 'set backup.s3 in the top-level vars: docs/day-2/backups.md',
-    })
-  if (name === varsOf(host, CrateVars).volume)
-    throw new CaravanError(`storage.volumes.${name} has backup, but a copy of CrateDB's files cannot be restored`, {
-      hint: "remove it: the cluster's backups have CrateDB's tables",
-    })
-}
-
-const canBeReplaced = ({ name, path }: SavedVolume): Resource =>
-  precondition(`a restore can replace the volume ${name}`, {
-    check: `if [ -L ${path} ] || mountpoint -q ${path}; then echo '${path} is a link or a mount point'; exit 1; fi`,
-    hint: 'move the data into a directory below it, and set that as path',
-  })

@@ -1,21 +1,22 @@
 import { derivedBytes, derivedIdentity, type RoleInput, Secret } from '../../../core/index.ts'
-import type { SavedVolume } from '../../storage/index.ts'
 import type { BackupVars } from '../vars.ts'
+import type { Volume } from './vars.ts'
 
 export const CONFIG = '/etc/caravan-volumes'
 
 type Input = Pick<RoleInput<BackupVars>, 'host' | 'cluster' | 'vars' | 'secrets'>
 
-/** A repository belongs to a slot, so a host that is renamed or replaced finds it again. */
-const repositoryName = (volume: string, { host }: Input): string => `${volume}.${host.slot}`
+/** A repository belongs to a slot, so a host that is renamed or replaced finds it again. A plain volume has no slot. */
+const repositoryName = ({ name, isPlain }: Volume, { host, vars }: Input): string =>
+  isPlain ? `hosts/${vars.storedAs ?? host.name}/${name}` : `${name}.${host.slot}`
 
-export const settingsOf = (volumes: readonly SavedVolume[], input: Input) => {
+export const settingsOf = (volumes: readonly Volume[], input: Input) => {
   const { s3, directory, keep, keepDaily, keepWeekly, drill } = input.vars
   const cluster = input.cluster.name
   const folder = `${s3 === undefined ? directory : `s3:${s3.url}`}/volumes-${cluster}`
   const entries = volumes.map(({ name, ...volume }) => [
     name,
-    { ...volume, repository: `${folder}/${repositoryName(name, input)}` },
+    { ...volume, repository: `${folder}/${repositoryName({ name, ...volume }, input)}` },
   ])
   return {
     cluster,
@@ -33,12 +34,12 @@ export const settingsOf = (volumes: readonly SavedVolume[], input: Input) => {
  * Each volume's password, followed by those from before rotations. They derive from the identities that open the other
  * backups, which no host has. So a host cannot compute the password of another slot.
  */
-export const passwordsOf = (volumes: readonly SavedVolume[], input: Input): Secret => {
+export const passwordsOf = (volumes: readonly Volume[], input: Input): Secret => {
   const { value, identities = [] } = input.secrets
   const keys = [derivedIdentity(value('backup-encryption-key'), 'backups'), ...identities.toReversed()]
-  const entries = volumes.map(({ name }) => [
-    name,
-    [...new Set(keys.map((key) => derivedBytes(key, `volume ${repositoryName(name, input)}`).toString('hex')))],
+  const entries = volumes.map((volume) => [
+    volume.name,
+    [...new Set(keys.map((key) => derivedBytes(key, `volume ${repositoryName(volume, input)}`).toString('hex')))],
   ])
   return Secret.of('the passwords of the volumes', JSON.stringify(Object.fromEntries(entries)))
 }

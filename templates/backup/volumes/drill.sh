@@ -2,6 +2,7 @@
 
 # The file `proved` has the name of the last backup that was restored. It is empty from the first backup until then.
 # The file `disproved` has the name and the reason of a failure.
+# The file `spared` lists the older backups that were restored. They do not expire until the newest one is proved.
 
 # with_verdict NAME COMMAND: runs a restore of this backup, and records the result. The success of an older backup
 # proves nothing about the newest one. Do not call this in a condition, where bash ignores `set -e`.
@@ -22,6 +23,10 @@ with_verdict() {
   if [ "$1" = "$(backups last.name)" ]; then
     echo "$1" >"$beside/proved"
     rm -f "$beside/disproved"
+    # until the next backup, the newest one has the data that the restore has rejected
+    [ -e "$beside/restored" ] || rm -f "$beside/spared"
+  else
+    echo "$1" >>"$beside/spared"
   fi
 }
 

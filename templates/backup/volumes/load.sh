@@ -12,7 +12,7 @@ read_dump() { plain_restic dump --no-lock "$snapshot" /dump 2>"$work/restic"; }
 load_dump() {
   local recipe=${its_recipe:-$recipe} outside
   [ -n "$recipe$(setting .load)" ] || fail 'this backup is a dump, and the inventory has no recipe or backup.load for it'
-  require_task
+  require_model
   new_twin "$2"
   if [ -n "$its_recipe" ]; then load_by_recipe "$2"; else load_users_dump; fi
   compare_dumps "$1"

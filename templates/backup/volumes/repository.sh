@@ -2,6 +2,8 @@
 # Written by Caravan. Saves and restores the volumes of this host with restic: docs/day-2/volumes.md.
 # shellcheck disable=SC2034,SC2154
 set -eu -o pipefail
+# the name of a volume's directory may start with a dot
+shopt -s dotglob
 umask 077
 export LC_ALL=C TZ=UTC
 config=/etc/caravan-volumes

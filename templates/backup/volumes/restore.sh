@@ -14,10 +14,18 @@ find_backup() {
 require_room() {
   local needed=$(($1 * 11 / 10)) free
   free=$(df -B1 --output=avail "$beside" | tail -n 1)
-  [ "$needed" -le "$free" ] || fail "a copy needs $(numfmt --to=si "$needed")B beside $path, and $(numfmt --to=si $((free)))B are free"
+  [ "$needed" -le "$free" ] || fail "a copy needs $(numfmt --to=si "$needed")B in $beside, and $(numfmt --to=si $((free)))B are free"
 }
 
-make_empty() { install -d -o "$(setting .owner)" -g "$(setting .group)" -m "$(setting .mode)" "$1"; }
+make_empty() {
+  if ! is_plain; then
+    install -d -o "$(setting .owner)" -g "$(setting .group)" -m "$(setting .mode)" "$1"
+  elif [ -d "$path" ]; then
+    install -d -o "$(stat -c %u "$path")" -g "$(stat -c %g "$path")" -m "$(stat -c %a "$path")" "$1"
+  else
+    install -d "$1"
+  fi
+}
 
 # Restores the found backup as the directory `copy`, compares it with the backup, and prints its bytes.
 # Further lines name what did not come back.
@@ -32,6 +40,7 @@ make_copy() {
     require_room "$bytes"
     restic restore --no-lock --verify --target "$work/restored" "$snapshot" >/dev/null
     mv -T "$work/restored"/* "$work/copy"
+    ! is_plain || note_other_owner "$work/copy"
   fi
   echo "$bytes"
   [ ! -e "$work/notes" ] || cat "$work/notes"
@@ -39,6 +48,7 @@ make_copy() {
 
 # stage NAME: prepares the directory that `swap` puts in the volume's place, while the job still runs.
 stage() {
+  ! is_plain || refuse_irreplaceable
   rm -rf "$beside"/staged-*
   find_backup "$1"
   with_verdict "$1" make_copy
@@ -54,16 +64,24 @@ set_aside() {
   local aside
   [ "$(containers)" = '[]' ] || fail "these containers still use it: $(containers | jq -r 'map(.Name[1:]) | join(", ")')"
   [ -e "$path" ] || return 0
-  aside=$(mktemp -d "$beside/before-$(date +%Y%m%d-%H%M%S)-XXX")
+  aside=$(new_aside)
   mv -T "$path" "$aside"
-  if has_files "$aside"; then echo "$aside"; else rm -r "$aside"; fi
+  report_aside "$aside"
 }
+
+new_aside() { mktemp -d "$beside/before-$(date +%Y%m%d-%H%M%S)-XXX"; }
+
+report_aside() { if has_files "$1"; then echo "$1"; else rm -r "$1"; fi; }
 
 swap() {
   [ -d "$beside/staged-$1" ] || fail 'another restore has replaced the copy of this one'
   identity_of "$beside/staged-$1" >>"$beside/identity"
-  set_aside
-  mv -T "$beside/staged-$1" "$path"
+  if is_plain; then
+    swap_plain "$beside/staged-$1"
+  else
+    set_aside
+    mv -T "$beside/staged-$1" "$path"
+  fi
   echo "$1" >"$beside/restored"
   rm -f "$beside/failure" "$beside/emptied" "$beside/outside"
 }
@@ -76,25 +94,26 @@ restore_path() {
   # shellcheck disable=SC2016
   require_room "$(restic ls --no-lock --json "$snapshot" | jq -n --arg wanted "$2/" \
     'reduce (inputs | select(.path) | select(.path + "/" | sub("^/[^/]+/"; "") | startswith($wanted))) as $node (0; . + $node.size)')"
-  pattern=$(printf %s "$2" | sed 's/[][*?\\]/\\&/g')
+  pattern=$(literal_pattern "$2")
   restic restore --no-lock --verify --target "$work/restored" --include "/*/$pattern" "$snapshot" >/dev/null
   restored=("$work/restored"/*/"$2")
   [ -e "${restored[0]}" ] || [ -L "${restored[0]}" ] || fail "$1 has no $2"
-  enter "$(dirname -- "$2")"
+  if is_plain; then enter / "${path#/}"; else enter "$path" .; fi
+  enter . "$(dirname -- "$2")"
   set -- "$(basename -- "$2").$1"
   if [ -e "./$1" ] || [ -L "./$1" ]; then fail "$PWD/$1 exists already"; fi
   mv -T "${restored[0]}" "./$1"
   echo "$PWD/$1"
 }
 
-# enter DIRECTORY: changes to this directory of the volume, and makes it if it is gone. The job may have put links there.
+# enter TOP DIRECTORY: changes to this directory below TOP, and makes it if it is gone. The job may have put links there.
 enter() {
   local part parts parent
-  cd -P "$path" || exit
-  [ "$1" != . ] || return 0
-  IFS=/ read -ra parts <<<"$1"
+  cd -P "$1" || exit
+  [ "$2" != . ] || return 0
+  IFS=/ read -ra parts <<<"$2"
   for part in "${parts[@]}"; do
-    parent=$PWD
+    parent=${PWD%/}
     if mkdir "./$part" 2>/dev/null; then set -- new; else set -- old; fi
     if ! cd -P "./$part" 2>/dev/null || [ "$(pwd -P)" != "$parent/$part" ]; then fail "$parent/$part is not a directory"; fi
     [ "$1" = old ] || { chown --reference=.. . && chmod --reference=.. .; }

@@ -53,9 +53,13 @@ save_dump() {
 
 # restic exits with 3 if it could not read a file. That is harmless only if the job has deleted the file meanwhile.
 save_files() {
-  local status=0 item born began=$EPOCHSECONDS
+  local status=0 item born began=$EPOCHSECONDS excluded=()
   cd "$(dirname "$path")" || exit
-  plain_restic "$@" -- "$(basename "$path")" >"$work/summary" 2>"$work/restic" || status=$?
+  if is_plain; then
+    [ "$(pwd -P)" = "$PWD" ] || fail "$PWD has become a link"
+    mapfile -t excluded < <(exclusions)
+  fi
+  plain_restic "$@" "${excluded[@]}" -- "$(basename "$path")" >"$work/summary" 2>"$work/restic" || status=$?
   [ "$status" != 0 ] || return 0
   [ "$status" = 3 ] || restic_failed
   jq -jR 'fromjson? | select(.message_type == "error") | .item + "\u0000"' "$work/restic" >"$work/unread"
@@ -88,16 +92,18 @@ amend() {
 }
 
 # Forgets the snapshots of failed backups, and those that are too old. Stale ones stay, but do not count.
-# The last backup that passed the drill stays too, because the newer ones may not load.
+# The last backup that passed the drill stays too, because the newer ones may not load. So do older ones that were restored.
 expire() {
-  local ids proved=
+  local ids proved='' spared=()
+  [ ! -e "$beside/spared" ] || mapfile -t spared <"$beside/spared"
   [ "$(setting .drill)" = off ] || proved=$(cat "$beside/proved")
   mapfile -t ids < <(snapshots '.[] | select(.isWhole or .wasStale | not).id')
   [ "${#ids[@]}" = 0 ] || restic forget "${ids[@]}" >/dev/null
   mapfile -t ids < <(snapshots '.[] | select(.isWhole and .isStale).id')
   [ "${#ids[@]}" = 0 ] || restic tag --remove whole --add stale "${ids[@]}" >/dev/null
   restic forget --prune --tag whole --group-by '' --keep-last "$(setting .keep)" \
-    --keep-daily "$(setting .keepDaily)" --keep-weekly "$(setting .keepWeekly)" --keep-tag "name=$proved" >/dev/null
+    --keep-daily "$(setting .keepDaily)" --keep-weekly "$(setting .keepWeekly)" --keep-tag "name=$proved" \
+    "${spared[@]/#/--keep-tag=name=}" >/dev/null
 }
 
 # Prints the backups and their problems for `status` and the commands, as JSON.

@@ -2,6 +2,10 @@
 
 # Only one process may work on a volume. It removes what a killed one has left.
 take_lock() {
+  if is_plain; then
+    mkdir -p "$beside"
+    refuse_links
+  fi
   exec 9>"$beside/lock"
   flock -w 900 9 || fail 'another backup or restore of it is running'
   rm -rf "$work"
@@ -43,9 +47,11 @@ esac
 
 [ -n "$volume" ] || fail "usage: $0 run | drill | state VOLUME | amend VOLUME BACKUP FILE | restic VOLUME ARGUMENT ..."
 path=$(setting .path) repository=$(setting .repository) region=$(setting .region) recipe=$(setting .recipe)
+plain=$(setting .isPlain) service=
 [ -n "$path" ] || fail "its backups are not set up on this host: run the site"
 # on the volume's file system, so that a restore ends with a rename
 beside=$path.caravan
+! is_plain || beside=$(plain_beside) service=$(setting .service)
 twin=caravan-restore-$volume
 work=$(mktemp -d /run/caravan-volumes.XXXXXX)
 trap 'rm -rf "$work"' EXIT
@@ -79,7 +85,7 @@ case $verb in
     identity_of "$path" >"$beside/identity"
     become_writer
     touch "$beside/accepted"
-    rm -f "$beside/jobs" "$beside/emptied"
+    rm -f "$beside/jobs" "$beside/swapping" "$beside/emptied"
     ;;
   amend)
     [ $# = 4 ] || fail "usage: $0 amend VOLUME BACKUP FILE"
@@ -112,6 +118,10 @@ case $verb in
     mv "$beside/jobs.new" "$beside/jobs"
     ;;
   started) rm -f "$beside/jobs" ;;
+  pause | resume)
+    take_lock
+    if [ "$verb" = pause ]; then pause; else resume; fi
+    ;;
   swap | empty)
     take_lock
     # a lost connection must not leave the volume without its directory

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
+import { stringify } from 'yaml'
 import { savedVolumes, unsavedVolumes } from '../../../commands/shared/volumes/program.ts'
 import type { Fleet } from '../../../core/remote/ssh.ts'
 import { sandbox } from '../../resources/law.ts'
@@ -47,4 +48,33 @@ for (const [line, message] of [
     const { status, stderr } = await runHere(`playbooks/${playbook}.mjs`, [...words, '--inventory', inventory])
     t.is(status, 1)
     t.regex(stderr, message)
+  })
+
+const backup = { directory: '/mnt/backups', volumes: { uploads: { path: '/srv/uploads' } } }
+const plainHosts = { a: { address: '127.0.0.1', port: 1 }, b: { address: '127.0.0.2', port: 1 } }
+const ofAnsible = (vars: object) => ({
+  all: { hosts: { a: {}, b: {} }, vars: { ansible_host: '127.0.0.1', ansible_port: 1, ...vars } },
+})
+
+for (const [line, where, content, message] of [
+  ['backup now', 'without volumes', { hosts: plainHosts }, /these hosts back up nothing/],
+  ['backup now --accept', 'without the cluster', { vars: { backup }, hosts: plainHosts }, /--accept requires --volume/],
+  ['restore --tables', 'without the cluster', { vars: { backup }, hosts: plainHosts }, /for the cluster's CrateDB/],
+  ['restore', 'for two hosts', { vars: { backup }, hosts: plainHosts }, /several hosts have volumes: a, b/],
+  ['restore', "with Ansible's nested vars", ofAnsible({ backup }), /several hosts have volumes: a, b/],
+  [
+    'restore',
+    "with Ansible's flat vars",
+    ofAnsible({ backup_directory: backup.directory, backup_volumes: backup.volumes }),
+    /several hosts have volumes: a, b/,
+  ],
+] as const)
+  test(`rejects ${line} ${where}`, async (t) => {
+    const inventory = join(sandbox(t), 'hosts.yaml')
+    writeFileSync(inventory, stringify(content))
+    const [playbook, ...words] = line.split(' ')
+    const { status, stdout, stderr } = await runHere(`playbooks/${playbook}.mjs`, [...words, '--inventory', inventory])
+    t.is(status, 1)
+    t.regex(stderr, message)
+    t.notRegex(stdout + stderr, /warning/)
   })

@@ -2,7 +2,10 @@
 # Written by Caravan. Saves and loads a whole MariaDB server. It runs beside the server, with the server's environment.
 # Only `dump` and `directories` are for a live server. The other verbs destroy its data.
 # Source of the variables and of .my-healthcheck.cnf: MariaDB/mariadb-docker, docker-entrypoint.sh
+# CARAVAN_PACKAGED is set for a server from the host's packages, and CARAVAN_SOCKET for a copy of that.
 set -e
+
+in_container() { [ -z "${CARAVAN_PACKAGED:-}" ]; }
 
 # variable NAME: prints its value, or the content of the file that NAME_FILE names.
 variable() { printenv "$1" | grep . || { file=$(printenv "$1_FILE") && cat "$file"; } || :; }
@@ -17,7 +20,7 @@ choose_password() {
 as_root() {
   program=$1
   shift
-  "$program" --protocol=socket --host=localhost --user=root "$@"
+  "$program" --protocol=socket --host=localhost --user=root ${CARAVAN_SOCKET:+"--socket=$CARAVAN_SOCKET"} "$@"
 }
 
 sql() {
@@ -27,7 +30,7 @@ sql() {
 
 enter_data_directory() {
   if ! directory=$(sql -e 'SELECT @@datadir'); then
-    [ -n "$password" ] || echo 'the task has no MARIADB_ROOT_PASSWORD or MARIADB_ROOT_PASSWORD_FILE' >&2
+    [ -n "$password" ] || ! in_container || echo 'the task has no MARIADB_ROOT_PASSWORD or MARIADB_ROOT_PASSWORD_FILE' >&2
     exit 1
   fi
   cd "$directory"
@@ -50,7 +53,7 @@ can_dump_history() {
 dump() {
   enter_data_directory
   echo "-- release $(release)"
-  [ ! -e .my-healthcheck.cnf ] || base64 <.my-healthcheck.cnf | sed 's/^/-- file /'
+  ! in_container || [ ! -e .my-healthcheck.cnf ] || base64 <.my-healthcheck.cnf | sed 's/^/-- file /'
   dump_with --events --databases mysql --ignore-table=mysql.innodb_table_stats --ignore-table=mysql.innodb_index_stats
   echo '-- Caravan: end of settings'
   if can_dump_history; then set -- --dump-history; fi
@@ -67,7 +70,7 @@ SELECT concat('SET foreign_key_checks = 0; DROP DATABASE `', replace(schema_name
 END
 }
 
-# Loads the database mysql, which takes effect at the next start. root@localhost keeps the password of the task.
+# Loads the database mysql, which takes effect at the next start. In a container, root@localhost keeps the password of the task.
 prepare() {
   enter_data_directory
   settings=$(mktemp)
@@ -78,10 +81,11 @@ prepare() {
   {
     echo "SET @hash = (SELECT json_value(Priv, $hash) FROM mysql.global_priv WHERE $root);"
     cat "$settings"
-    echo "UPDATE mysql.global_priv SET Priv = json_set(Priv, $hash, @hash) WHERE $root AND BINARY json_value(Priv, $hash) <> BINARY @hash;"
+    ! in_container ||
+      echo "UPDATE mysql.global_priv SET Priv = json_set(Priv, $hash, @hash) WHERE $root AND BINARY json_value(Priv, $hash) <> BINARY @hash;"
   } | sql
   # the password of the image's healthcheck user
-  if grep -q '^-- file ' "$settings"; then
+  if in_container && grep -q '^-- file ' "$settings"; then
     (umask 077 && sed -n 's/^-- file //p' "$settings" | base64 -d >.my-healthcheck.cnf)
     chown "$(stat -c %u:%g .)" .my-healthcheck.cnf
   fi

@@ -1,0 +1,40 @@
+import { CaravanError, precondition, quote, type Resource, type RoleInput, varsOf } from '../../../core/index.ts'
+import { CrateVars } from '../../crate/index.ts'
+import { type BackupVars, place } from '../vars.ts'
+import type { Volume } from './vars.ts'
+
+export const refuseImpossible = ({ name }: Volume, { host, vars }: RoleInput<BackupVars>): void => {
+  if (place(vars) === undefined)
+    throw new CaravanError(`storage.volumes.${name} has backup, but this host has no location for backups`, {
+      hint: 'set backup.s3 in the top-level vars: docs/day-2/backups.md',
+    })
+  if (Object.hasOwn(vars.volumes ?? {}, name))
+    throw new CaravanError(`storage.volumes and backup.volumes both have ${name}`, {
+      hint: 'rename it in backup.volumes',
+    })
+  if (name === varsOf(host, CrateVars).volume)
+    throw new CaravanError(`storage.volumes.${name} has backup, but a copy of CrateDB's files cannot be restored`, {
+      hint: "remove it: the cluster's backups have CrateDB's tables",
+    })
+}
+
+export const refuseNested = (volumes: readonly Volume[]): void => {
+  for (const outer of volumes)
+    for (const inner of volumes)
+      if (inner !== outer && (inner.isPlain || outer.isPlain) && `${inner.path}/`.startsWith(`${outer.path}/`))
+        throw new CaravanError(`the volume ${inner.name} is inside ${outer.name}, whose restore would replace it`, {
+          hint: `in backup.volumes, name the other directories of ${outer.path} one by one`,
+        })
+}
+
+export const hasNoLink = ({ name, path }: Volume): Resource =>
+  precondition(`a restore can replace the volume ${name}`, {
+    check: `path=${quote(path)}; real=$(realpath -m "$path"); [ "$real" = "$path" ] || { echo "$path leads through a link to $real"; exit 1; }`,
+    hint: `set backup.volumes.${name}.path to the directory itself`,
+  })
+
+export const canBeReplaced = ({ name, path }: Volume): Resource =>
+  precondition(`a restore can replace the volume ${name}`, {
+    check: `if [ -L ${path} ] || mountpoint -q ${path}; then echo '${path} is a link or a mount point'; exit 1; fi`,
+    hint: 'move the data into a directory below it, and set that as path',
+  })

@@ -1,0 +1,85 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+
+# A plain volume is any directory of the host. Nomad does not manage it, and its parent may belong to a user.
+
+plain_home=/var/lib/caravan-volumes
+
+is_plain() { [ -n "$plain" ]; }
+
+# mount_of PATH: prints the mount point above a path that may be missing.
+mount_of() {
+  local existing=$1
+  until [ -e "$existing" ]; do existing=$(dirname "$existing"); done
+  findmnt -J -o TARGET -T "$existing" | jq -r '.filesystems[0].target'
+}
+
+# Prints the directory for the volume's state and copies. Only root may be able to replace it. It is on the volume's file
+# system where that is possible.
+plain_beside() {
+  local top
+  top=$(mount_of "$path")
+  if [ "$top" = "$path" ] || [ "$top" = "$(mount_of "$plain_home")" ] || [ ! -w "$top" ] || ! only_root_writes "$top"; then
+    echo "$plain_home/$volume"
+  else
+    echo "${top%/}/.caravan-volumes/$volume"
+  fi
+}
+
+only_root_writes() {
+  [ -n "$(find "$1" -maxdepth 0 -user 0 ! -perm /022)" ] && { [ "$1" = / ] || only_root_writes "$(dirname "$1")"; }
+}
+
+refuse_links() { [ "$(realpath -m "$path")" = "$path" ] || fail "$path leads through a link to $(realpath -m "$path")"; }
+
+literal_pattern() { printf %s "$1" | sed 's/[][*?\\]/\\&/g'; }
+
+# Prints restic's options that keep backups out of a backup, one a line.
+exclusions() {
+  printf -- '--exclude=%s\n' "$plain_home" .caravan-volumes /var/cache/caravan-volumes "$config"
+  # shellcheck disable=SC2016
+  setting '(.directory // empty) as $top | "--exclude=\($top)/volumes-\(.cluster)"'
+}
+
+refuse_irreplaceable() {
+  local below
+  case $path in
+    /boot | /etc | /usr | /usr/local | /var | /var/lib) fail "the system runs from $path, so restore its parts with --path" ;;
+  esac
+  below=$(findmnt -Jl -o TARGET | jq -r --arg top "$path/" '[.filesystems[].target | select(startswith($top))] | first // empty')
+  [ -z "$below" ] || fail "$below is a mount point inside it: unmount that, or restore parts with --path"
+}
+
+# note_other_owner COPY: a backup has the numbers of users, and a new machine may have given out others.
+note_other_owner() {
+  local saved present
+  [ -d "$path" ] || return 0
+  saved=$(stat -c %u:%g "$1") present=$(stat -c %u:%g "$path")
+  [ "$present" = "$saved" ] || [ "$present" = 0:0 ] ||
+    note "its owner is $saved in the backup, and $present now. To adapt the restored files: chown -hR --from=$saved $present ${path@Q}"
+}
+
+move_entries() { find "$1" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +; }
+
+# swap_plain COPY: puts the copy in the volume's place, and prints where the previous files are. The mark `swapping` keeps
+# programs from a start on half of the files.
+swap_plain() {
+  local aside name=./${path##*/} parent=${path%/*}
+  enter / "${parent#/}"
+  [ ! -e "$name" ] || [ "$(mount_of "$path")" = "$(mount_of "$beside")" ] || require_room "$(du -sxB1 "$name" | cut -f 1)"
+  aside=$(new_aside)
+  touch "$beside/swapping"
+  if mountpoint -q --nofollow "$name"; then
+    move_entries "$name" "$aside"
+    move_entries "$1" "$name"
+    chown --reference="$1" "$name"
+    chmod --reference="$1" "$name"
+    rmdir "$1"
+  else
+    [ ! -e "$name" ] || mv -T "$name" "$aside"
+    mv -T "$1" "$name"
+  fi
+  identity_of "$name" >>"$beside/identity"
+  sync -f "$name" "$beside"
+  rm "$beside/swapping"
+  report_aside "$aside"
+}

@@ -1,0 +1,127 @@
+// Backups of a plain server's directories and of databases from Debian's packages. compose-app.test.ts has containers.
+import { readFileSync } from 'node:fs'
+import test from 'ava'
+import { quote } from '../../core/remote/shell.ts'
+import { labReset, labUp } from '../../lab/index.ts'
+import { caravan, exiting, HERE, holdVolumeTimers, trigger } from './databases/index.ts'
+import { FULL, saySkipped, slow } from './full.ts'
+import { invocationOf, on, treeOf } from './machines.ts'
+import { ownInventory } from './own-inventory.ts'
+
+saySkipped('backups of a plain server')
+process.env.PLAIN_SERVER = '1'
+
+const PROGRAM = '/usr/local/lib/caravan/volumes'
+const OVER = ['--over', 'node-1']
+
+const host = (script: string) => on('node-1', script)
+
+const declare = async (volumes: object) => {
+  await ownInventory((inventory) => {
+    inventory.hosts = { 'node-1': { ...(inventory.hosts['node-1'] as object), privateIp: undefined, slot: undefined } }
+    inventory.cluster = { name: 'lab' }
+    inventory.groups = { servers: ['node-1'] }
+    inventory.vars = { backup: { directory: '/mnt/backups', volumes } }
+  })
+  await caravan('site', '--yes')
+}
+
+/** Makes the machine new, unless it has this system. */
+const useSystem = async (system: string, log: (line: string) => void) => {
+  if ((await host('. /etc/os-release; echo $VERSION_CODENAME')) !== system)
+    await labReset({ names: ['node-1'], system, log })
+  await holdVolumeTimers('node-1')
+  await host(`mkdir -p /mnt/backups; mountpoint -q /mnt/backups || mount -t tmpfs tmpfs /mnt/backups
+rm -rf /mnt/backups/* /var/lib/caravan-volumes`)
+}
+
+const startUnit = (name: string, lines: string) =>
+  host(`echo ${quote(`${lines}\n[Service]\nExecStart=sleep infinity`)} >/run/systemd/system/${name}.service
+systemctl daemon-reload; systemctl restart ${name}`)
+
+if (FULL) {
+  test.before(async (t) => {
+    await labUp({ nodes: 1, log: t.log })
+    if (!process.env.CARAVAN_LAB_KEEP) await labReset({ names: ['node-1'], system: 'trixie', log: t.log })
+  })
+
+  test.after.always(async (t) => {
+    if (!process.env.CARAVAN_LAB_KEEP) await labReset({ names: ['node-1'], system: 'bookworm', log: t.log })
+  })
+}
+
+slow('restores a directory only once its unit is in stop, and starts the unit after an interruption', async (t) => {
+  await useSystem('trixie', t.log)
+  const path = '/home/ops/.wiki pages'
+  await host(`runuser -u ops -- sh -c 'mkdir -p "$0"; echo saved >"$0/page"' ${quote(path)}`)
+  await startUnit('wiki', `[Service]\nWorkingDirectory=${path}`)
+  const saved = await treeOf('node-1', quote(path))
+  await declare({ wiki: { path } })
+  await caravan('backup', 'now')
+  await host(`echo later >${quote(path)}/page`)
+  t.regex(await exiting(1, 'restore'), /the host node-1 has data that would be replaced.*--over node-1/)
+  t.regex(await exiting(1, 'restore', ...OVER), /these units still use it: wiki\.service\. List them/)
+  t.is(await host(`cat ${quote(path)}/page`), 'later')
+
+  await declare({ wiki: { path, stop: ['wiki'] } })
+  await host(`${PROGRAM} pause wiki`)
+  t.regex(await exiting(1, 'status'), /a restore has not ended/)
+  await caravan('restore', ...OVER)
+  t.deepEqual(await treeOf('node-1', quote(path)), saved)
+  t.is(await host('cat /proc/$(systemctl show -P MainPID wiki)/cwd/page'), 'saved')
+  await caravan('status')
+})
+
+const serversOf = (release: number) => [
+  {
+    volume: { recipe: 'postgres', service: `postgresql@${release}-main`, path: `/var/lib/postgresql/${release}/main` },
+    install: 'postgresql',
+    client: 'runuser -u postgres -- psql -q -v ON_ERROR_STOP=1',
+    dump: `runuser -u postgres -- pg_dumpall --clean | grep -v 'restrict '; cat /var/lib/postgresql/*/main/*.conf`,
+    login: "PGPASSWORD=second psql -At -h 127.0.0.1 -U 'Report er' ledger -c 'SELECT count(*) FROM entries'",
+  },
+  {
+    volume: { recipe: 'mariadb', service: 'mariadb', path: '/var/lib/mysql' },
+    install: 'mariadb-server',
+    client: 'mariadb --default-character-set=utf8mb4',
+    dump: `mariadb-dump --all-databases --routines --events --dump-history --hex-blob --skip-dump-date \
+--ignore-table=mysql.innodb_table_stats --ignore-table=mysql.innodb_index_stats`,
+    login: "mariadb -N -h 127.0.0.1 -ureporter -psecond -e 'SELECT count(*) FROM zledger.entries'",
+  },
+]
+
+for (const [system, release] of [
+  ['trixie', 17],
+  ['bookworm', 15],
+] as const)
+  for (const { volume, install, client, dump, login } of serversOf(release))
+    slow(
+      `drills ${install} of ${system} beside the live server, and restores it while it runs and once it is gone`,
+      async (t) => {
+        await useSystem(system, t.log)
+        const sql = (text: string) => host(`printf %s ${quote(text)} | ${client}`)
+        await host(`apt-get update -qq; apt-get install -qqy --no-install-recommends ${install}`)
+        await sql(`CREATE DATABASE shop;\n${readFileSync(`${HERE}/${volume.recipe}.sql`, 'utf8')}`)
+        await startUnit('shop', `[Unit]\nRequires=${volume.service}.service`)
+        const saved = await host(dump)
+        await declare({ db: volume })
+        await caravan('backup', 'now')
+
+        await sql('CREATE DATABASE later')
+        const live = async () => [await host(dump), await invocationOf('node-1', volume.service)]
+        const before = await live()
+        t.is(await trigger('node-1', 'caravan-volumes-drill'), 'success', await host(`${PROGRAM} verdict db`))
+        t.deepEqual(await live(), before)
+
+        await caravan('restore', ...OVER)
+        t.is(await host(dump), saved)
+        t.is(await host('systemctl is-active shop'), 'active')
+
+        await host(`systemctl stop ${volume.service}; rm -r ${volume.path} /var/lib/caravan-volumes/db`)
+        await caravan('restore')
+        t.is(await host(dump), saved)
+        t.is(await host(login), '50')
+        await caravan('status')
+        await host(`systemctl stop ${volume.service}`)
+      },
+    )

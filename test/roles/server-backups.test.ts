@@ -1,0 +1,89 @@
+// Plain volumes with the real restic. Units and databases need systemd, so test/lab/server-backups.test.ts has them.
+import test, { type ExecutionContext } from 'ava'
+import { quote } from '../../core/index.ts'
+import { BackupVars } from '../../roles/backup/index.ts'
+import { serverBackups, volumeBackups } from '../../roles/backup/volumes/index.ts'
+import { needs } from '../programs/needs.ts'
+import { declared, facts, hosts, secretsOf, textOf } from './fixtures.ts'
+import { volumeHost } from './volume-host.ts'
+
+const secrets = secretsOf(volumeBackups.secrets)
+
+const resourcesOf = (volumes: object, vars: object = {}, name = 'web1') =>
+  declared(
+    serverBackups,
+    { ...hosts[0], name, slot: undefined },
+    facts.debian12,
+    { directory: '/mnt/backups', volumes, ...vars },
+    { secrets },
+  )
+
+test('needs no secret until there is a volume', (t) => {
+  t.deepEqual({ ...serverBackups.secrets, ...serverBackups.secretsOf(BackupVars.parse({})) }, {})
+  t.deepEqual(serverBackups.secretsOf(BackupVars.parse({ volumes: { a: { path: '/srv' } } })), volumeBackups.secrets)
+})
+
+for (const [volume, message] of [
+  [{ path: '/' }, /absolute path/],
+  [{ path: '/srv/../etc' }, /absolute path/],
+  [{ path: '/srv/app/db' }, /the volume db is inside app/],
+  [{ recipe: 'postgres', service: 'postgresql' }, /such as postgresql@17-main/],
+  [{ service: 'nginx' }, /list it in stop/],
+  [{ dump: 'pg_dump' }, /requires load/],
+] as const)
+  test(`rejects the volume ${JSON.stringify(volume)}`, (t) => {
+    t.throws(() => resourcesOf({ app: { path: '/srv/app/' }, db: { path: '/srv/db', ...volume } }), { message })
+  })
+
+test('gives each host its own repository and password, and a renamed host those of storedAs', (t) => {
+  for (const file of ['settings', 'passwords']) {
+    const textFor = (name: string, vars = {}) =>
+      textOf(resourcesOf({ app: { path: '/srv' } }, vars, name), `/etc/caravan-volumes/${file}.json`)
+    t.not(textFor('web2'), textFor('web1'))
+    t.is(textFor('web2', { storedAs: 'web1' }), textFor('web1'))
+  }
+})
+
+const saving = async (t: ExecutionContext, path: string) => {
+  const { run, install } = await volumeHost(t)
+  await install(resourcesOf({ app: { path } }))
+  return { run, listing: () => run(`find ${quote(path)} -printf '%p %y %m %U\\n' -type f -exec sha256sum {} + | sort`) }
+}
+
+const withRestic = needs('private-host', 'restic', 'jq')
+const RESTORE = 'volumes stage app first >/dev/null; volumes swap app first'
+
+withRestic('restores a hidden directory whose parent is gone, and follows no link to it', async (t) => {
+  const path = "/mnt/ann's/.größe $(x)"
+  const { run, listing } = await saving(t, path)
+  await run(`mkdir -p ${quote(path)}; echo 1 >${quote(path)}/.file; chown -R 1000 /mnt/ann*`)
+  const saved = await listing()
+  t.regex(await run('volumes now app first'), /^\d+$/)
+  t.is(await run('ls -A /mnt/ann* | wc -l'), '1')
+  t.regex(await run(`rm -r /mnt/ann*; ln -s backups "/mnt/ann's"; ${RESTORE}`), /^failed: .* leads through a link/)
+  t.is(await run(`rm /mnt/ann*; ${RESTORE}`), '')
+  t.is(await listing(), saved)
+})
+
+withRestic('restores a mount point, keeps its previous files, and reports another owner', async (t) => {
+  const { run, listing } = await saving(t, '/mnt/disk')
+  await run('mkdir /mnt/disk; mount -t tmpfs -o uid=998,mode=750 tmpfs /mnt/disk; echo saved >/mnt/disk/file')
+  const saved = await listing()
+  await run('volumes now app first; echo later >/mnt/disk/.new; chown 997 /mnt/disk')
+  t.regex(
+    await run(`mkdir /mnt/disk/in; mount -t tmpfs tmpfs /mnt/disk/in; ${RESTORE}`),
+    /in is a mount point inside it/,
+  )
+  t.regex(await run('umount /mnt/disk/in; volumes stage app first'), /its owner is 998:0 in the backup, and 997:0 now/)
+  t.is(await run('cat "$(volumes swap app first)/.new"'), 'later')
+  t.is(await listing(), saved)
+  t.is(await run('volumes state app | jq .awaitsRestore'), 'false')
+})
+
+withRestic('saves /etc without the keys of the backups, and restores only parts of it', async (t) => {
+  const { run } = await saving(t, '/etc')
+  t.regex(await run('echo saved >/etc/mine; volumes now app first'), /^\d+$/)
+  t.regex(await run('volumes stage app first'), /^failed: the system runs from \/etc/)
+  t.is(await run('cat "$(volumes path app first mine)"'), 'saved')
+  t.is(await run('volumes path app first caravan-volumes'), 'failed: first has no caravan-volumes')
+})
