@@ -10,7 +10,9 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   'Your servers': [
     'docs/project',
     'docs/inventory',
+    'docs/compose-app',
     'docs/web-and-database',
+    'docs/server-backups',
     'docs/write-a-role',
     'docs/playbooks',
     'docs/facts',

@@ -1,0 +1,108 @@
+// Follows docs/compose-app.md from the packed package, with Pebble as the CA and SeaweedFS as the bucket.
+// CARAVAN_ROOM=DIRECTORY keeps the installed project there for the next run.
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { parse, stringify } from 'yaml'
+import { quote } from '../../core/remote/shell.ts'
+import { acmeOfLab, ISSUER } from '../../lab/authority.ts'
+import { PUBLIC, STORE_PORT } from '../../lab/config.ts'
+import { labReset, labUp, nodeNamed } from '../../lab/index.ts'
+import { REGISTRY } from '../../lab/mirror/registry.ts'
+import { startBucket } from '../crate/bucket.ts'
+import { exampleImages } from './compose-app/images.ts'
+import { beginProject, blockOf, follow, inProject } from './compose-app/page.ts'
+import { holdVolumeTimers } from './databases/index.ts'
+import { FULL, HOUR, saySkipped, slow } from './full.ts'
+import { inventoryText, on, treeOf } from './machines.ts'
+
+saySkipped('the page on a Compose application')
+
+const INVENTORY = blockOf('Begin the project', 'yaml')
+const CURL = `curl -qfsS --noproxy '*' --cacert ${ISSUER} --resolve shop.lab:443:${nodeNamed('node-1').address}`
+
+let room: string
+let bucket: Awaited<ReturnType<typeof startBucket>> | undefined
+
+/** The page's inventory, with the lab's machine, domain, CA, bucket and mirrors. */
+const writeInventory = (system: string): void => {
+  const { vars } = parse(INVENTORY)
+  const { hosts, downloads, versions } = parse(inventoryText())
+  const { privateIp: _, slot: __, ...web1 } = hosts['node-1']
+  vars.caddy = { domain: 'shop.lab', acme: acmeOfLab().directory }
+  vars.docker.settings = { 'registry-mirrors': [`http://${REGISTRY}`], 'insecure-registries': [REGISTRY] }
+  vars.backup.s3 = { url: `http://${PUBLIC.controller}:${STORE_PORT}/backups/${system}`, accessKey: 'CARAVAN' }
+  writeFileSync(join(room, 'project/inventory.yaml'), stringify({ hosts: { web1 }, vars, downloads, versions }))
+}
+
+/** An empty machine that trusts Pebble as it would trust Let's Encrypt. */
+const wipe = async (t: ExecutionContext, system: string): Promise<void> => {
+  await labReset({ names: ['node-1'], system, log: t.log })
+  await holdVolumeTimers('node-1')
+  for (const [name, path] of Object.entries({ acme: acmeOfLab().ca, issuer: ISSUER }))
+    await on(
+      'node-1',
+      `echo ${quote(readFileSync(path, 'utf8'))} | tee /usr/local/share/ca-certificates/${name}.crt >>/etc/ssl/certs/ca-certificates.crt`,
+    )
+}
+
+// pg_dumpall guards its output with a random key
+const liveData = async () => ({
+  dump: (await on('node-1', 'docker exec gallery-db-1 pg_dumpall -U gallery')).replaceAll(/^\\(un)?restrict .*/gm, ''),
+  uploads: await treeOf('node-1', '/srv/gallery/uploads'),
+})
+
+const changesNothing = async (t: ExecutionContext): Promise<void> => {
+  const events = (await inProject(room, 'npx caravan site --yes --json'))
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  t.like(events.find(({ event }) => event === 'summary').hosts.web1, { changed: 0, failed: 0, roundTrips: 1 })
+}
+
+if (FULL) {
+  test.before('installs the package', async (t) => {
+    room = process.env.CARAVAN_ROOM ?? mkdtempSync(join(tmpdir(), 'caravan-compose-app-'))
+    await labUp({ nodes: 1, log: t.log })
+    await labUp({ nodes: 1, programs: await exampleImages(), log: t.log })
+    bucket = await startBucket()
+    if (!existsSync(join(room, 'project'))) await beginProject(room)
+  })
+
+  test.after.always(async (t) => {
+    await bucket?.end()
+    if (!process.env.CARAVAN_ROOM) rmSync(room, { recursive: true })
+    if (!process.env.CARAVAN_LAB_KEEP) await labReset({ names: ['node-1'], log: t.log })
+  })
+}
+
+test("the page shows the example's inventory, and the example has no command", (t) => {
+  t.is(readFileSync('examples/compose-app/inventory.yaml', 'utf8'), INVENTORY)
+  for (const role of ['caddy', 'gallery'])
+    t.notRegex(readFileSync(`examples/compose-app/roles/${role}.ts`, 'utf8'), /\bcommand\b/)
+})
+
+for (const system of ['bookworm', 'trixie'])
+  slow(`serves the gallery on ${system}, and has the same dump and uploads after the machine is wiped`, async (t) => {
+    t.timeout(HOUR)
+    await wipe(t, system)
+    await inProject(room, 'rm -rf .caravan secrets.age versions.lock ../identity')
+    writeInventory(system)
+    await follow(room, 'Set up the server')
+    await changesNothing(t)
+    const upload = `head -c 200000 /dev/urandom >../photo; ${CURL} --data-binary @../photo https://shop.lab/`
+    const names = (await inProject(room, `${upload}; ${upload}; ${upload}`)).trim().split('\n')
+    t.regex(await follow(room, 'Back up'), /db on web1 can be restored.*uploads on web1 can be restored/s)
+    const saved = await liveData()
+    t.true(names.every((name) => saved.dump.includes(name) && saved.uploads.has(`/srv/gallery/uploads/${name}`)))
+
+    await wipe(t, system)
+    t.log((await follow(room, 'Restore on a new server')).slice(-2500))
+    t.deepEqual(await liveData(), saved)
+    t.is(
+      await inProject(room, `${CURL} https://shop.lab/${names.at(-1)} | cmp - ../photo; ${CURL} https://shop.lab/`),
+      '3 pictures\n',
+    )
+    await changesNothing(t)
+  })
