@@ -7,6 +7,8 @@ import { callSite } from '../text/call-site.ts'
 // A key object, because createHmac is much slower with plain bytes.
 const key = createSecretKey(randomBytes(32))
 
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
 const markOf = (content: string | Uint8Array): string => createHmac('sha256', key).update(content).digest('hex')
 
 /** Shows only whether two secret contents are equal within one run. Even the size would reveal too much. */
@@ -47,7 +49,7 @@ export class Secret {
   /** The value as text. @throws DeclarationError when it is not UTF-8. */
   reveal(): string {
     try {
-      return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(this.#value)
+      return decoder.decode(this.#value)
     } catch {
       throw new DeclarationError(`the secret ${this.#name} is not text`, { at: callSite() })
     }
