@@ -4,11 +4,12 @@
 # Prints a one-word id of the current boot. A container shares its computer's boot id, so the id includes the start
 # time of pid 1. Source: random(4), boot_id; proc_pid_stat(5), field 22
 print_boot() {
-  local stat
+  local stat boot
+  read -r boot </proc/sys/kernel/random/boot_id
   read -r stat </proc/1/stat
   # shellcheck disable=SC2086 # the fields after the program's name
   set -- ${stat##*) }
-  printf '%s:%s\n' "$(cat /proc/sys/kernel/random/boot_id)" "${20}"
+  printf '%s:%s\n' "$boot" "${20}"
 }
 
 # Prints the current boot, and which run last applied something in it.

@@ -18,7 +18,7 @@ print_facts() {
 }
 
 system_facts() {
-  local key value
+  local value
   # shellcheck source=/dev/null
   . /etc/os-release
   printf 'os %s %s %s\n' "${ID:--}" "${VERSION_ID:--}" "${VERSION_CODENAME:--}"
@@ -32,7 +32,9 @@ system_facts() {
   else
     echo 'speed no'
   fi
-  while read -r key value _; do [ "$key" != MemTotal: ] || printf 'memory %s\n' "$value"; done </proc/meminfo
+  # the first line is MemTotal
+  read -r _ value _ </proc/meminfo
+  printf 'memory %s\n' "$value"
   value=$(systemctl --version 2>/dev/null)
   value=${value#systemd }
   printf 'systemd %s\n' "${value%% *}"

@@ -10,20 +10,21 @@ import { type Probe, probe } from './probe.ts'
 
 const MOST_BYTES = 4096
 
+// NUL ends an answer, because a shell variable cannot contain it.
 const ask = (script: string): string => `
 if answer=$(timeout 10 sh -s 2>/dev/null ${heredoc(`{ set -e\n${script}\n} </dev/null`)})
-then printf 'answer '; printf %s "$answer" | head -c ${MOST_BYTES + 1} | base64 -w 0; echo
-else echo failed; fi`
+then printf 'answer %.${MOST_BYTES + 1}s\\0' "$answer"
+else printf 'failed\\0'; fi`
 
 const questionType: ResourceType<Readonly<{ script: string }>, string | null> = {
   name: 'question',
   probe: (questions) => questions.map(({ want }) => ask(want.script)).join(''),
   parse: (output) =>
-    output.split('\n').flatMap((line) => {
-      if (line === '') return []
-      if (!/^(failed|answer [\w+/=]*)$/.test(line)) throw new ProbeError('the answer to a question is not readable')
-      const bytes = Buffer.from(line.slice('answer '.length), 'base64')
-      return [line === 'failed' || bytes.length > MOST_BYTES ? null : bytes.toString().trim()]
+    output.split('\0').flatMap((part) => {
+      if (part === '') return []
+      if (!/^(failed$|answer )/.test(part)) throw new ProbeError('the answer to a question is not readable')
+      const answer = part.slice('answer '.length)
+      return [part === 'failed' || Buffer.byteLength(answer) > MOST_BYTES ? null : answer.trim()]
     }),
   diff: () => [],
   apply: () => '',

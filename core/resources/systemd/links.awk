@@ -31,6 +31,6 @@ function print_links(   count, at, names, kind) {
 }
 
 /^\// { regular[$0] = 1; next }
-$0 == "" { print_links() }
+$0 == " " { print_links() }
 { shown[$1] = $2; print }
 END { print_links() }

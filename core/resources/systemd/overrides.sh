@@ -5,16 +5,16 @@
 # Prints drop-ins, masks, and units that replace a package's unit. SHOWN is the output of `systemctl show`.
 # Reads the disk, because systemd may not have loaded the files yet.
 print_overrides() {
-  local shown="$1" count=$(($# - 1)) key values drop_ins='' needed='' unit file
+  local shown="$1" count=$(($# - 1)) line drop_ins='' needed='' unit file IFS='
+'
   shift
-  while IFS='=' read -r key values; do
-    case $key in
-      DropInPaths) drop_ins="$drop_ins $values" ;;
-      TriggeredBy | Requires) needed="$needed $values" ;;
+  for line in $shown; do
+    case $line in
+      DropInPaths=*) drop_ins="$drop_ins ${line#*=}" ;;
+      TriggeredBy=* | Requires=*) needed="$needed ${line#*=}" ;;
     esac
-  done <<CARAVAN_SHOWN
-$shown
-CARAVAN_SHOWN
+  done
+  IFS=' '
   # the drop-ins on disk are collected behind the units
   for unit in "$@" $needed; do
     for file in "/etc/systemd/system/$unit" "/run/systemd/system/$unit"; do

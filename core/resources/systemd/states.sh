@@ -3,15 +3,8 @@
 
 # Reads the output of `systemctl show`. Prints the units' parts, the jobs that they start, and their Also= units.
 related_units() {
-  while IFS='=' read -r key value; do
-    case $key in ConsistsOf | Triggers | Also) ;; *) continue ;; esac
-    # systemctl quotes a name that has a backslash
-    case $value in *\"*) value=$(printf '%s\n' "$value" | sed 's/"//g; s/\\\\/\\/g') ;; esac
-    for unit in $value; do
-      # systemctl rejects a template
-      case $unit in *@.*) ;; *) printf ' %s' "$unit" ;; esac
-    done
-  done
+  # systemctl quotes a name that has a backslash, and rejects a template
+  sed -nE '/^(ConsistsOf|Triggers|Also)=/ { s/^[^=]*=//; /"/ s/\\\\/\\/g; s/"//g; s/[^ ]*@\.[^ ]*//g; p; }'
 }
 
 # Reads the output of `systemctl show`, with each timer before its job. Prints the units whose journal matters.
