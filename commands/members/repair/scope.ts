@@ -53,7 +53,7 @@ export type Step = Readonly<{
   decided: readonly Decided[]
   /** The hosts of the scope, but for the empty servers. */
   withData: readonly Host[]
-  /** The empty servers that are named, or that a cluster without a leader needs. */
+  /** The empty servers that are named, or that the cluster needs for its quorum. */
   toSetUp: readonly Host[]
 }>
 
@@ -80,7 +80,9 @@ const decideOnce = async (scope: Scope, tried: readonly Repair[], input: Playboo
   })
   const decided = firstOf(decisions)
   const empty = hosts.filter((host, index) => isServer(host) && all[index]?.every(isEmpty))
-  const needsAll = decided.some(({ hasLeader }) => !hasLeader)
+  // after an interrupted recovery, the survivors lead without the majority
+  const areMostEmpty = 2 * empty.length >= hosts.filter(isServer).length
+  const needsAll = areMostEmpty || decided.some(({ hasLeader }) => !hasLeader)
   return {
     decided,
     withData: hosts.filter((host) => !empty.includes(host)),
