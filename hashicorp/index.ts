@@ -1,4 +1,6 @@
 // The resource types of Nomad and Consul, for roles. Projects import them from `caravan` (index.ts).
+/** @internal */
+export { askingApi } from '../core/resources/http/health.ts'
 export { agent } from './agent/agent.ts'
 /** @internal */
 export { setAsideIn } from './agent/agents.ts'
@@ -14,6 +16,8 @@ export { agentChecks } from './agent/state.ts'
 export { adopt, raftMultiplier } from './agent/vars.ts'
 export { consulApi, consulPolicy, consulPut, consulToken, consulTokens, noConsulToken } from './consul/acl.ts'
 export { insideTask } from './nomad/container.ts'
+/** @internal */
+export { containerFunctions } from './nomad/containers.ts'
 /** @internal */
 export { networkChecks, packetRules } from './nomad/network.ts'
 export { nomadJob, type SubmittedJob } from './nomad/nomad-job.ts'

@@ -1,8 +1,9 @@
 import { ENVIRONMENT, newNonce } from '../../core/converge/script/frames.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
 import { ProbeError } from '../../core/errors.ts'
+import { FETCHED, fetchAll, wasAnswered } from '../../core/remote/requests.ts'
 import { heredoc, quote } from '../../core/remote/shell.ts'
-import { EXPORT_LIMITS, noticingTimeouts, TIMED_OUT } from '../../core/remote/time-limits.ts'
+import { EXPORT_LIMITS, noticingTimeouts, stretchedOnHost, TIMED_OUT } from '../../core/remote/time-limits.ts'
 import type { ScriptResult, Transport } from '../../core/remote/transport.ts'
 import { isSecret } from '../../core/secrets/secret.ts'
 
@@ -34,8 +35,15 @@ export const timeoutOf = ({ within = TIMEOUT_SECONDS }: HealthCheck): number => 
 /** Like `unseenShell`, without its subshell, so that `$$` is the process of the check. */
 const unseenCheck = (ask: string): string => `sh -s ${heredoc(`{ :; ${noticingTimeouts(ask)}\n\nexit; } </dev/null`)}`
 
-const commandOf = (check: HealthCheck): string =>
-  `timeout ${timeoutOf(check)} ${isSecret(check.ask) ? unseenCheck(check.ask.reveal()) : `sh -c ${quote(noticingTimeouts(check.ask))} </dev/null`}`
+/** Sets `answer` and `status`. */
+const commandOf = (check: HealthCheck): string => {
+  const { ask, apiRequest } = check
+  const shell = isSecret(ask) ? unseenCheck(ask.reveal()) : `sh -c ${quote(noticingTimeouts(ask))} </dev/null`
+  return `ask() { exec timeout ${stretchedOnHost(timeoutOf(check))} ${shell}
+}
+status=0
+${apiRequest ? `${wasAnswered(apiRequest)} || ` : ''}answer=$(ask 2>&1) || status=$?`
+}
 
 /** Checks that ask the same share one answer. */
 const commandsOf = (questions: readonly Question[]): readonly string[] => [
@@ -43,12 +51,7 @@ const commandsOf = (questions: readonly Question[]): readonly string[] => [
 ]
 
 // The stages of a pipeline ask at once, and each prints its answer after those of the stages before it.
-const asked = (command: string): string => `{
-ask() { ${command}
-}
-answer=$(ask 2>&1) && status=0 || status=$?
-report
-}`
+const asked = (command: string): string => `{\n${command}\nreport\n}`
 
 /** The checks of one wave. More at once starve each other and the host's programs, so healthy checks time out. */
 const AT_ONCE = 8
@@ -67,7 +70,9 @@ const scriptOf = (questions: readonly Question[], nonce: string): string => {
   // NUL ends an answer, because a shell variable cannot contain it.
   const report = `report() { cat; printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
   const dots = '.'.repeat(wavesOf(questions))
-  return `${EXPORT_LIMITS}\n${report}\nprintf '${dots}${nonce}\\0' | ${inWaves(commandsOf(questions).map(asked))}`
+  const fetching = fetchAll(questions.flatMap(({ check }) => check.apiRequest ?? []))
+  const asking = `printf '${dots}${nonce}\\0' | ${inWaves(commandsOf(questions).map(asked))}`
+  return ['{', EXPORT_LIMITS, report, FETCHED, fetching, asking, '}'].join('\n')
 }
 
 const secondsFor = (questions: readonly Question[]): number =>

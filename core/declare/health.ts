@@ -1,5 +1,6 @@
 import type { Secrets } from '../secrets/handles.ts'
 import type { Secret } from '../secrets/secret.ts'
+import type { ApiRequest } from './api-request.ts'
 import type { Cluster, Host } from './host.ts'
 import type { Port } from './ports.ts'
 import type { ImageOf } from './providers.ts'
@@ -11,6 +12,8 @@ export type HealthCheck = Readonly<{
   name: string
   /** A `sh` script that runs as root. Its output is the answer. For a secret script, only the check's name is shown. */
   ask: string | Secret
+  /** @internal The GET request whose response `ask` prints. One curl sends those of all checks, and `ask` runs if that fails. */
+  apiRequest?: ApiRequest
   /** Extracts the answer for `judge` and for display. The check fails if it throws. Default: the whole output. */
   read?: (text: string) => string
   /** Timeout in seconds. Default 10. */

@@ -59,6 +59,10 @@ fetched() {
   return 1
 }`
 
+/** A condition that sets `answer`, if `fetchAll` has kept a successful response. Needs `FETCHED`. */
+export const wasAnswered = (request: ApiRequest): string =>
+  `fetched ${quote(nameOf(request).slice(0, -1))} && [ "$code" = 200 ]`
+
 /** Passes the responses to a new shell. They may contain tokens, so they are not in its environment. */
 export const HAND_DOWN = {
   redirection: '3<<CARAVAN_FETCHED',

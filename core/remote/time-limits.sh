@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=dash
 # Stand in for the programs that take a time limit. They multiply it by $CARAVAN_SLOW, and report a timeout to the
 # health check whose process is $caravan_check. $caravan_limits holds this text, for the shells that `timeout` starts.
 
@@ -8,8 +8,8 @@ caravan_timed_out() { [ -z "${caravan_check-}" ] || kill -s USR1 "$caravan_check
 caravan_stretch() { case $word in '' | 0* | *[!0-9]*) ;; *) word=$((word * ${CARAVAN_SLOW:-1})) ;; esac; }
 
 # Source: timeout(1), exit status 124
-timeout() (
-  seen='' last='' input='' status=0
+timeout() {
+  local word seen='' last='' input='' status=0
   for word; do
     shift
     case $seen:$last:$word in
@@ -30,12 +30,12 @@ timeout() (
     { printf '%s\n' "${caravan_limits-}" && cat; } | command timeout "$@" || status=$?
   fi
   [ $status != 124 ] || caravan_timed_out
-  exit $status
-)
+  return $status
+}
 
 # Runs curl, or a program that runs it. Source: curl(1), exit status 28
-caravan_curl() (
-  last='' status=0
+caravan_curl() {
+  local word last='' status=0
   for word; do
     shift
     case $last in -m | --max-time | --connect-timeout) caravan_stretch ;; esac
@@ -44,14 +44,14 @@ caravan_curl() (
   done
   command "$@" || status=$?
   [ $status != 28 ] || caravan_timed_out
-  exit $status
-)
+  return $status
+}
 curl() { caravan_curl curl "$@"; }
 nsenter() { case " $* " in *' -- curl '*) caravan_curl nsenter "$@" ;; *) command nsenter "$@" ;; esac; }
 
 # dig exits with 9 for a refused connection too. Source: dig(1)
-dig() (
-  status=0
+dig() {
+  local word output status=0
   for word; do
     shift
     case $word in +time=*) word=${word#*=} && caravan_stretch && word=+time=$word ;; esac
@@ -60,5 +60,5 @@ dig() (
   output=$(command dig "$@") || status=$?
   [ -z "$output" ] || printf '%s\n' "$output"
   case $output in *';; '*'timed out'*) caravan_timed_out ;; esac
-  exit $status
-)
+  return $status
+}

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# The steps of a repair. They need the functions of state.sh.
+# The steps of a repair.
+. ./state.sh
 
 # An agent that hangs would ignore the signal of its unit for 90 s.
 stop_agent() {

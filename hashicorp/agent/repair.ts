@@ -1,11 +1,10 @@
 /** One repair of one agent, as a resource that a run plans and applies once. */
 import { join } from 'node:path/posix'
 import { type Change, declare, type Resource, type ResourceType } from '../../core/declare/resource.ts'
-import { hostScript } from '../../core/local/host-script.ts'
-import { quote, words } from '../../core/remote/shell.ts'
+import { hoistFunctions, hostFunctions } from '../../core/local/host-script.ts'
+import { quote } from '../../core/remote/shell.ts'
 import { unexpectedOutput } from '../../core/resources/common/observe.ts'
 import { type Agent, type Damage, dataOf, setAsideIn } from './agents.ts'
-import { STATE_FUNCTIONS } from './state.ts'
 
 export type Voter = Readonly<{ host: string; id: string; address: string }>
 
@@ -26,7 +25,12 @@ export type Repair = Readonly<{
 /** `id` names the repair's directory. */
 type Want = Repair & Readonly<{ id: string }>
 
-const FUNCTIONS = `${STATE_FUNCTIONS}\n${hostScript('agent/repair.sh', 'hashicorp')}`
+const sh = hostFunctions('agent/repair.sh', 'hashicorp')
+
+const untilFailure = (...steps: readonly string[]): string => {
+  const { functions, bodies } = hoistFunctions(steps)
+  return functions + bodies.join(' &&\n')
+}
 
 const directoryOf = ({ agent, id }: Want): string => join(setAsideIn(agent.name), id)
 const doneFileOf = ({ agent, id }: Want): string => quote(`/run/caravan/repaired-${agent.name}-${id}`)
@@ -40,7 +44,7 @@ const repairType: ResourceType<Want, boolean> = {
       ? all.map((_, index) => output.split('\n')[index] === 'done')
       : unexpectedOutput('repair', output),
   diff: (want, isDone) => (isDone ? [] : changesOf(want)),
-  apply: ({ want }) => `${FUNCTIONS}\n${[...stepsOf(want), `: >${doneFileOf(want)}`].join(' &&\n')}`,
+  apply: ({ want }) => untilFailure(...stepsOf(want), `: >${doneFileOf(want)}`),
 }
 
 export const repairOf = (repair: Repair, id: string): Resource<Want> =>
@@ -78,15 +82,15 @@ const stepsOf = (want: Want): readonly string[] => {
   const { host, agent, damage, renewsNetwork, voters } = want
   const { user, data, url } = agent
   return [
-    ...(damage?.isInCatalog ? [`leave_catalog ${words([url, host])}`] : []),
-    `stop_agent ${unitOf(want)}`,
-    ...(damage?.hasTasks ? ['stop_tasks'] : []),
-    ...(damage?.hasWrongOwner ? [`give_back ${words([user, data])}`] : []),
-    ...(damage?.paths.length ? [`set_aside ${words([user, data, directoryOf(want), ...damage.paths])}`] : []),
-    ...(voters ? [`write_peers ${words([user, join(data, agent.server, 'raft/peers.json'), peersOf(want)])}`] : []),
-    ...(renewsNetwork ? ['renew_network'] : []),
-    `start_agent ${words([unitOf(want), url])}`,
-    ...(damage?.hasTasks ? ['await_node'] : []),
+    ...(damage?.isInCatalog ? [sh.call('leave_catalog', url, host)] : []),
+    sh.call('stop_agent', unitOf(want)),
+    ...(damage?.hasTasks ? [sh.call('stop_tasks')] : []),
+    ...(damage?.hasWrongOwner ? [sh.call('give_back', user, data)] : []),
+    ...(damage?.paths.length ? [sh.call('set_aside', user, data, directoryOf(want), ...damage.paths)] : []),
+    ...(voters ? [sh.call('write_peers', user, join(data, agent.server, 'raft/peers.json'), peersOf(want))] : []),
+    ...(renewsNetwork ? [sh.call('renew_network')] : []),
+    sh.call('start_agent', unitOf(want), url),
+    ...(damage?.hasTasks ? [sh.call('await_node')] : []),
   ]
 }
 
@@ -97,6 +101,6 @@ const peersOf = ({ agent, voters = [] }: Repair): string =>
 /** A script that stops a surviving server, and copies its data. */
 export const saveSurvivor = (repair: Repair, id: string): string => {
   const { agent } = repair
-  const copy = words([agent.user, agent.data, directoryOf({ ...repair, id }), ...dataOf(agent).paths])
-  return `${FUNCTIONS}\nstop_agent ${unitOf(repair)} && copy_state ${copy}`
+  const copy = sh.call('copy_state', agent.user, agent.data, directoryOf({ ...repair, id }), ...dataOf(agent).paths)
+  return untilFailure(sh.call('stop_agent', unitOf(repair)), copy)
 }

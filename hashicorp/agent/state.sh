@@ -18,19 +18,10 @@ read_unit() {
   done
 }
 
-# error_of_run INVOCATION: prints why this run did not start. A panic is followed by the package that read the state.
+# error_of_run INVOCATION: prints why this run did not start.
 error_of_run() {
   [ -n "$1" ] || return 0
-  timeout 10 journalctl -q -o cat "_SYSTEMD_INVOCATION_ID=$1" | awk '
-    /^==> .*([Ee]rror|[Ff]ail)|\[ERROR\] +agent: (startup error|[Ee]rror starting agent)/ && !panic {
-      sub(/^(==> |.*\[ERROR\] +agent: )/, "")
-      print
-      exit
-    }
-    /^(panic|fatal error): / && !panic { panic = $0 }
-    panic && /^goroutine / && goroutines++ { exit }
-    panic && /^github.*(raft|client\/state)/ { sub(/\.[^\/]*\(.*/, ""); panic = panic " in " $0; exit }
-    END { if (panic) print panic }' | cut -c -400
+  timeout 10 journalctl -q -o cat "_SYSTEMD_INVOCATION_ID=$1" | awk -f start-error.awk | cut -c -400
 }
 
 # start_error UNIT: prints the error of the present run, or of the run that has just failed. Call read_unit first.
@@ -55,15 +46,15 @@ print_answers() {
   fi
   echo 'process answers'
   timeout 10 journalctl -q -o cat -n 200 --since=-60s "_SYSTEMD_INVOCATION_ID=$invocation" |
-    grep -E "$2|node registration complete|Synced node info|[Jj]oin.* completed" | tail -n 1 | grep -E "$2" |
-    sed 's/.*\[\(ERROR\|WARN\)\] *//; s/^ *| .*\* //; s/^/error /' | cut -c -400
+    rejected=$2 awk -f refusals.awk
 }
 
 # print_agent UNIT URL REJECTED SERVER_DIRECTORY
 print_agent() {
-  began=$(date +%s)
+  IFS=. read -r began _ </proc/uptime
   read_unit "$1"
-  is_quick=$(($(date +%s) - began < 2))
+  IFS=. read -r ended _ </proc/uptime
+  is_quick=$((ended - began < 2))
   [ ! -d "$4/raft" ] || echo "id $(head -c 36 "$4/node-id" 2>/dev/null | tr -dc 0-9a-f-)"
   case $loaded:$active in
     not-found:*) echo 'process absent'; return ;;

@@ -1,8 +1,7 @@
 /** The state of an agent, as state.sh prints it, and the health checks that follow from it. */
 import { join } from 'node:path/posix'
 import type { HealthCheck } from '../../core/declare/health.ts'
-import { hostScript } from '../../core/local/host-script.ts'
-import { words } from '../../core/remote/shell.ts'
+import { hostFunctions, sequence } from '../../core/local/host-script.ts'
 import { type Agent, CONSUL, damageOf, NOMAD } from './agents.ts'
 
 export type AgentState = Readonly<{
@@ -21,7 +20,7 @@ export type AgentState = Readonly<{
   unreached: readonly string[]
 }>
 
-export const STATE_FUNCTIONS = hostScript('agent/state.sh', 'hashicorp')
+const sh = hostFunctions('agent/state.sh', 'hashicorp')
 
 type Settings = Readonly<{ data_dir?: unknown }>
 
@@ -30,11 +29,11 @@ export const agentWith = (agent: Agent, { data_dir }: Settings): Agent =>
   typeof data_dir === 'string' ? { ...agent, data: data_dir } : agent
 
 export const askState = ({ name, url, rejected, data, server }: Agent): string =>
-  `${STATE_FUNCTIONS}\nprint_agent ${words([`${name}.service`, url, rejected, join(data, server)])}`
+  sh.call('print_agent', `${name}.service`, url, rejected, join(data, server))
 
 /** Also asks for `isExpired` and `unreached`. */
 export const askWithObstacles = (agent: Agent, servers: readonly string[]): string =>
-  `${askState(agent)}\nprint_obstacles ${words([agent.certificate, `${agent.port}`, ...servers])}`
+  sequence(askState(agent), sh.call('print_obstacles', agent.certificate, agent.port, ...servers))
 
 /** @throws Error if the script did not finish. */
 export const parseState = (text: string): AgentState => {
@@ -98,8 +97,25 @@ export const keepsQuorum = (agent: Agent): HealthCheck => ({
   excusedBy: (others) => others.includes(LED) || !others.includes(LEADERLESS),
 })
 
+/** Only a warning, because the log keeps the error for a minute after a run has created the token again. */
+const hasKnownToken = (agent: Agent): HealthCheck => ({
+  name: 'token of the agent',
+  ask: askState(agent),
+  within: 20,
+  read: (text) => (/^token unknown$/m.test(text) ? 'ACL not found' : 'not refused'),
+  expect: 'not refused',
+  problem: (answer) => `Consul cannot update this host's services with its token: ${answer}`,
+  remedy: ['exec', '--limit', 'HOSTS', 'systemctl reload consul'],
+  warns: true,
+  judge: (answer) => answer === 'not refused',
+})
+
 /** The checks of an agent's own state. `settings` are those of its role. */
 export const agentChecks = (name: Agent['name'], settings: Settings, isServer: boolean): readonly HealthCheck[] => {
   const agent = agentWith(name === 'consul' ? CONSUL : NOMAD, settings)
-  return [stateIsSound(agent), ...(isServer ? [keepsQuorum(agent)] : [])]
+  return [
+    stateIsSound(agent),
+    ...(isServer ? [keepsQuorum(agent)] : []),
+    ...(name === 'consul' ? [hasKnownToken(agent)] : []),
+  ]
 }

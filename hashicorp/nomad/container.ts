@@ -1,3 +1,5 @@
+import { containerFunctions } from './containers.ts'
+
 /**
  * Defines the shell function `inside PROGRAM …`. It runs a host program in the network of a Nomad task's first local
  * container, so loopback is the container's. It returns 3 without a container. `$task_pid` is the container's process.
@@ -8,11 +10,5 @@
  * Source: hashicorp/nomad, drivers/docker/driver.go; nsenter(1)
  */
 export const insideTask = (task: string): string => `
-[ -n "\${allocations+x}" ] || allocations='[0-9a-f-]{36}'
-task=$(timeout 10 docker ps -q --filter "name=^/?${task}-($allocations)$" | head -n 1) || :
-task_pid=
-[ -z "$task" ] || task_pid=$(timeout 10 docker inspect -f '{{.State.Pid}}' "$task") || :
-inside() {
-  [ "\${task_pid:-0}" -gt 0 ] || return 3
-  nsenter -t "$task_pid" -n -- "$@"
-}`
+${containerFunctions('find_task', 'inside')}[ -n "\${allocations+x}" ] || allocations='[0-9a-f-]{36}'
+find_task ${task} "$allocations"`

@@ -8,7 +8,7 @@ import {
   serversOf,
   withApi,
 } from '../../core/index.ts'
-import { agentChecks, consulApi } from '../../hashicorp/index.ts'
+import { agentChecks, askingApi, consulApi } from '../../hashicorp/index.ts'
 import { managed } from './cluster.ts'
 import { CERTIFICATE } from './files.ts'
 import { type ConsulVars, httpsPort } from './vars.ts'
@@ -32,7 +32,7 @@ export const consulHealth = ({
     ...agentChecks('consul', vars.settings, isServer(host)),
     {
       name: 'has a leader',
-      ask: `${curl} ${API}/v1/status/leader?stale`,
+      ...askingApi({ url: API }, '/v1/status/leader?stale'),
       expect: `one of ${peers.join(', ')}`,
       problem: 'Consul has no leader',
       remedy: ['repair', 'HOSTS'],
@@ -41,7 +41,7 @@ export const consulHealth = ({
     },
     {
       name: 'has its peers',
-      ask: `${curl} ${API}/v1/status/peers`,
+      ...askingApi({ url: API }, '/v1/status/peers'),
       read: (text) => JSON.parse(text).join(' '),
       expect: peers.join(' '),
       problem: 'Consul does not have the servers of the inventory',
@@ -106,9 +106,9 @@ const mayListen = (line: string, { privateIp }: Host, pages: number): boolean =>
 /** A server must close a connection that does not start with TLS. Otherwise it waits for data until the timeout. */
 const refusesPlainRpc = ({ privateIp }: Host): HealthCheck => ({
   name: 'refuses RPC in the clear',
-  // curl holds its own input open, so only the server can end it. 1 starts a Raft connection.
-  // Source: hashicorp/consul, agent/pool/conn.go
-  ask: `printf '\\001' | command timeout $((3 * \${CARAVAN_SLOW:-1})) curl -q -s --noproxy "*" telnet://${privateIp}:8300 0<>/dev/stdin
+  // 1 starts a Raft connection. The time counts from that byte. Source: hashicorp/consul, agent/pool/conn.go
+  ask: `bash -c 'exec 3<>/dev/tcp/${privateIp}/8300 && printf "\\001" >&3 || exit 7
+read -rt $((3 * \${CARAVAN_SLOW:-1})) <&3; [ $? = 1 ] || exit 124' 2>/dev/null
 status=$?; echo $status
 # an open connection proves nothing if Consul is slow with all requests
 [ $status != 124 ] || timeout 1 curl -q -s --noproxy "*" -o /dev/null ${API}/v1/status/leader`,
@@ -120,10 +120,10 @@ status=$?; echo $status
 /** Uses gossip data and the DNS token. A member that has left stays listed for some days. */
 const seesMembers = (hosts: readonly Host[], secrets: Secrets): HealthCheck => ({
   name: 'sees all members alive',
-  ask: withApi(
-    'the members that an agent of consul sees',
+  ...askingApi(
     consulApi(secrets.value('consul-dns-token')),
-    'api /v1/agent/members',
+    '/v1/agent/members',
+    'the members that an agent of consul sees',
   ),
   // 1: alive. Source: hashicorp/serf, MemberStatus
   read: (text) => listed(JSON.parse(text), ({ Name, Status }) => `${Name} ${Status}`),
@@ -140,6 +140,7 @@ const hasVoters = (servers: readonly Host[], secrets: Secrets): HealthCheck => {
   const good = servers.map(({ name }) => `${name} votes and is healthy`)
   return {
     name: 'has healthy voters',
+    ...askingApi(managed(secrets), '/v1/operator/autopilot/health'),
     ask: withApi(
       'the health of the servers of consul',
       managed(secrets),
@@ -153,6 +154,7 @@ const hasVoters = (servers: readonly Host[], secrets: Secrets): HealthCheck => {
       ),
     expect: good.join(', '),
     problem: 'Consul has servers that do not vote or are not healthy',
+    ofOthers: true,
     judge: (answer) => answer === good.toSorted().join(', '),
   }
 }

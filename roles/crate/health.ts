@@ -1,5 +1,5 @@
-import { type HealthCheck, type Secrets, withApi } from '../../core/index.ts'
-import { insideTask } from '../../hashicorp/index.ts'
+import type { HealthCheck, Secrets } from '../../core/index.ts'
+import { askingApi, insideTask } from '../../hashicorp/index.ts'
 import { apiOf } from './api.ts'
 import { ROLE } from './resource/statements.ts'
 import { localNodes } from './tls.ts'
@@ -17,7 +17,7 @@ export const crateHealth = (task: string, nodes: number, secrets: Secrets): read
   {
     // the job allows only one node per host
     name: 'all nodes run',
-    ask: withApi('how many nodes run', apiOf(secrets), 'api /v1/job/crate/summary'),
+    ...askingApi(apiOf(secrets), '/v1/job/crate/summary', 'how many nodes run'),
     read: (text) => String(JSON.parse(text).Summary.crate.Running),
     expect: `${nodes} allocations`,
     problem: (answer) =>

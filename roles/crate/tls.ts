@@ -1,4 +1,5 @@
 import type { Host, Port, Secrets } from '../../core/index.ts'
+import { containerFunctions } from '../../hashicorp/index.ts'
 import type { CrateSettings } from './vars.ts'
 
 /** CrateDB admits every client certificate of its CA as a node. So it shares no CA with the agents of Consul or Nomad. */
@@ -19,10 +20,12 @@ export const POLL = 2
 /** The argument of a node that uses TLS. Such a node cannot talk to a node without it, in any `ssl.transport.mode`. */
 export const TLS_ARGUMENT = '-Cssl.transport.mode=on'
 
-/** Prints `TLS` or `plain` for each node on the host. Two health checks share it, because `docker` starts slowly. */
-export const localNodes = (task: string): string =>
-  `docker ps -q --filter label=com.hashicorp.nomad.alloc_id --filter name='^/?${task}-[0-9a-f-]{36}$' |
-  xargs -r docker inspect -f '{{$how := "plain"}}{{range .Args}}{{if eq . "${TLS_ARGUMENT}"}}{{$how = "TLS"}}{{end}}{{end}}{{$how}}'`
+/** Prints `TLS` or `plain` for each node on the host. */
+export const localNodes = (task: string): string => {
+  const filters = { label: ['com.hashicorp.nomad.alloc_id'], name: [`^/?${task}-[0-9a-f-]{36}$`] }
+  return `${containerFunctions('list_containers')}list_containers '${JSON.stringify(filters)}' |
+  awk -F ',"Command":"' '{ for (at = 2; at <= NF; at++) print index($at, " ${TLS_ARGUMENT}") ? "TLS" : "plain" }'`
+}
 
 /** Whether the cluster uses TLS. Without the var, a cluster from before edition 2 stays as it is. */
 export const usesTls = ({ tls }: CrateSettings, { edition = 1 }: Secrets): boolean => tls ?? edition >= 2

@@ -94,7 +94,7 @@ export const config = ({ vars }: Input, { content }: ConfigText): Resource =>
 
 // HAProxy spends most of a check loading CAs for its HTTP client. A file that does not configure that client is first
 // checked without them. HAProxy before 2.6 rejects the setting, and the plain check decides.
-const VALIDATE = `! grep -q httpclient "$1" &&
+export const VALIDATE = `! grep -q httpclient "$1" &&
   printf 'global\\n httpclient.ssl.verify none\\n' | /usr/sbin/haproxy -c -f "$1" -f /dev/stdin >/dev/null 2>&1 ||
   /usr/sbin/haproxy -c -f "$1"`
 

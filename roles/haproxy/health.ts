@@ -7,8 +7,9 @@ import {
   varsOf,
   withApi,
 } from '../../core/index.ts'
+import { askingApi } from '../../hashicorp/index.ts'
 import { CrateVars } from '../crate/index.ts'
-import { CONFIG, configText, PASSWORD, runsConfig } from './config.ts'
+import { CONFIG, configText, PASSWORD, runsConfig, VALIDATE } from './config.ts'
 import { httpsLasts } from './https.ts'
 import { API_PORT, aliveAs, listeningOf, reachedAt, STATS_PORT } from './listen.ts'
 import { publishHealth } from './publish/health.ts'
@@ -42,7 +43,8 @@ const configuration = (input: Input): HealthCheck => ({
   name: 'configuration',
   ask: `${onlyIfActive('haproxy.service')}
 echo active
-said=$(/usr/sbin/haproxy -c -f ${CONFIG} 2>&1) || { echo 'HAProxy would not start again:'; printf '%s\\n' "$said" | grep ALERT | grep -v 'found in' | tail -n 1; exit 1; }
+set -- ${CONFIG}
+said=$({ ${VALIDATE}; } 2>&1) || { echo 'HAProxy would not start again:'; printf '%s\\n' "$said" | grep ALERT | grep -v 'found in' | tail -n 1; exit 1; }
 ${runsConfig(input, configText(input))}`,
   expect: 'HAProxy runs with the declared configuration',
   problem: (answer) => `HAProxy does not run with its configuration: ${answer.split('\n').at(-1)}`,
@@ -79,11 +81,22 @@ const postgresql = (bind: string): HealthCheck => {
 }
 
 /** Source: HAProxy management guide, "CSV format": 1 pxname, 2 svname, 18 status. */
+const statesIn = (csv: string, backend: string): string =>
+  csv
+    .split('\n')
+    .flatMap((row) => {
+      const { 0: proxy, 1: server = '', 17: state = '' } = row.split(',')
+      const counts = proxy === backend && /^(crate\d+|BACKEND)$/.test(server) && !state.startsWith('MAINT')
+      return counts ? [`${server}=${state}`] : []
+    })
+    .join(', ')
+
 const servers = ({ host }: Input, backend: string): HealthCheck => {
   const { nodes } = varsOf(host, CrateVars)
   return {
     name: `servers of ${backend}`,
-    ask: `curl -qfsS --noproxy '*' --max-time 8 'http://127.0.0.1:${STATS_PORT}/stats;csv' | awk -F, '$1 == "${backend}" && $2 ~ /^(crate[0-9]+|BACKEND)$/ && $18 !~ /^MAINT/ { printf "%s%s=%s", sep, $2, $18; sep = ", " }'`,
+    ...askingApi({ url: `http://127.0.0.1:${STATS_PORT}` }, '/stats;csv'),
+    read: (text) => (text.startsWith('# pxname') ? statesIn(text, backend) : text),
     expect: `BACKEND and at least ${nodes} servers UP; unused slots and foreign servers do not count`,
     problem: 'HAProxy does not reach all nodes of CrateDB',
     judge: (answer) => {

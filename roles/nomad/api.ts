@@ -19,7 +19,3 @@ export const asOwnNode = {
 
 /** Requests the servers' view of the host's own node. */
 export const ASK_NODE = 'read -r id </opt/nomad/data/client/client-id; api "/v1/node/$id"'
-
-/** A command that requests a path without a token and prints the response. */
-export const asking = (path: string): string =>
-  `curl -q -sS --fail --noproxy '*' --max-time 9 --cacert ${API.ca} '${API.url}${path}'`

@@ -9,9 +9,9 @@ import {
   serversOf,
   withApi,
 } from '../../core/index.ts'
-import { agentChecks, networkChecks } from '../../hashicorp/index.ts'
-import { LEADER } from '../shared/nomad-api.ts'
-import { ASK_NODE, asking, asManager, asOwnNode } from './api.ts'
+import { agentChecks, askingApi, networkChecks } from '../../hashicorp/index.ts'
+import { API, LEADER } from '../shared/nomad-api.ts'
+import { ASK_NODE, asManager, asOwnNode } from './api.ts'
 import { dnsInContainers } from './dns-check.ts'
 import { CERTIFICATE } from './files.ts'
 import { pendingAllocations } from './pending.ts'
@@ -74,7 +74,7 @@ const clusterChecks = ({ hosts, host, vars }: Input): readonly HealthCheck[] => 
     ...agentChecks('nomad', vars.settings, isServer(host)),
     {
       name: 'leader',
-      ask: asking(LEADER),
+      ...askingApi(API, LEADER),
       expect: 'the private address of a server',
       problem: 'Nomad has no leader',
       remedy: ['repair', 'HOSTS'],
@@ -83,7 +83,7 @@ const clusterChecks = ({ hosts, host, vars }: Input): readonly HealthCheck[] => 
     },
     {
       name: 'peers',
-      ask: asking('/v1/status/peers'),
+      ...askingApi(API, '/v1/status/peers'),
       read: (text) => JSON.parse(text).sort().join(', '),
       expect: addresses.toSorted().join(', '),
       problem: 'Nomad does not have the servers of the inventory',
@@ -91,7 +91,7 @@ const clusterChecks = ({ hosts, host, vars }: Input): readonly HealthCheck[] => 
     },
     {
       name: 'agent',
-      ask: asking(`/v1/agent/health?type=${types}`),
+      ...askingApi(API, `/v1/agent/health?type=${types}`),
       read: (text) => JSON.parse(text)[types].message,
       expect: 'ok',
       problem: 'the agent of Nomad is not healthy',
@@ -104,7 +104,7 @@ const voters = ({ hosts, secrets }: Input): HealthCheck => {
   const good = `${serversOf(hosts).length} voters, 1 leader`
   return {
     name: 'voters',
-    ask: withApi('raft configuration of nomad', asManager(secrets), 'api /v1/operator/raft/configuration'),
+    ...askingApi(asManager(secrets), '/v1/operator/raft/configuration', 'raft configuration of nomad'),
     read: (text) => {
       const { Servers: servers } = JSON.parse(text) as { Servers: readonly { Voter: boolean; Leader: boolean }[] }
       return `${servers.filter(({ Voter }) => Voter).length} voters, ${servers.filter(({ Leader }) => Leader).length} leader`
@@ -118,7 +118,7 @@ const voters = ({ hosts, secrets }: Input): HealthCheck => {
 /** Both switches are for an outage, and stay on until a person turns them off. */
 const scheduler = ({ secrets }: Input): HealthCheck => ({
   name: 'scheduler',
-  ask: withApi('scheduler of nomad', asManager(secrets), 'api /v1/operator/scheduler/configuration'),
+  ...askingApi(asManager(secrets), '/v1/operator/scheduler/configuration', 'scheduler of nomad'),
   // other checks report a Nomad that does not answer
   read: (text) => /"(PauseEvalBroker|RejectJobRegistration)":true/.exec(text)?.[1] ?? 'not paused',
   expect: 'not paused',

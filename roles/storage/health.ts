@@ -1,4 +1,5 @@
 import type { HealthCheck } from '../../core/index.ts'
+import { containerFunctions } from '../../hashicorp/index.ts'
 import { fillsDevice } from './device.ts'
 
 export type Stored = Readonly<{
@@ -40,10 +41,10 @@ ${device === undefined ? '' : larger(device)}`,
 const isNotDeleted = ({ path }: Stored): HealthCheck => ({
   name: `containers on ${path}`,
   // a request to its socket would start Docker
-  ask: `systemctl -q is-active docker.service || { echo 0; exit; }
-set -- $(docker ps -q --filter volume=${path})
+  ask: `${containerFunctions('container_ids', 'container_pid')}systemctl -q is-active docker.service || { echo 0; exit; }
+set -- $(container_ids '${JSON.stringify({ volume: [path] })}')
 for id; do
-  ! grep -qF '/${path.split('/').at(-1)}//deleted ' "/proc/$(docker inspect -f '{{.State.Pid}}' "$id")/mountinfo" || { echo deleted; exit 1; }
+  ! grep -qF '/${path.split('/').at(-1)}//deleted ' "/proc/$(container_pid "$id")/mountinfo" || { echo deleted; exit 1; }
 done
 echo $#`,
   expect: 'none that uses a deleted directory',

@@ -11,6 +11,7 @@ import { type CrateUserHave, crateUser, crateUserType } from '../../roles/crate/
 import { needs } from '../programs/needs.ts'
 import { applyOnce, law, lawOfUnknown, observe, sandbox } from '../resources/law.ts'
 import { diffTable, garbageTable, show, wrongTable } from '../resources/tables.ts'
+import { dockerSocket } from '../stand-ins/docker-socket.ts'
 
 const password = Secret.of('crate-admin-password', 'Right1')
 const declaredAt = (url: string, secret = password) =>
@@ -97,19 +98,15 @@ const crate = async (t: ExecutionContext, { runs = true } = {}) => {
     chmodSync(join(bin, name), 0o755)
   }
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const names = [FOREIGN, ...(runs ? [ALLOCATION] : [])].map((id) => `/crate-${id}`)
-  program(
-    'docker',
-    `case $1 in
-  ps) printf '%s\\n' ${names.join(' ')} | grep -E "\${4#name=}" ;;
-  inspect) case $4 in *${FOREIGN}) echo 666 ;; *) echo 4711 ;; esac ;;
-esac`,
-  )
+  const DOCKER_HOST = await dockerSocket(t, {
+    [`crate-${FOREIGN}`]: 666,
+    ...(runs && { [`crate-${ALLOCATION}`]: 4711 }),
+  })
   program(
     'nsenter',
     `[ "$1 $2 $3 $4" = "-t 4711 -n --" ] || exit 9\nshift 4\nexec "$@" --connect-to ::${new URL(url).host}`,
   )
-  const options = { env: { PATH: `${bin}:${process.env.PATH}` } }
+  const options = { env: { PATH: `${bin}:${process.env.PATH}`, DOCKER_HOST } }
   return { url, state, electing, world: { options, snapshot: async () => [JSON.stringify(state)] } }
 }
 

@@ -42,7 +42,7 @@ const configOf = (access: HttpAccess): string => {
 
 /** The GET requests for a type's `requests`. There are none if the token is only known on the host. */
 export const requestsTo = (access: HttpAccess, paths: readonly string[]): readonly ApiRequest[] =>
-  access.tokenFile === undefined ? paths.map((path) => ({ url: access.url, path, config: configOf(access) })) : []
+  access.tokenFile === undefined ? paths.map((path) => requestTo(access, path)) : []
 
 /** Sets the API and the credentials for later calls. With a token, the returned text is secret. */
 export const accessOf = (access: HttpAccess): string => {
@@ -69,6 +69,12 @@ export const withApi = (name: string, access: HttpAccess, script: string, paths:
   const text = `\n${sequence(sh.define('api', 'download'), `${ASK}${accessOf(access)}${script}`)}`
   return sending(Secret.of(name, text, access.token === undefined ? [] : [access.token]), requestsTo(access, paths))
 }
+
+export const requestTo = (access: Omit<HttpAccess, 'tokenFile'>, path: string): ApiRequest => ({
+  url: access.url,
+  path,
+  config: configOf(access),
+})
 
 const tokenText = ({ tokenHeader, user }: HttpAccess, token: Secret): string => {
   const text = token.reveal()

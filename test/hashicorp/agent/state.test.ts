@@ -3,15 +3,20 @@ import { execFileSync } from 'node:child_process'
 import test from 'ava'
 import { compared, judged } from '../../../commands/shared/health.ts'
 import type { HealthCheck } from '../../../core/declare/health.ts'
+import { hostFunctions } from '../../../core/local/host-script.ts'
 import { CONSUL, damageOf, NOMAD } from '../../../hashicorp/agent/agents.ts'
-import { keepsQuorum, STATE_FUNCTIONS, stateIsSound } from '../../../hashicorp/agent/state.ts'
+import { keepsQuorum, stateIsSound } from '../../../hashicorp/agent/state.ts'
 import logs from './start-errors.json' with { type: 'json' }
 
 const errorIn = (lines: readonly string[]): string =>
-  execFileSync('sh', ['-c', `${STATE_FUNCTIONS}\ntimeout() { cat; }\nerror_of_run any`], {
-    input: `${lines.join('\n')}\n`,
-    encoding: 'utf8',
-  }).trim()
+  execFileSync(
+    'sh',
+    ['-c', `timeout() { cat; }\n${hostFunctions('agent/state.sh', 'hashicorp').call('error_of_run', 'any')}`],
+    {
+      input: `${lines.join('\n')}\n`,
+      encoding: 'utf8',
+    },
+  ).trim()
 
 const SET_ASIDE: Readonly<Record<keyof typeof logs, string | undefined>> = {
   'consul: an empty node-id': 'node-id',

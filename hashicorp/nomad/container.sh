@@ -1,0 +1,39 @@
+# shellcheck shell=dash
+# Finds containers through Docker's socket, because its CLI takes three times as long to start as curl.
+# A key is found by its quotes, which are escaped within any value. Source: Docker Engine API, "Containers"
+
+# ask_docker PATH [OPTION…]
+ask_docker() {
+  local path="$1" socket="${DOCKER_HOST:-/var/run/docker.sock}"
+  shift
+  curl -q -sSfG --noproxy '*' --max-time 10 --unix-socket "${socket#unix://}" "$@" "http://localhost$path"
+}
+
+# list_containers FILTERS
+# Prints the running containers. Both are JSON.
+list_containers() { ask_docker /containers/json --data-urlencode "filters=$1"; }
+
+# container_ids FILTERS
+container_ids() {
+  local found
+  for found in $(list_containers "$1" | grep -oE '[[,][{]"Id":"[0-9a-f]+'); do echo "${found##*\"}"; done
+}
+
+# container_pid ID
+container_pid() { ask_docker "/containers/$1/json" | sed -nE 's/.*,"Pid":([0-9]+).*/\1/p'; }
+
+# find_task TASK ALLOCATIONS
+# Returns the first container in $task, and its process in $task_pid. ALLOCATIONS is a regular expression.
+# shellcheck disable=SC2034
+find_task() {
+  task=$(container_ids "{\"name\":[\"^/?$1-($2)\$\"]}") task_pid=''
+  task=${task%%[!0-9a-f]*}
+  [ -z "$task" ] || task_pid=$(container_pid "$task") || :
+}
+
+# inside PROGRAM…
+# Runs it in the network of the container that `find_task` has found.
+inside() {
+  [ "${task_pid:-0}" -gt 0 ] || return 3
+  nsenter -t "$task_pid" -n -- "$@"
+}
