@@ -55,7 +55,21 @@ export type Resource<Want = any> = Readonly<{
   one?: true
   /** The switch that undoes the change if it locks Caravan out. See `underDeadMan`. */
   deadMan?: DeadMan
+  /** From 2, for the later steps of a thing that a run applies at several places. See steps.ts. */
+  step?: number
 }>
+
+/** A declaration at its place. `position` is its index among all declarations of its host. */
+export type Placed<Want = Resource['want']> = Readonly<{
+  resource: Resource<Want>
+  play: number
+  role: string
+  position: number
+  isSelected: boolean
+}>
+
+/** A planned step of a thing, and the resources that change after it. */
+type EarlierStep = Readonly<{ resource: Resource; changes: readonly Change[]; followedBy: readonly Resource[] }>
 
 /** A state that cannot be observed, for example without its program or with an API down. Absence is *not* unknown. */
 export class Unknown {
@@ -88,6 +102,8 @@ export type PlanSoFar = Readonly<{
   follows?: (test: (earlier: Resource) => boolean) => boolean
   /** Whether the resource changes in this or an earlier play, ignoring its type's `restarts.ignores`. */
   triggersRestart: (resource: Resource) => boolean
+  /** The planned steps of the same thing. The observation does not show their changes yet. */
+  earlierSteps?: readonly EarlierStep[]
   /** True if the run has no earlier change, so anything missing now will still be missing at apply. */
   nothingBefore?: boolean
   /** True if no earlier play has a change. Earlier resources of this play may have one. */
@@ -217,6 +233,15 @@ type Owners<Want, Have> = Readonly<{
   partOf?: (id: string) => string
   /** Merges two wants, or returns undefined if they conflict. Default: only equal wants merge. */
   merge?: (one: Want, other: Want) => Want | undefined
+  /**
+   * The places at which the thing is applied, in their order and each with its want. `site` has all declarations of the
+   * host. Undefined: the merged want, at the first selected declaration.
+   */
+  steps?: (
+    declarations: readonly Placed<Want>[],
+    site: readonly Placed[],
+    merged: Want,
+  ) => readonly Placed<Want>[] | undefined
   /** Foreign changes that are kept: `from` is declared, `to` is actual. They are shown but do not count as changes. */
   foreign?: (want: Want, have: Have) => readonly Change[]
 }>
@@ -256,7 +281,10 @@ type Guards<Want, Have> = Readonly<{
 
 /** What a change means for running programs. */
 type Restarts<Want> = Readonly<{
-  /** The host paths whose content triggers a service's restart or reload. Default: not usable in `restartOn`. */
+  /**
+   * The host paths whose content triggers a service's restart or reload. That of a directory ends with a slash.
+   * Default: not usable in `restartOn`.
+   */
   inputs?: (id: string, want: Want) => readonly string[]
   /** Properties whose changes never trigger a restart, even through `restartOn`. Default: none. */
   ignores?: readonly string[]
@@ -343,8 +371,12 @@ export const declare = <Want, Have>(type: ResourceType<Want, Have>, id: string, 
 export const onOne = (...resources: readonly Resource[]): readonly Resource[] =>
   resources.map((resource) => amended(resource, { one: true }))
 
+/** The key of a thing on its host, which all its steps share. */
+export const thingOf = ({ type, id }: Resource): string => type.owners?.identity?.(id) ?? `${type.name}:${id}`
+
 /** A resource's unique key on its host. */
-export const identityOf = ({ type, id }: Resource): string => type.owners?.identity?.(id) ?? `${type.name}:${id}`
+export const identityOf = (resource: Resource): string =>
+  resource.step === undefined ? thingOf(resource) : `step ${resource.step} of ${thingOf(resource)}`
 
 /** `type id`, for display. Escape it before printing it to a terminal. */
 export const describe = ({ type, id }: Resource): string => `${type.name} ${id}`
@@ -355,7 +387,7 @@ export const pathIdentity = (path: string): string => `path:${path}`
 export const writtenBy = (resource: Resource): readonly Written[] => {
   const { type, id, want } = resource
   if (type.paths?.writes !== undefined) return type.paths.writes(id, want)
-  const identities = [identityOf(resource), type.owners?.partOf?.(id) ?? '']
+  const identities = [thingOf(resource), type.owners?.partOf?.(id) ?? '']
   const own = identities.find((identity) => identity.startsWith(pathIdentity('')))
   return own === undefined ? [] : [{ path: own.slice(pathIdentity('').length), becomes: 'a file' }]
 }

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
-import { type Resource, stamped } from './resource.ts'
+import { join } from 'node:path/posix'
+import { type Resource, stamped, writtenBy } from './resource.ts'
 
 /** The directory of the change stamps. A missing stamp is not part of any digest. */
 export const STAMPS = '/var/lib/caravan/changed/by-type'
@@ -20,3 +21,21 @@ export const inputsOf = (resource: Resource): readonly string[] => {
 
 /** An empty file that is older than every change that Caravan has made on a host. */
 export const FIRST_CHANGE = '/var/lib/caravan/first-change'
+
+/** An input path with a trailing slash stands for all that the directory holds. */
+export const isDirectoryInput = (path: string): boolean => path.endsWith('/')
+
+export const directoriesOf = (inputs: readonly Resource[] = []): readonly string[] =>
+  inputs.flatMap(inputsOf).filter(isDirectoryInput)
+
+/** Whether a resource declares a path below one of these directories. */
+export const writesIn = (directories: readonly string[], resource: Resource): boolean =>
+  directories.some((directory) => writtenBy(resource).some(({ path }) => path.startsWith(directory)))
+
+/** Like `writesIn`, and also true for a tree around them and for a program, whose files no plan lists. */
+export const mayWriteIn = (directories: readonly string[], resource: Resource): boolean => {
+  const { order } = resource.type
+  const surrounds = (directory: string) => writtenBy(resource).some(({ path }) => directory.startsWith(join(path, '/')))
+  const runsProgram = order?.asksProgram === true || order?.installs !== undefined
+  return writesIn(directories, resource) || directories.some((directory) => runsProgram || surrounds(directory))
+}

@@ -4,8 +4,9 @@ import type { Host, HostWithFacts } from '../../declare/host.ts'
 import { declaredIn, type Play, playsOfHost } from '../../declare/play.ts'
 import { ifAvailable } from '../../declare/private-network.ts'
 import { noProviders, type Providers } from '../../declare/providers.ts'
-import { describe, identityOf, type Resource } from '../../declare/resource.ts'
+import { describe, identityOf, type Placed, type Resource, thingOf } from '../../declare/resource.ts'
 import { ownVarsOf, type RoleInput, secretsWith } from '../../declare/role.ts'
+import { inSteps } from '../../declare/steps.ts'
 import { ConflictError } from '../../errors.ts'
 import type { Inventory } from '../../inventory/read.ts'
 import { isPlainObject } from '../../secrets/secret.ts'
@@ -57,7 +58,7 @@ export const compile = (
 ): readonly Entry[] => {
   const merged = new Map<string, Entry>()
   const parts = new Map<string, Entry>()
-  const chosen = new Map<string, number>()
+  const site: Placed[] = []
   const wanted = new Set<string>()
   const conflicts: ConflictError[] = []
   const hostPlays = playsOfHost(plays, host, inventory)
@@ -78,22 +79,23 @@ export const compile = (
       if (rival) conflicts.push(conflict(host.name, rival, entry))
       else merged.set(entry.identity, { ...(known ?? entry), resource: union as Resource })
       if (whole !== undefined && !parts.has(whole)) parts.set(whole, entry)
-      if (selected.has(index) && !chosen.has(entry.identity)) chosen.set(entry.identity, index)
+      site.push({ resource, play: index, role: entry.role, position: site.length, isSelected: selected.has(index) })
     }
   }
   conflicts.push(...misplaced(host.name, [...merged.values()]))
   if (conflicts.length > 0) throw joined(conflicts)
   const declared = [...merged.values()].map(({ resource }) => resource)
   const isDeclared = (input: Resource) => merged.has(identityOf(input)) || parts.has(identityOf(input))
-  return [...chosen].map(([identity, play]) => {
-    const resource = adapted((merged.get(identity) as Entry).resource, declared)
+  const steps = inSteps(site, (identity) => (merged.get(identity) as Entry).resource)
+  return steps.map(({ play, role, resource: step }) => {
+    const resource = adapted(step, declared)
     const undeclared = namedBy(resource).filter((input) => !isDeclared(input))
     return {
       play,
-      role: plays[play]?.role.name ?? '',
-      identity,
+      role,
+      identity: identityOf(resource),
       resource,
-      ...(!wanted.has(identity) && { off: true }),
+      ...(!wanted.has(thingOf(resource)) && { off: true }),
       ...(undeclared.length > 0 && { undeclared }),
     }
   })

@@ -20,6 +20,7 @@ import {
   type PlanSoFar,
   pathIdentity,
   type Resource,
+  thingOf,
   Unknown,
   writtenBy,
 } from '../../declare/resource.ts'
@@ -154,7 +155,7 @@ const takePlanned = (planned: Planned, progress: Progress): void => {
   for (const { path, becomes } of writtenBy(planned.resource)) if (becomes === 'a mount') progress.hiding.add(path)
   if (planned.kind === 'wait') return
   const { identity, changes, resource } = planned
-  progress.changed.set(identity, changes)
+  progress.changed.set(identity, changes).set(thingOf(resource), changes)
   for (const name of namesCreatedBy(resource)) progress.creates.add(name)
   const installs = resource.type.order?.installs?.(changes)
   progress.replaces ||= installs !== undefined
@@ -176,9 +177,20 @@ const withInstalled = (planned: Planned, progress: Progress): Planned => {
 const takeUpToDate = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
   const changes = ifInstalled(entry, have, progress)
   if (changes.length > 0) progress.planned.push({ ...entry, kind: 'provisional', changes, have })
-  else progress.unchanged++
-  if (replaced) progress.unconfirmed.push(entry)
+  else if (entry.resource.step === undefined) progress.unchanged++
+  if (replaced || mayInheritWork(entry, progress)) progress.unconfirmed.push(entry)
 }
+
+/** An earlier step that does this one's work too may turn out to be needless, if it follows a provisional change. */
+const mayInheritWork = ({ resource }: Entry, { planned }: Progress): boolean =>
+  earlierStepsOf(resource, planned).length > 0 && planned.some(({ kind }) => kind === 'provisional')
+
+const earlierStepsOf = (step: Resource, planned: readonly Planned[]) =>
+  (step.step === undefined ? [] : planned).flatMap(({ resource, changes }, index) =>
+    thingOf(resource) === thingOf(step)
+      ? [{ resource, changes, followedBy: planned.slice(index + 1).map((later) => later.resource) }]
+      : [],
+  )
 
 /** `earlier`: any change precedes the resource. `replaced`: such a change replaces the program that it asks. */
 type Situation = Readonly<{ earlier: boolean; replaced: boolean; before: Before }> &
@@ -207,6 +219,7 @@ const planEntry = (
     const changes = type.diff(want, have, {
       follows: followsIn(planned),
       triggersRestart,
+      earlierSteps: earlierStepsOf(entry.resource, planned),
       nothingBefore: !earlier,
       nothingBeforePlay: !before.changes,
       heldSecret,
@@ -242,8 +255,8 @@ const notYet = (entry: Entry, state: Pick<Change, 'from' | 'was'>, have: Unknown
   return { ...entry, kind, changes: [{ property: 'state', ...state, to: 'as declared' }], have }
 }
 
-const foreignTo = ({ resource: { type, want } }: Entry, have: unknown): readonly Change[] =>
-  Unknown.is(have) ? [] : (type.owners?.foreign?.(want, have) ?? [])
+const foreignTo = ({ resource: { type, want, step } }: Entry, have: unknown): readonly Change[] =>
+  Unknown.is(have) || step !== undefined ? [] : (type.owners?.foreign?.(want, have) ?? [])
 
 const cannotObserve = ({ resource }: Entry, { why, directory }: Unknown): ProbeError =>
   directory === undefined

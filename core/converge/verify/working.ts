@@ -1,7 +1,7 @@
 /** Whether the declared things work, by the `health` of their types. */
 import { setTimeout } from 'node:timers/promises'
 import type { Finding } from '../../declare/health.ts'
-import { Unknown } from '../../declare/resource.ts'
+import { thingOf, Unknown } from '../../declare/resource.ts'
 import { WaitError } from '../../errors.ts'
 import type { PlannedEvent } from '../../events/schema.ts'
 import { eachActive, type HostRun, leaveRun, type RunInput, refuseStopped } from '../host-run.ts'
@@ -11,7 +11,7 @@ import type { Haves } from '../observe/probe.ts'
 
 export type Found = Finding & Readonly<{ entry: Entry }>
 
-export const findingsOf = (entries: readonly Entry[], haves: Haves): readonly Found[] =>
+const findingsOfSteps = (entries: readonly Entry[], haves: Haves): readonly Found[] =>
   entries.flatMap((entry) => {
     const { type, id, want } = entry.resource
     const have = haves.get(entry.identity)
@@ -19,12 +19,23 @@ export const findingsOf = (entries: readonly Entry[], haves: Haves): readonly Fo
     return (type.health?.(id, want, have) ?? []).map((finding) => ({ ...finding, entry }))
   })
 
+/** The steps of a thing share their checks, so each is listed once: with the first step at which it fails, if any. */
+export const findingsOf = (entries: readonly Entry[], haves: Haves): readonly Found[] => {
+  const checks = Map.groupBy(findingsOfSteps(entries, haves), ({ entry, name }) => `${thingOf(entry.resource)} ${name}`)
+  return [...checks.values()].flatMap(
+    (found) => found.find(failsRun) ?? found.find(({ well }) => !well) ?? found.slice(0, 1),
+  )
+}
+
 const failsRun = ({ well, patience }: Finding): boolean => !well && patience !== undefined
 
 /** The things that need no change and do not work. A plan lists them as waits. */
 export const awaitedOn = ({ entries, haves, approved }: HostRun): readonly PlannedEvent[] =>
   findingsOf(entries, haves)
-    .filter((found) => failsRun(found) && !approved.has(found.entry.identity))
+    .filter(failsRun)
+    .filter(
+      ({ entry }) => ![...approved.values()].some(({ resource }) => thingOf(resource) === thingOf(entry.resource)),
+    )
     .map(({ entry: { role, resource }, name, answer }) => ({
       play: role,
       role,
@@ -51,7 +62,7 @@ export const awaitWorking = (hostRuns: readonly HostRun[], input: RunInput): Pro
   eachActive(hostRuns, input, async (hostRun) => {
     const began = Date.now()
     for (;;) {
-      const doubtful = findingsOf(hostRun.entries, hostRun.haves).filter(
+      const doubtful = findingsOfSteps(hostRun.entries, hostRun.haves).filter(
         (found) => (found.patience ?? 0) * 1000 > Date.now() - began && !(found.well && isProved(found, hostRun)),
       )
       if (doubtful.length === 0) break
@@ -59,7 +70,8 @@ export const awaitWorking = (hostRuns: readonly HostRun[], input: RunInput): Pro
       refuseStopped(input)
       await observeEntries(hostRun, [...new Set(doubtful.map(({ entry }) => entry))], 'verify', input)
     }
-    for (const entry of hostRun.entries) {
+    const failed = findingsOf(hostRun.entries, hostRun.haves).filter(failsRun)
+    for (const entry of new Set(failed.map((found) => found.entry))) {
       const error = notWorking(entry, hostRun.haves)
       if (error !== undefined) leaveRun(hostRun, error, input.emit)
     }

@@ -52,3 +52,14 @@ export const checkPasswdPath = (resource: string, path: string | undefined): voi
   checkPath(resource, path)
   if (/[:\n]/.test(path)) throw declarationError(resource, `${JSON.stringify(path)} cannot be written into /etc/passwd`)
 }
+
+/** `regular`: it is declared not to be a system account. A role that leaves `system` out accepts both kinds. */
+type Kind = Readonly<{ system: boolean; regular?: true }>
+
+export const kindOf = ({ system }: Readonly<{ system?: boolean | undefined }>): Kind => ({
+  system: system ?? false,
+  ...(system === false && { regular: true }),
+})
+
+export const contradictInKind = (first: Kind, second: Kind): boolean =>
+  (first.system || second.system) && (first.regular ?? second.regular ?? false)

@@ -8,7 +8,17 @@ import {
   type ResourceType,
 } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { checkName, checkNumber, type Entry, getent, ownerOf, parseGetent, refuseTaken } from './accounts.ts'
+import {
+  checkName,
+  checkNumber,
+  contradictInKind,
+  type Entry,
+  getent,
+  kindOf,
+  ownerOf,
+  parseGetent,
+  refuseTaken,
+} from './accounts.ts'
 
 const GROUP_OPTIONS = {
   /** A new group gets a low gid from the system range. Default: `false`. */
@@ -76,9 +86,9 @@ else groupadd ${system ? '--system' : ''} ${number} ${id}; fi`
   owners: {
     merge: (one, other) => {
       if (one.absent || other.absent) return one.absent === other.absent ? one : undefined
-      if (one.system !== other.system) return undefined
+      if (contradictInKind(one, other)) return undefined
       const contradicts = one.gid !== undefined && other.gid !== undefined && one.gid !== other.gid
-      return contradicts ? undefined : { ...one, ...other }
+      return contradicts ? undefined : { ...one, ...other, system: one.system || other.system }
     },
   },
 }
@@ -89,7 +99,7 @@ export const group = (name: string, options: GroupOptions = {}): Resource<GroupW
   checkOptions(resource, options, GROUP_OPTIONS)
   checkName(resource, name)
   checkNumber(resource, 'gid', options.gid)
-  return declare(groupType, name, { ...options, system: options.system ?? false })
+  return declare(groupType, name, { ...options, ...kindOf(options) })
 }
 
 const usersOf = ([, , gid, members = '']: Entry, passwd: readonly Entry[]) => ({

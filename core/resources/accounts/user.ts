@@ -13,9 +13,10 @@ import { sequence } from '../../local/host-script.ts'
 import { passwordHash } from '../../secrets/password-hash.ts'
 import { Secret } from '../../secrets/secret.ts'
 import { need } from '../common/need.ts'
-import { checkName, checkNumber, checkPasswdPath, refuseTaken } from './accounts.ts'
+import { checkName, checkNumber, checkPasswdPath, contradictInKind, kindOf, refuseTaken } from './accounts.ts'
 import { type ExistingUser, parseUsers, probeUsers, type UserHave, type UserWant } from './observe-users.ts'
 import { FIRST_UID, failIfBusy, isStoredForm, makeHome, putUser, removeUser, setPassword } from './user-script.ts'
+import { userSteps } from './user-steps.ts'
 
 const USER_OPTIONS = {
   /** A new user is a system user, with a low uid and no ageing, home directory or login shell. Default: `false`. */
@@ -60,12 +61,17 @@ export const userType: ResourceType<UserWant, UserHave> = {
     if (want.absent) return have.state === 'absent' ? [] : removal(have)
     refuseTaken('uid', want.uid, have.owner)
     need(plan, have.noGroups === undefined, `there is no group ${have.noGroups?.join(', ')}`)
+    const earlier = plan.earlierSteps?.at(-1)?.resource.want as UserWant | undefined
+    if (earlier !== undefined)
+      return joins(
+        want.groups.filter((group) => !earlier.groups.includes(group)),
+        have,
+      )
     if (have.state === 'absent') return [creation()]
     const changed = PROPERTIES.filter((property) => want[property] !== undefined && want[property] !== have[property])
-    const missing = want.groups.filter((group) => group !== have.group && !have.groups.includes(group))
     return [
       ...changed.map((property) => ({ property, from: String(have[property]), to: String(want[property]) })),
-      ...missing.map((group) => ({ property: 'groups', from: `not in ${group}`, to: `in ${group}` })),
+      ...joins(want.groups, have),
       ...homeChanges(want, have, changed),
       ...(want.password === undefined || isHashOf(want.password, have.hash)
         ? []
@@ -84,14 +90,20 @@ export const userType: ResourceType<UserWant, UserHave> = {
       : [],
   sensitive: ({ password }) => password !== undefined,
   owners: {
+    steps: userSteps,
     merge: (one, other) => {
       if (one.absent || other.absent) return one.absent === other.absent ? one : undefined
       const contradicts = PROPERTIES.some(
         (property) => one[property] !== undefined && other[property] !== undefined && one[property] !== other[property],
       )
       const passwords = new Set([one, other].flatMap(({ password }) => password?.mark ?? []))
-      if (contradicts || passwords.size > 1 || one.system !== other.system) return undefined
-      return { ...one, ...other, groups: [...new Set([...one.groups, ...other.groups])] }
+      if (contradicts || passwords.size > 1 || contradictInKind(one, other)) return undefined
+      return {
+        ...one,
+        ...other,
+        system: one.system || other.system,
+        groups: [...new Set([...one.groups, ...other.groups])],
+      }
     },
   },
   paths: {
@@ -119,8 +131,13 @@ export const user = (name: string, options: UserOptions = {}): Resource<UserWant
   checkPasswdPath(resource, options.home)
   checkPasswdPath(resource, options.shell)
   if (options.absent) return declare(userType, name, { system: true, groups: [], absent: true })
-  return declare(userType, name, { ...options, system: options.system ?? false, groups: options.groups ?? [] })
+  return declare(userType, name, { ...options, ...kindOf(options), groups: options.groups ?? [] })
 }
+
+const joins = (groups: readonly string[], have: UserHave): readonly Change[] =>
+  groups
+    .filter((group) => have.state === 'absent' || (group !== have.group && !have.groups.includes(group)))
+    .map((group) => ({ property: 'groups', from: `not in ${group}`, to: `in ${group}` }))
 
 /** @throws ProbeError for a user with the uid of root. */
 const removal = ({ uid, group, groups, home, hasOwnGroup }: Existing): readonly Change[] => {
@@ -147,7 +164,7 @@ const homeChanges = (want: UserWant, have: Existing, changed: readonly string[])
 
 // Only what differs is set. usermod refuses a uid or home while the user has a process, and a hash has a new salt each time.
 const applyUser = ({ id, want, have, changes }: ApplyInput<UserWant, UserHave>): string => {
-  const isNew = Unknown.is(have) || have.state === 'absent'
+  const isNew = Unknown.is(have) || changes.some(({ property }) => property === 'state')
   const differs = (name: string) => isNew || changes.some(({ property }) => property === name)
   const changed = Object.fromEntries(PROPERTIES.filter(differs).map((property) => [property, want[property]]))
   return sequence(

@@ -6,16 +6,18 @@
 
 import { hash } from 'node:crypto'
 import { NOT_NEEDED, type Resource } from '../../declare/resource.ts'
+import { isDirectoryInput } from '../../declare/stamps.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
 import type { Shell } from '../../local/project-shell.ts'
 import type { Surroundings } from '../../remote/as-user.ts'
-import { unseenShell, words } from '../../remote/shell.ts'
+import { quote, unseenShell, words } from '../../remote/shell.ts'
 import { inShell, JOIN_REASON } from '../../remote/strict-shell.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import { limited } from '../common/together.ts'
 import { pathsOf } from '../systemd/observe.ts'
 
 const sh = hostFunctions('resources/run/command.sh')
+const inputs = hostFunctions('resources/systemd/inputs.sh')
 
 export type CommandWant = Readonly<{
   /** The script as it was declared. `launch` has its shell and its surroundings. */
@@ -23,6 +25,8 @@ export type CommandWant = Readonly<{
   launch: Surroundings & Readonly<{ shell: Shell }>
   /** A command for `sh`, which also compares the record of `on`. */
   unless: string | Secret
+  /** The parts from which `unless` is made, if there is `on`. */
+  declared?: Readonly<{ guard: string | Secret; alreadyDone: boolean }>
   /** The path of its records, without their extensions. */
   records: string
   name: string
@@ -43,8 +47,13 @@ export const printLastRun = ({ records, run }: CommandWant, index: number): stri
 export const LAST_RUNS = /^(unfinished|failed|edited) (\d+)$/gm
 
 /** A shell expansion of the state of these inputs. */
-export const stateOf = (on: readonly Resource[]): string =>
-  `$(stat -c '%N %a %u %g %s %.9Y' -- ${words(pathsOf(on))} 2>/dev/null | sha256sum)`
+export const stateOf = (on: readonly Resource[]): string => {
+  const files = pathsOf(on).filter((path) => !isDirectoryInput(path))
+  const contents = pathsOf(on)
+    .filter(isDirectoryInput)
+    .map((path) => `$(sh -c ${quote(inputs.call('hash_input', path))})`)
+  return `$(stat -c '%N %a %u %g %s %.9Y' -- ${words(files)} 2>/dev/null | sha256sum)${contents.join('')}`
+}
 
 /** The apply fragment. `isUnfinished`: the plan found that the last run did not succeed. */
 export const applyCommand = (want: CommandWant, isUnfinished: boolean): string => {

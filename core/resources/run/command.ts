@@ -1,8 +1,11 @@
 import { dirname } from 'node:path/posix'
+import { isDeepStrictEqual } from 'node:util'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
   declare,
+  identityOf,
+  type Placed,
   type Resource,
   type ResourceType,
   stamped,
@@ -10,7 +13,8 @@ import {
   Unknown,
   type Warning,
 } from '../../declare/resource.ts'
-import { FIRST_CHANGE } from '../../declare/stamps.ts'
+import { directoriesOf, FIRST_CHANGE, isDirectoryInput, mayWriteIn } from '../../declare/stamps.ts'
+import { withoutRepeats, withWant } from '../../declare/steps.ts'
 import { sequence } from '../../local/host-script.ts'
 import { checkEnvironment, NO_USER } from '../../remote/as-user.ts'
 import { needsBash } from '../../remote/bashisms.ts'
@@ -108,8 +112,38 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
   sensitive: ({ run, unless, launch }) => secretsIn([run, unless, launch.env]).length > 0,
   paths: { loses: (_, { loses = [] }) => loses },
   restarts: { inputs: stamped },
-  order: { asksProgram: true, rechecks: ({ after }) => after === undefined },
+  owners: {
+    merge: (first, second) =>
+      first.on && isDeepStrictEqual(apartFromInputs(first), apartFromInputs(second)) ? first : undefined,
+    steps: (declarations) => (declarations.length > 1 ? commandSteps(declarations) : undefined),
+  },
+  order: {
+    asksProgram: true,
+    rechecks: ({ after, on }) => after === undefined || directoriesOf(on).length > 0,
+    outdatedBy: ({ on }, earlier) => mayWriteIn(directoriesOf(on), earlier),
+  },
   batches: { requests: (_, { unless }) => requestsOf(unless) },
+}
+
+const apartFromInputs = ({ run, launch, declared }: CommandWant) => revealed([run, launch, declared?.guard])
+
+/** Roles that name one command with different inputs each run it after their own, and each have their own records. */
+const commandSteps = (declarations: readonly Placed<CommandWant>[]) => {
+  const inputsKey = ({ resource, role }: Placed<CommandWant>) => {
+    const { on } = resource.want
+    // each role may add its own files to a directory
+    return [...(on ?? []).map(identityOf).sort(), ...(directoriesOf(on).length > 0 ? [role] : [])].join('\0')
+  }
+  const keys = declarations.map(inputsKey)
+  if (new Set(keys).size === 1) return undefined
+  const steps = declarations.map((step, index) => {
+    const { want } = step.resource
+    if (keys[index] === keys[0] || want.declared === undefined) return step
+    const records = stampOf(`${want.name}\0${keys[index]}`)
+    const { guard, alreadyDone } = want.declared
+    return withWant(step, { ...want, records, unless: following(records, want.on ?? [], guard, alreadyDone) })
+  })
+  return withoutRepeats(steps, (later, earlier) => later.records === earlier.records)
 }
 
 const willRun = (run: string | Secret): Pick<Change, 'to' | 'diff'> => {
@@ -159,6 +193,7 @@ export const command = (name: string, options: CommandOptions): Resource<Command
     launch,
     records,
     ...(on === undefined ? { unless } : { unless: following(records, on, unless, options.alreadyDone), on }),
+    ...(on !== undefined && { declared: { guard: unless, alreadyDone: options.alreadyDone ?? false } }),
     within: checkSeconds(resource, 'within', within),
     ...(rebootsAtOnce(revealed(run) as string) && { reboots: true as const }),
     ...(loses !== undefined && { loses }),
@@ -184,7 +219,8 @@ const following = (records: string, on: readonly Resource[], unless: string | Se
 
 /** A command that succeeds if all these paths were last changed before Caravan's first change of the host. */
 const areUntouched = (paths: readonly string[]): string => {
-  const timesOf = (all: readonly string[]) => `find ${words(all)} -maxdepth 0 -printf '%C@ %p\\n' 2>/dev/null`
+  const timesOf = (all: readonly string[]) =>
+    `find ${words(all)} ${all.some(isDirectoryInput) ? '' : '-maxdepth 0 '}-printf '%C@ %p\\n' 2>/dev/null`
   // a deleted path has no time, and a stamp is missing until its first change
   const exist = paths.flatMap((path) =>
     path.startsWith(`${dirname(FIRST_CHANGE)}/`) ? [] : `[ -e ${quote(path)} ] && `,

@@ -51,6 +51,11 @@ export const readyType: ResourceType<ReadyWant, ReadyHave> = {
     return [{ name, well: have === true, answer: have === true ? 'yes' : problem, ofOthers: true }]
   },
   waits: {},
+  owners: {
+    merge: (first) => first,
+    // each role waits after its own changes
+    steps: (declarations) => declarations,
+  },
   sensitive: ({ check }) => isSecret(check),
   batches: { requests: (_, { check }) => requestsOf(check) },
 }

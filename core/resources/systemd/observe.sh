@@ -1,4 +1,5 @@
 # shellcheck shell=dash
+. ./inputs.sh
 . ./links.sh
 . ../common/fail.sh
 
@@ -23,13 +24,15 @@ print_unit_markers() {
 }
 
 # print_unit_inputs PATH…
-# Prints the index of each file, then their times, then their checksums. A link to a directory has all three on one line.
+# Prints the index of each file, then their times, then their checksums. A directory or a link to one has them on one line.
 print_unit_inputs() {
   local path index=0
   for path; do
     if [ -f "$path" ]; then
       set -- "$@" "$path"
       echo $index
+    elif is_directory_input "$path"; then
+      echo "$index $(last_change_in "$path") $(hash_directory "$path")"
     elif [ -L "$path" ] && [ -d "$path" ]; then
       echo "$index $(find "$path" -maxdepth 0 -printf %C@) $(readlink -- "$path" | sha256sum)"
     fi

@@ -1,21 +1,16 @@
-import { createHash } from 'node:crypto'
 import type { Resource } from '../../declare/resource.ts'
-import { inputsOf, STAMPS } from '../../declare/stamps.ts'
+import { inputsOf } from '../../declare/stamps.ts'
 import { ProbeError } from '../../errors.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
+import { type Files, type Inputs, judgeInputs, type Marker, parseMarker, type Verb, type Watched } from './marker.ts'
+import type { ServiceWant } from './options.ts'
 import { type Neighbours, type Override, overridesOf, parseOverrides, probeOverrides } from './overrides.ts'
 import { type Properties, parseShown, parseTimestamp } from './properties.ts'
 import { parseStates, probeStates, STATE_PROPERTIES, type States } from './states.ts'
 
 const sh = hostFunctions('resources/systemd/observe.sh')
 
-/** A unit with the resources whose files it depends on. */
-type Started = Resource<
-  Readonly<{ restartOn?: readonly Resource[]; reloadOn?: readonly Resource[]; needs?: readonly string[] }>
->
-
-/** `writtenAt`: in seconds since the epoch. Undefined in the markers of an older Caravan. */
-type Marker = Readonly<{ invocation: string; restart: string; reload: string; writtenAt: number | undefined }>
+type Started = Resource<ServiceWant>
 
 export type ServiceHave = Readonly<{
   loaded: string
@@ -37,21 +32,33 @@ export type ServiceHave = Readonly<{
   states: States
 }>
 
-/** The files that a unit was started from. `isWhole`: none is missing, so each has a time. */
-export type Inputs = Readonly<{ digest: string; newest: { path: string; ctime: number } | undefined; isWhole: boolean }>
-
 const properties = `FragmentPath,NeedDaemonReload,InactiveExitTimestamp,ExecReload,DropInPaths,${STATE_PROPERTIES}`
 
 /** The sorted host paths whose content triggers a restart or reload. */
 export const pathsOf = (resources: readonly Resource[] = []): readonly string[] =>
   [...new Set(resources.flatMap(inputsOf))].sort()
 
-const allPaths = (all: readonly Pick<Started, 'want'>[]): readonly string[] =>
-  [...new Set(all.flatMap(({ want }) => [...pathsOf(want.restartOn), ...pathsOf(want.reloadOn)]))].sort()
+export const isLink = ({ type }: Resource): boolean => type.name === 'symlink'
+
+export const watchedBy = (wants: readonly ServiceWant[]): Watched => ({
+  restart: wants.map(({ restartOn }) => pathsOf(restartOn)),
+  reload: wants.map(({ reloadOn }) => pathsOf(reloadOn)),
+  links: pathsOf(wants.flatMap(({ restartOn = [], reloadOn = [] }) => [...restartOn, ...reloadOn]).filter(isLink)),
+})
+
+export const watchedOf = (want: ServiceWant): Watched => want.watched ?? watchedBy([want])
+
+/** The sorted inputs of these units, also those that other roles declare. */
+export const allPaths = (services: readonly Pick<Started, 'want'>[]): readonly string[] => {
+  const lists = services.map(({ want }) => watchedOf(want)).flatMap(({ restart, reload }) => [...restart, ...reload])
+  return [...new Set(lists.flat())].sort()
+}
+
+const unitsOf = (services: readonly Started[]): readonly string[] => [...new Set(services.map(({ id }) => id))]
 
 /** A fragment that queries systemd for all units at once, and reads their markers and input files. */
 export const probeServices = (all: readonly Started[]): string => {
-  const units = all.map(({ id }) => id)
+  const units = unitsOf(all)
   return sequence(
     sh.call('show_units', properties, ...units),
     'echo =states',
@@ -77,16 +84,26 @@ export const parseServices = (output: string, all: readonly Started[]): readonly
   const lines = markers.split('\n')
   const paths = allPaths(all)
   const inputs = parseInputs(paths, linesOf(present), linesOf(files))
-  if (units.length !== all.length)
-    throw new ProbeError(`systemd answered about ${units.length} units, not ${all.length}`)
+  const ids = unitsOf(all)
+  if (units.length !== ids.length)
+    throw new ProbeError(`systemd answered about ${units.length} units, not ${ids.length}`)
   const overrides = parseOverrides(over)
-  return all.map(({ id, want }, index) => ({
-    ...(units[index] as Unit),
-    overrides: overridesOf(overrides, id, withNeeds(units[index] as Unit, want.needs), allPaths([{ want }])),
-    marker: parseMarker(lines[index] ?? '-'),
-    restart: digestOf(pathsOf(want.restartOn), inputs),
-    reload: digestOf(pathsOf(want.reloadOn), inputs),
-  }))
+  return all.map(({ id, want }) => {
+    const unit = units[ids.indexOf(id)] as Unit
+    const marker = parseMarker(lines[ids.indexOf(id)] ?? '-')
+    const evidence = { ...unit, marker: marker?.invocation === unit.invocation ? marker : undefined, files: inputs }
+    const judge = (verb: Verb) => {
+      const judged = pathsOf(want[`${verb}On`]).filter((path) => !want.leftToLater?.includes(path))
+      return judgeInputs(verb, judged, watchedOf(want), evidence)
+    }
+    return {
+      ...unit,
+      overrides: overridesOf(overrides, id, withNeeds(unit, want.needs), allPaths([{ want }])),
+      marker,
+      restart: judge('restart'),
+      reload: judge('reload'),
+    }
+  })
 }
 
 type Unit = Omit<ServiceHave, 'marker' | 'restart' | 'reload' | 'overrides'> & Neighbours
@@ -133,17 +150,8 @@ const lastReloadOf = (commands: readonly string[]): number | undefined => {
   return starts.includes(undefined) ? undefined : parseTimestamp(starts[0] ?? '')
 }
 
-const parseMarker = (line: string): Marker | undefined => {
-  const [invocation, restart, reload, time] = line.split(' ')
-  return invocation === undefined || restart === undefined || reload === undefined
-    ? undefined
-    : { invocation, restart, reload, writtenAt: time === undefined ? undefined : Number(time) }
-}
-
-type Files = ReadonlyMap<string, Readonly<{ ctime: number; hash: string }>>
-
 const parseInputs = (paths: readonly string[], found: readonly string[], lines: readonly string[]): Files => {
-  // a link to a directory has its time and the sum of its target on its own line
+  // a directory, or a link to one, has its time and its sum on its own line
   const links = found.flatMap((line) => (line.includes(' ') ? [line.split(' ')] : []))
   const present = found.filter((line) => !line.includes(' ')).map(Number)
   if (lines.length !== present.length * 2)
@@ -156,20 +164,4 @@ const parseInputs = (paths: readonly string[], found: readonly string[], lines: 
       return [paths[index] ?? '', { ctime: Number(lines[position]), hash }] as const
     }),
   ])
-}
-
-// Must match the shell function `digest_inputs` in service.sh.
-const digestOf = (paths: readonly string[], files: Files): Inputs => {
-  const counted = paths.filter((path) => files.has(path) || !path.startsWith(STAMPS))
-  const text = counted.map((path) => `${files.get(path)?.hash ?? 'absent'}\n`).join('')
-  const known = paths.flatMap((path) => ({ path, ctime: files.get(path)?.ctime ?? 0 }))
-  const newest = known.reduce<Inputs['newest']>(
-    (top, file) => (top === undefined || file.ctime > top.ctime ? file : top),
-    undefined,
-  )
-  return {
-    digest: createHash('sha256').update(text).digest('hex'),
-    newest,
-    isWhole: counted.every((path) => files.has(path)),
-  }
 }

@@ -1,7 +1,9 @@
 import { type OptionsOf, required } from '../../declare/options.ts'
-import { STAMPS } from '../../declare/stamps.ts'
-import { hostFunctions, sequence } from '../../local/host-script.ts'
+import { NOT_NEEDED } from '../../declare/resource.ts'
+import { isDirectoryInput, STAMPS } from '../../declare/stamps.ts'
+import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote, words } from '../../remote/shell.ts'
+import { type Inputs, recordKey, type Verb, type Watched, watchedPaths } from './marker.ts'
 
 const sh = hostFunctions('resources/systemd/service.sh')
 
@@ -19,12 +21,11 @@ export type ReloadFirst = OptionsOf<typeof RELOAD_FIRST>
 
 export type ServiceWork = Readonly<{
   unit: string
-  /** The properties that the plan changes: `definition`, `enabled`, `running`, `parts`, `restart`, `reload`. */
+  /** The properties that the plan changes: `definition`, `enabled`, `running`, `parts`, `restart`, `reload`, `state`. */
   changes: ReadonlySet<string>
-  restartPaths: readonly string[]
-  reloadPaths: readonly string[]
-  /** The digest of the restart inputs at plan time. A unit that is only reloaded keeps running with these. */
-  observedRestart: string | undefined
+  watched: Watched
+  /** The inputs at plan time. A unit that is only reloaded keeps running with these restart inputs. */
+  observed: Readonly<Record<Verb, Inputs>> | undefined
   /** The unit's parts that do not run. */
   parts: readonly string[]
   noBlock: boolean
@@ -40,7 +41,8 @@ export type ServiceWork = Readonly<{
 export const serviceScript = (work: ServiceWork): string => {
   const { unit, changes, want, within } = work
   const starts = ['running', 'restart', 'reload'].some((property) => changes.has(property))
-  const reschedules = unit.endsWith('.timer') && starts && want.running !== false && work.restartPaths.length > 0
+  const reschedules =
+    unit.endsWith('.timer') && starts && want.running !== false && work.watched.restart.flat().length > 0
   const steps = [reschedules ? sh.call('forget_last_run', unit, within) : '', sh.call('load_definition', unit)]
   if (changes.has('enabled')) steps.push(sh.call(want.enabled ? 'enable_unit' : 'disable_unit', unit))
   // also without that change: a unit file that this run has replaced may name further links
@@ -49,23 +51,54 @@ export const serviceScript = (work: ServiceWork): string => {
   // a restart starts them too
   if (changes.has('parts') && !changes.has('restart'))
     steps.push(...work.parts.map((part) => sh.call('start_part', part, within)))
-  return sequence(...steps, starts ? startAndMark(work) : '')
+  // always restart: a package may have started the unit since the probe, with files that have changed since
+  if (changes.has('restart') || changes.has('running')) return sequence(...steps, activateAndMark('restart', work))
+  return sequence(
+    ...steps,
+    ifDirectoryChanged('restart', work),
+    changes.has('reload') ? activateAndMark('reload', work) : ifDirectoryChanged('reload', work),
+    changes.has('state') ? `echo ${quote(NOT_NEEDED)}` : '',
+  )
 }
 
-const startAndMark = (work: ServiceWork): string => {
-  const { unit, changes, want, validate } = work
+const digestCall = (paths: readonly string[]): string => `$(digest_inputs ${words([STAMPS, ...paths])})`
+
+const recordCall = (verb: Verb, paths: readonly string[]): string =>
+  paths.length === 0 ? '' : `$(record_inputs ${words(paths.flatMap((path) => [recordKey(verb, path), path]))})`
+
+/** A plan cannot list what a package or command writes to a directory, so the host compares it with the probe. */
+const ifDirectoryChanged = (verb: Verb, work: ServiceWork): string => {
+  const directories = watchedPaths(work.watched, verb).filter(isDirectoryInput)
+  if (directories.length === 0 || work.observed === undefined) return ''
+  const hasChanged = `[ "${digestCall(directories)}" != ${work.observed[verb].directoriesDigest} ]`
+  const wasRead = `${sh.call('unit_has_read', work.unit)} "${recordCall(verb, directories)}"`
+  return compose`if ${hasChanged} && ! ${wasRead}; then\n${activateAndMark(verb, work)}\nexit 0\nfi`
+}
+
+const activateAndMark = (verb: Verb, work: ServiceWork): string => {
+  const { unit, want, validate, watched } = work
   return sequence(
-    sh.define('digest_inputs', 'write_unit_marker'),
+    sh.define('digest_inputs', 'record_inputs', 'print_unit_records', 'write_unit_marker'),
     want.running === undefined ? `${sh.call('unit_is_running', unit)} || exit 0` : '',
     // hash before the start, so that the next run detects any change in between
-    `restart=$(digest_inputs ${words([STAMPS, ...work.restartPaths])})`,
-    `reload=$(digest_inputs ${words([STAMPS, ...work.reloadPaths])})`,
+    `restart=${digestCall(watchedPaths(watched, 'restart'))}`,
+    `reload=${digestCall(watchedPaths(watched, 'reload'))}`,
+    `records="${recordsAfter(verb, work)}"`,
     validate === undefined ? '' : sh.call('validate_unit', unit, validate),
-    // always restart: a package may have started the unit since the probe, with files that have changed since
-    changes.has('restart') || changes.has('running') ? restart(work) : reload(work),
-    `write_unit_marker ${quote(unit)} "$restart" "$reload"`,
-    want.running || changes.has('restart') ? sh.call('refuse_failed_parts', unit, ...(want.declared ?? [])) : '',
+    verb === 'restart' ? restart(work) : reload(work),
+    `write_unit_marker ${quote(unit)} "$restart" "$reload" "$records"`,
+    want.running || verb === 'restart' ? sh.call('refuse_failed_parts', unit, ...(want.declared ?? [])) : '',
   )
+}
+
+/** The records of other playbooks stay. After a reload, so does a restart that another role's inputs still require. */
+const recordsAfter = (verb: Verb, { unit, watched, observed }: ServiceWork): string => {
+  const [restarted, reloaded] = (['restart', 'reload'] as const).map((list) =>
+    recordCall(list, watchedPaths(watched, list)),
+  )
+  const existing = `$(print_unit_records ${quote(unit)})`
+  const owed = (observed?.restart.outdated ?? []).map((path) => ` ${recordKey('restart', path)}=outdated`)
+  return (verb === 'restart' ? [restarted, reloaded, existing] : [reloaded, existing, ...owed, restarted]).join('')
 }
 
 const restart = ({ unit, within, noBlock, reloadFirst: first }: ServiceWork): string =>
@@ -74,8 +107,12 @@ const restart = ({ unit, within, noBlock, reloadFirst: first }: ServiceWork): st
     sh.call('activate_unit', unit, within, 'restart', ...(noBlock ? ['--no-block'] : [])),
   )
 
-const reload = ({ unit, within, observedRestart }: ServiceWork): string =>
-  sequence(sh.call('activate_unit', unit, within, 'reload'), observedRestart ? `restart=${observedRestart}` : '')
+// only an older Caravan reads this digest, and it supports only one declaration of a unit
+const reload = ({ unit, within, observed, watched }: ServiceWork): string =>
+  sequence(
+    sh.call('activate_unit', unit, within, 'reload'),
+    observed && watched.restart.length === 1 ? `restart=${observed.restart.digest}` : '',
+  )
 
 export const rehearsal = (staged: string, validate: string): string =>
   `${staged}\n${sh.call('validate_planned_files', validate)}`

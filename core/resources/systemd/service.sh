@@ -1,5 +1,6 @@
 # shellcheck shell=dash
 # Changes a unit. Source: systemctl(1)
+. ./inputs.sh
 . ./links.sh
 
 # unit_property UNIT NAME[,NAME…]
@@ -163,27 +164,32 @@ validate_planned_files() {
   exit 1
 }
 
-# digest_inputs STAMPS PATH…
-# A missing path below the directory STAMPS does not count. Must match `digestOf` in observe.ts.
-digest_inputs() {
-  local stamps="$1" path
-  shift
-  for path; do
-    if [ -f "$path" ]; then
-      sha256sum <"$path" | cut -c1-64
-    elif [ -L "$path" ] && [ -d "$path" ]; then
-      readlink -- "$path" | sha256sum | cut -c1-64
-    else
-      case $path in "$stamps"/*) ;; *) echo absent ;; esac
-    fi
-  done | sha256sum | cut -c1-64
+# print_unit_records UNIT
+# Prints the records of its marker, if that belongs to the running invocation.
+print_unit_records() {
+  local invocation records
+  [ -f "/run/caravan/$1" ] && read -r invocation _ _ _ records <"/run/caravan/$1" || return 0
+  [ "$invocation" != "$(unit_property "$1" InvocationID)" ] || printf ' %s' "$records"
 }
 
-# write_unit_marker UNIT RESTART_DIGEST RELOAD_DIGEST
+# unit_has_read UNIT RECORDS
+unit_has_read() {
+  local record known
+  known=$(print_unit_records "$1")
+  for record in $2; do
+    case $known in *" $record"*) ;; *) return 1 ;; esac
+  done
+}
+
+# write_unit_marker UNIT RESTART_DIGEST RELOAD_DIGEST RECORDS
+# The first record of each key counts. marker.ts describes the format.
 write_unit_marker() (
   umask 077
-  marker="/run/caravan/$1" new="/run/caravan/.$1.new"
-  printf '%s %s %s %s\n' "$(unit_property "$1" InvocationID)" "$2" "$3" "$(date +%s.%N)" >"$new"
+  marker="/run/caravan/$1" new="/run/caravan/.$1.new" kept=''
+  for record in $4; do
+    case $kept in *" ${record%%=*}="*) ;; *) kept="$kept $record" ;; esac
+  done
+  printf '%s %s %s %s%s\n' "$(unit_property "$1" InvocationID)" "$2" "$3" "$(date +%s.%N)" "$kept" >"$new"
   # mv cannot replace a directory
   [ -f "$marker" ] || rm -rf -- "$marker"
   mv -f -T -- "$new" "$marker"

@@ -1,4 +1,4 @@
-import { checkOptions, optional, type WritableOptionsOf } from '../../declare/options.ts'
+import { checkOptions } from '../../declare/options.ts'
 import {
   type Change,
   creates,
@@ -11,58 +11,30 @@ import {
   Unknown,
   writtenBy,
 } from '../../declare/resource.ts'
+import { isDirectoryInput, mayWriteIn } from '../../declare/stamps.ts'
 import { DeclarationError, ProbeError } from '../../errors.ts'
 import { keepsFirstRelease } from '../../local/project.ts'
 import { checkInputs, nameOf } from '../common/declared.ts'
 import { need } from '../common/need.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { inProjectShell } from '../common/validation.ts'
+import { afterEarlierSteps, isPlannedEarlier, unreadInputs } from './earlier-steps.ts'
 import { isRunning, serviceHealth, stoppedParts } from './health.ts'
-import { type ServiceHave as Have, type Inputs, parseServices, pathsOf, probeServices } from './observe.ts'
-import { type ReloadFirst, rehearsal, serviceScript } from './script.ts'
+import type { Inputs, Verb } from './marker.ts'
+import { allPaths, type ServiceHave as Have, parseServices, probeServices, watchedOf } from './observe.ts'
+import { SERVICE_OPTIONS, type ServiceOptions, type ServiceWant as Want } from './options.ts'
+import { rehearsal, serviceScript } from './script.ts'
+import { mergeServices, serviceSteps } from './steps.ts'
 
-const SERVICE_OPTIONS = {
-  /** Whether the unit starts at boot. `true` also unmasks it. Default: unchanged. */
-  enabled: optional('flag'),
-  /**
-   * Whether the unit and its parts run. `activating` counts as running, so check readiness with `ready` or a gate.
-   * Default: unchanged.
-   */
-  running: optional('flag'),
-  /** Restarts the unit when one of these changes, or if the unit started before their last change. */
-  restartOn: optional<readonly Resource[]>('list'),
-  /** Like `restartOn`, but reloads. A restart replaces the reload. Use `ready` to verify that a reload took effect. */
-  reloadOn: optional<readonly Resource[]>('list'),
-  /** Starts without waiting for the unit to report readiness (`systemctl --no-block`). Default: `false`. */
-  noBlock: optional('flag'),
-  /** The timeout for systemctl to start, stop, restart or reload the unit. Default: `'600s'`. */
-  within: optional('seconds'),
-  /** Before a restart, reloads and waits for a check. If the check never passes, fails without restarting. */
-  reloadBeforeRestart: optional<ReloadFirst>('any'),
-  /**
-   * A command that must succeed before the unit is started, restarted or reloaded. The plan runs it too, with the
-   * planned files of `/etc`, unless it may need another change.
-   */
-  validate: optional('text'),
-  /** The names of foreign overrides that are accepted, such as `['override.conf']`. */
-  keep: optional('list'),
-  /** Required units, such as its socket. A mask on them is then detected before the package is installed. */
-  needs: optional('list'),
-  /** `status` ignores the job that this timer starts, because the role's `health` judges it. Default: `false`. */
-  ownHealth: optional('flag'),
-}
-
-export type ServiceOptions = WritableOptionsOf<typeof SERVICE_OPTIONS>
-
-/** `declared`: the host's other declared units. Their own declarations decide about them. */
-type Want = ServiceOptions & Readonly<{ declared?: readonly string[] }>
+export type { ServiceOptions }
 
 /** Restarts are state, not events: a marker records the files that the running invocation started with. */
 export const serviceType: ResourceType<Want, Have> = {
   name: 'service',
   probe: probeServices,
   parse: parseServices,
-  diff: (want, have, plan) => {
+  diff: (want, observed, plan) => {
+    const have = afterEarlierSteps(observed, plan)
     if (want.running !== false) refuseOverrides(want, have)
     const changes = [
       ...daemonReload(have),
@@ -70,7 +42,7 @@ export const serviceType: ResourceType<Want, Have> = {
       ...(want.running === false ? stop(have) : want.running || isActive(have) ? run(want, have, plan) : []),
       ...startParts(want, have),
       ...afterCommand(want, have, plan),
-    ]
+    ].filter((change) => !isPlannedEarlier(change, plan))
     if (changes.some(({ property }) => ['enabled', 'running'].includes(property))) refuseUnloadable(want, have, plan)
     return changes
   },
@@ -79,9 +51,8 @@ export const serviceType: ResourceType<Want, Have> = {
       unit: id,
       want,
       changes: new Set(changes.map(({ property }) => property)),
-      restartPaths: pathsOf(want.restartOn),
-      reloadPaths: pathsOf(want.reloadOn),
-      observedRestart: Unknown.is(have) ? undefined : have.restart.digest,
+      watched: watchedOf(want),
+      observed: Unknown.is(have) ? undefined : have,
       parts: Unknown.is(have) ? [] : stoppedParts(want, have.states).map((part) => part.id),
       noBlock: want.noBlock ?? false,
       reloadFirst: want.reloadBeforeRestart,
@@ -106,6 +77,8 @@ export const serviceType: ResourceType<Want, Have> = {
     }),
   },
   owners: {
+    merge: mergeServices,
+    steps: serviceSteps,
     foreign: (_, { overrides }) => overrides.map(({ path, does }) => ({ property: path, from: '(absent)', to: does })),
   },
   guards: {
@@ -134,6 +107,9 @@ export const serviceType: ResourceType<Want, Have> = {
       changes.every(({ property, was }) => was === 'uninstalled' || !['running', 'restart'].includes(property)),
   },
   order: {
+    // a link in a directory may lead to any file of the role
+    rechecks: (want) => inputDirectories(want).length > 0,
+    outdatedBy: (want, earlier) => mayWriteIn(inputDirectories(want), earlier),
     ifInstalled: (want, have) => [
       ...(want.enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
       ...(want.running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
@@ -160,6 +136,9 @@ export const service = (name: string, options: ServiceOptions): Resource<Service
     ...(validate !== undefined && { validate: inProjectShell(`service ${name}`, validate) }),
   })
 }
+
+const inputDirectories = (want: Want): readonly string[] =>
+  want.running === false ? [] : allPaths([{ want }]).filter(isDirectoryInput)
 
 /** Seconds. @throws DeclarationError */
 const withinOf = (name: string, { within = '600s' }: Pick<ServiceOptions, 'within'>): number =>
@@ -240,9 +219,9 @@ const start = ({ loaded, active }: Have): Change =>
 
 const run = (want: ServiceOptions, have: Have, plan: PlanSoFar): readonly Change[] => {
   if (!isActive(have)) return [start(have)]
-  const restart = because(want.restartOn, plan) ?? stale(have, have.restart, 'restart')
+  const restart = because('restart', want, plan) ?? stale(have, have.restart)
   if (restart !== undefined) return [{ property: 'restart', from: restart, to: 'restarted' }]
-  const reload = because(want.reloadOn, plan) ?? (wasReloaded(have) ? undefined : stale(have, have.reload, 'reload'))
+  const reload = because('reload', want, plan) ?? (wasReloaded(have) ? undefined : stale(have, have.reload))
   if (reload === undefined) return []
   // systemd does not reload a unit that is not ready yet, such as one that waits for its peers
   if (have.active === 'activating') return [{ property: 'restart', from: reload, to: 'restarted' }]
@@ -265,23 +244,15 @@ const afterCommand = (want: ServiceOptions, have: Have, plan: PlanSoFar): readon
   return ifStarted({ ...want, restartOn, reloadOn }, have, 'a command')
 }
 
-const because = (resources: readonly Resource[] = [], plan: PlanSoFar): string | undefined => {
-  const changed = resources.filter((resource) => plan.triggersRestart(resource))
+const because = (verb: Verb, want: ServiceOptions, plan: PlanSoFar): string | undefined => {
+  const changed = unreadInputs(verb, want[`${verb}On`] ?? [], plan)
   return changed.length === 0 ? undefined : `${changed.map(describe).join(', ')} changes`
 }
 
 /** Why the running invocation is older than its files, or undefined. */
-const stale = (
-  { marker, invocation, startedAt }: Have,
-  inputs: Inputs,
-  which: 'restart' | 'reload',
-): string | undefined => {
-  if (inputs.newest === undefined) return undefined
-  if (marker !== undefined && marker.invocation === invocation) {
-    return marker[which] === inputs.digest ? undefined : 'runs with older files'
-  }
-  if (startedAt === undefined || inputs.newest.ctime < startedAt) return undefined
-  return `was started before ${inputs.newest.path} was changed`
+const stale = ({ marker, invocation }: Have, { isStale, newest }: Inputs): string | undefined => {
+  if (!isStale) return undefined
+  return marker?.invocation === invocation ? 'runs with older files' : `was started before ${newest?.path} was changed`
 }
 
 /** Whether somebody else has reloaded the unit since its files changed. */

@@ -29,7 +29,8 @@ garbageTable('group', (output) => groupType.parse(output, [group('docker')]), [
 test('merge', (t) => {
   t.deepEqual(groupType.owners?.merge?.(want({ gid: 1 }), want()), want({ gid: 1 }))
   t.is(groupType.owners?.merge?.(want({ gid: 1 }), want({ gid: 2 })), undefined)
-  t.is(groupType.owners?.merge?.(want({ system: true }), want()), undefined)
+  t.is(groupType.owners?.merge?.(want({ system: true }), want({ system: false })), undefined)
+  t.like(groupType.owners?.merge?.(want({ system: true }), want()), { system: true })
 })
 
 test('probe: the real account database', async (t) => {

@@ -76,7 +76,8 @@ test('merge: unites the groups and combines the other fields', (t) => {
     want({ groups: ['a', 'b'], uid: 1, home: '/x' }),
   )
   t.is(userType.owners?.merge?.(want({ uid: 1 }), want({ uid: 2 })), undefined)
-  t.is(userType.owners?.merge?.(want({ system: true }), want()), undefined)
+  t.is(userType.owners?.merge?.(want({ system: true }), want({ system: false })), undefined)
+  t.like(userType.owners?.merge?.(want({ system: true }), want()), { system: true })
 })
 
 test('probe: the real account database', async (t) => {

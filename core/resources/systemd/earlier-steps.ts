@@ -1,0 +1,34 @@
+/** A plan observes a unit once, so a later step must allow for what the earlier steps will do. */
+import { type Change, type PlanSoFar, type Resource, thingOf } from '../../declare/resource.ts'
+import type { Verb } from './marker.ts'
+import type { ServiceHave } from './observe.ts'
+
+/** The properties whose change makes a unit read these inputs. */
+const READS: Readonly<Record<Verb, readonly string[]>> = {
+  restart: ['running', 'restart'],
+  reload: ['running', 'restart', 'reload'],
+}
+
+const lastStepWith = (properties: readonly string[], { earlierSteps = [] }: PlanSoFar) =>
+  earlierSteps.findLast(({ changes }) => changes.some(({ property }) => properties.includes(property)))
+
+export const afterEarlierSteps = (have: ServiceHave, plan: PlanSoFar): ServiceHave => {
+  const switched = lastStepWith(['running'], plan)
+  return {
+    ...have,
+    ...(switched && { active: switched.resource.want.running ? 'active' : 'inactive' }),
+    ...(lastStepWith(READS.restart, plan) && { restart: { ...have.restart, isStale: false } }),
+    ...(lastStepWith(READS.reload, plan) && { reload: { ...have.reload, isStale: false } }),
+  }
+}
+
+/** Whether an earlier step makes this change. Only restarts and reloads can be needed again. */
+export const isPlannedEarlier = ({ property }: Change, plan: PlanSoFar): boolean =>
+  !(property in READS) &&
+  lastStepWith(property === 'parts' ? ['parts', ...READS.restart] : [property], plan) !== undefined
+
+/** The inputs that change after the unit last reads them. */
+export const unreadInputs = (verb: Verb, inputs: readonly Resource[], plan: PlanSoFar): readonly Resource[] => {
+  const changedSince = lastStepWith(READS[verb], plan)?.followedBy.map(thingOf)
+  return inputs.filter((input) => plan.triggersRestart(input) && (changedSince?.includes(thingOf(input)) ?? true))
+}
