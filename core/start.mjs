@@ -1,5 +1,5 @@
 // Playbooks import this first, statically, because an older Node cannot even parse the TypeScript that follows.
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import module from 'node:module'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -30,13 +30,41 @@ module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.c
 // Relative imports in these folders need neither. The package is bundled and has few imports.
 const root = new URL('../', import.meta.url).href
 const FOLDERS = /^(core|commands|hashicorp|hetzner|lab|roles|node_modules\/(zod|age-encryption|@noble))\//
-if (hasSources)
-  module.registerHooks({
-    resolve: (specifier, context, next) => {
-      const { parentURL = '' } = context
-      const isKnown = /^\..*\.[jt]s$/.test(specifier) && FOLDERS.test(parentURL.replace(root, ''))
-      if (!isKnown) return next(specifier, context)
+
+module.registerHooks({
+  resolve: (specifier, context, next) => {
+    const { parentURL = '' } = context
+    if (hasSources && /^\..*\.[jt]s$/.test(specifier) && FOLDERS.test(parentURL.replace(root, ''))) {
       const format = specifier.endsWith('.ts') ? 'module-typescript' : 'module'
       return { url: new URL(specifier, parentURL).href, format, shortCircuit: true }
-    },
-  })
+    }
+    // A linked package of roles has no Caravan or its own, whose types and secrets this one would not recognise.
+    const resolved = next(
+      specifier,
+      /^caravan(\/|$)/.test(specifier) ? { ...context, parentURL: import.meta.url } : context,
+    )
+    if (stripping === undefined && INSTALLED_TYPESCRIPT.test(resolved.url))
+      stripping = module.registerHooks({ load: loadStripped })
+    return resolved
+  },
+})
+
+// Node does not strip types below node_modules, so a package of roles would need a build.
+const INSTALLED_TYPESCRIPT = /^file:.*\/node_modules\/.*\.m?ts$/
+
+/** @type {unknown} */
+let stripping
+
+/** @type {import('node:module').LoadHookSync} */
+const loadStripped = (url, context, next) => {
+  if (!INSTALLED_TYPESCRIPT.test(url)) return next(url, context)
+  const { emitWarning } = process
+  // Node marks this function as experimental, although it strips all other files the same way.
+  process.emitWarning = () => {}
+  try {
+    const source = module.stripTypeScriptTypes(readFileSync(new URL(url), 'utf8'), { sourceUrl: url })
+    return { format: 'module', source, shortCircuit: true }
+  } finally {
+    process.emitWarning = emitWarning
+  }
+}

@@ -1,14 +1,14 @@
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { UsageError } from '../../core/errors.ts'
+import { CaravanError, UsageError } from '../../core/errors.ts'
 import { caravanRoot, projectRoot } from '../../core/local/project.ts'
 import { surviveClosedPipe } from '../../core/terminal/closed-pipe.ts'
 import { printError } from '../../core/terminal/errors.ts'
 import { described } from '../../core/text/layout.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { COMPLETE, versionLine } from '../shared/runner.ts'
-import { kindOf } from '../shared/starter.ts'
+import { kindOf, playbooksFor } from '../shared/starter.ts'
 import { completion } from './completion.ts'
 import { docs } from './docs.ts'
 import { doctor } from './doctor.ts'
@@ -46,7 +46,7 @@ export const caravan = async (): Promise<void> => {
     process.argv = [program, join(projectRoot, 'playbooks', `${name}.mjs`), ...rest]
     // the globals that zx scripts expect
     await import('zx/globals')
-    return import(pathToFileURL(playbook).href)
+    return import(pathToFileURL(playbook).href).catch(reportUnloadable)
   }
   printError(unknown(name, known), { json: false, verbose: false })
   process.exitCode = 1
@@ -54,12 +54,33 @@ export const caravan = async (): Promise<void> => {
 
 const print = (text: string): void => void process.stdout.write(text)
 
-const unknown = (name: string, known: readonly string[]): UsageError =>
-  existsSync(join(projectRoot, 'playbooks'))
-    ? new UsageError(`there is no playbooks/${name}.mjs in ${projectRoot}${didYouMean(name, known)}`, {
-        hint: 'npx caravan --help lists the commands; npx caravan init adds the playbooks that are missing',
-      })
-    : new UsageError(`${projectRoot} has no playbooks`, { hint: 'npx caravan init begins a project here' })
+const unknown = (name: string, known: readonly string[]): UsageError => {
+  if (!existsSync(join(projectRoot, 'playbooks')))
+    return new UsageError(`${projectRoot} has no playbooks`, { hint: 'npx caravan init begins a project here' })
+  const path = `playbooks/${name}.mjs`
+  const isAdded = playbooksFor(kindOf(projectRoot) ?? 'cluster').includes(path) && !existsSync(join(projectRoot, path))
+  const hint = isAdded ? 'npx caravan init adds it' : 'npx caravan --help lists the commands'
+  if (!isAdded && playbooksFor('cluster').includes(path) && !playbooksFor('servers').includes(path))
+    return new UsageError(`${name} is for the cluster, and this project is for your own servers`, { hint })
+  return new UsageError(`there is no ${path} in ${projectRoot}${didYouMean(name, known)}`, { hint })
+}
+
+/** The hint for each of Node's errors about a module that cannot be loaded. */
+const UNLOADABLE: Readonly<Record<string, string>> = {
+  ERR_MODULE_NOT_FOUND: 'correct the import, or run npm install',
+  ERR_PACKAGE_PATH_NOT_EXPORTED: 'correct the import, or "exports" in that package.json',
+  ERR_INVALID_TYPESCRIPT_SYNTAX: 'npm run types shows the mistake',
+  ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX:
+    'Node only removes types, so write it without enum, namespace or parameter properties',
+}
+
+const reportUnloadable = (error: NodeJS.ErrnoException): void => {
+  const hint = UNLOADABLE[error?.code ?? '']
+  if (hint === undefined) throw error
+  const at = /^(?:file:\/\/)?(\/.*:\d+)\n/.exec(error.stack ?? '')?.[1]
+  printError(new CaravanError(error.message, { at, hint }), { json: process.argv.includes('--json'), verbose: false })
+  process.exitCode = 1
+}
 
 /** A cluster's project that was begun before these playbooks existed runs Caravan's copies. */
 const lent = (): readonly string[] =>

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
+import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { CaravanError, UsageError } from '../../core/errors.ts'
 import { isPlainInventory } from '../../core/inventory/cluster-name.ts'
@@ -9,8 +9,9 @@ import { releaseOfProject, shellOfProject } from '../../core/local/project-shell
 import { quote } from '../../core/local/quote.ts'
 import { writeWholeSync } from '../../core/local/write-whole.ts'
 import { createUi } from '../../core/terminal/ui.ts'
-import { runCommand } from '../shared/runner.ts'
+import { runCommand, version } from '../shared/runner.ts'
 import { KIND_NOTE, KIND_QUESTION, KINDS, type Kind, kindOf, starterFiles } from '../shared/starter.ts'
+import { roleNameOf, writeRoleFiles } from './init-roles.ts'
 
 const usage = {
   playbook: 'init',
@@ -20,7 +21,11 @@ const usage = {
   examples: ['             in this directory', 'infra        in a new one'],
   common: [],
   flags: {
-    for: { type: 'string', value: 'cluster|servers', summary: 'the cluster, or your own servers (default: ask)' },
+    for: {
+      type: 'string',
+      value: 'cluster|servers|roles',
+      summary: 'the cluster, your own servers, or a package of roles (default: ask)',
+    },
     caravan: {
       type: 'string',
       value: 'SPEC',
@@ -43,16 +48,56 @@ export const init = {
       if (more.length > 0) throw new UsageError(`one directory, not ${more.length + 1}`)
       const project = resolve(directory)
       if (existsSync(project) && !statSync(project).isDirectory()) throw new UsageError(`${project} is not a directory`)
+      if (options.for === 'roles' || (options.for === undefined && isRolePackage(project))) {
+        if (ci !== undefined || node) throw new UsageError('--ci and --node are not for a package of roles')
+        return initRoles(project, caravan, noInstall)
+      }
       const recipe = recipeFor(ci)
       const kind = await chooseKind(project, options.for)
       const written = [
         ...writePackage(project, caravan, node),
         ...copyMissing(project, new Map([...starterFiles(kind), ...recipe])),
       ]
-      process.stdout.write(written.map((path) => `wrote ${path}\n`).join('') || 'nothing is missing\n')
+      printWritten(written)
       if (!noInstall) install(project)
       process.stdout.write(nextSteps(project, kind))
     }),
+}
+
+const printWritten = (paths: readonly string[]): void =>
+  void process.stdout.write(paths.map((path) => `wrote ${path}\n`).join('') || 'nothing is missing\n')
+
+const isRolePackage = (directory: string): boolean =>
+  kindOf(directory) === undefined && packageIn(directory).peerDependencies?.caravan !== undefined
+
+const initRoles = (directory: string, source: string | undefined, noInstall: boolean): void => {
+  if (kindOf(directory) !== undefined)
+    throw new UsageError(`${directory} is a project`, { hint: 'npx caravan init --for roles ../caravan-NAME' })
+  const role = roleNameOf(directory)
+  printWritten([...savePackage(directory, rolePackage(directory, source)), ...writeRoleFiles(directory, role)])
+  if (!noInstall) install(directory)
+  process.stdout.write(`\nIn a project: npm install ${quote(directory)}\nThen see: npx caravan docs share-roles\n`)
+}
+
+/** The peer is optional, so that npm never installs the other project of that name for it. */
+const rolePackage = (directory: string, source: string | undefined): Package => {
+  const given = packageIn(directory)
+  const { caravan: installed, ...dependencies } = given.dependencies ?? {}
+  const caravan = given.devDependencies?.caravan ?? installed ?? source ?? ownSource(directory)
+  const entry = globSync('index.{ts,js,mjs}', { cwd: directory })[0] ?? 'index.ts'
+  return {
+    name: basename(directory),
+    version: '0.1.0',
+    type: 'module',
+    exports: `./${entry}`,
+    ...given,
+    scripts: { test: 'ava', types: 'tsc', ...given.scripts },
+    dependencies,
+    peerDependencies: { caravan: `>=${version()}`, ...given.peerDependencies },
+    peerDependenciesMeta: { caravan: { optional: true }, ...given.peerDependenciesMeta },
+    devDependencies: { ...tools(), caravan, ...given.devDependencies },
+    ava: given.ava ?? AVA,
+  }
 }
 
 /** The configuration file of each CI system. */
@@ -72,7 +117,7 @@ const recipeFor = (ci: string | undefined): ReadonlyMap<string, string> => {
 const chooseKind = async (project: string, given: string | undefined): Promise<Kind> => {
   const kind = given ?? kindOf(project)
   if (kind === 'cluster' || kind === 'servers') return kind
-  if (kind !== undefined) throw new UsageError(`--for takes ${KINDS.join(' or ')}, not ${kind}`)
+  if (kind !== undefined) throw new UsageError(`--for takes ${KINDS.join(', ')} or roles, not ${kind}`)
   const inventory = defaultInventory(project)
   const choices = isAnsible(inventory) || isPlainInventory(inventory) ? KINDS.toReversed() : KINDS
   const ui = createUi({ json: false, verbose: false, diff: false })
@@ -103,6 +148,8 @@ type Package = Record<string, unknown> &
   Readonly<{
     dependencies?: Record<string, string>
     devDependencies?: Record<string, string>
+    peerDependencies?: Record<string, string>
+    peerDependenciesMeta?: object
     optionalDependencies?: object
     scripts?: object
     caravan?: object
@@ -110,10 +157,8 @@ type Package = Record<string, unknown> &
 
 /** Adds missing entries to package.json. Versions are exact, so that colleagues and CI run the same code. */
 const writePackage = (project: string, source: string | undefined, node: boolean): readonly string[] => {
-  const path = join(project, 'package.json')
-  const before = existsSync(path) ? readFileSync(path, 'utf8') : '{}'
-  const own = parsePackage(path, before)
-  const { dependencies, devDependencies } = ownPackage()
+  const own = packageIn(project)
+  const { dependencies } = ownPackage()
   const caravan = own.dependencies?.caravan ?? source ?? ownSource(project)
   const hasNode = own.devDependencies !== undefined && 'node' in own.devDependencies
   const after: Package = {
@@ -121,10 +166,10 @@ const writePackage = (project: string, source: string | undefined, node: boolean
     private: true,
     type: 'module',
     ...own,
-    scripts: { test: 'ava', types: 'tsc', ...own.scripts },
+    scripts: { test: 'ava', types: 'tsc && tsc -p playbooks', ...own.scripts },
     dependencies: { caravan, zx: dependencies.zx, ...own.dependencies },
     devDependencies: {
-      ...Object.fromEntries(['@types/node', 'ava', 'typescript'].map((name) => [name, devDependencies[name]])),
+      ...tools(),
       ...own.devDependencies,
     },
     ...(node &&
@@ -134,7 +179,7 @@ const writePackage = (project: string, source: string | undefined, node: boolean
           ...own.optionalDependencies,
         },
       }),
-    ava: own.ava ?? { files: ['test/**/*.test.ts'], extensions: ['ts'] },
+    ava: own.ava ?? AVA,
     // an older project keeps its behaviour
     caravan: {
       ...own.caravan,
@@ -142,8 +187,24 @@ const writePackage = (project: string, source: string | undefined, node: boolean
       ...(releaseOfProject(project) === '1.0.0' && { keeps: '1.0.0' }),
     },
   }
-  const text = `${JSON.stringify(after, null, 2)}\n`
-  if (text === before) return []
+  return savePackage(project, after)
+}
+
+// `caravan/start` lets tests import packages of roles
+const AVA = { files: ['test/**/*.test.ts'], extensions: ['ts'], require: ['caravan/start'] }
+
+const tools = (): Readonly<Record<string, string>> =>
+  Object.fromEntries(['@types/node', 'ava', 'typescript'].map((name) => [name, ownPackage().devDependencies[name]]))
+
+const packageIn = (directory: string): Package => {
+  const path = join(directory, 'package.json')
+  return existsSync(path) ? parsePackage(path, readFileSync(path, 'utf8')) : {}
+}
+
+const savePackage = (project: string, manifest: Package): readonly string[] => {
+  const path = join(project, 'package.json')
+  const text = `${JSON.stringify(manifest, null, 2)}\n`
+  if (existsSync(path) && text === readFileSync(path, 'utf8')) return []
   mkdirSync(project, { recursive: true })
   writeWholeSync(path, text, 0o644)
   return ['package.json']
@@ -155,8 +216,7 @@ const ownPackage = () => JSON.parse(readFileSync(join(caravanRoot, 'package.json
 const ownSource = (project: string): string => {
   const [user = '', inside] = caravanRoot.split(`${sep}node_modules${sep}`)
   if (inside === undefined) return `file:${relative(project, caravanRoot)}`
-  const manifest = join(user, 'package.json')
-  const installer = existsSync(manifest) ? parsePackage(manifest, readFileSync(manifest, 'utf8')) : {}
+  const installer = packageIn(user)
   const source = installer.dependencies?.caravan ?? installer.devDependencies?.caravan
   if (!source)
     throw new UsageError('the source of this Caravan is unknown, and caravan on npm is another project', {
@@ -174,7 +234,7 @@ export const nodePackages = (): Readonly<Record<string, string>> => {
 
 const parsePackage = (path: string, text: string): Package => {
   try {
-    return JSON.parse(text) as Package
+    return JSON.parse(text.trim()) as Package
   } catch (error) {
     throw new CaravanError(`${path} is not JSON: ${(error as Error).message}`)
   }

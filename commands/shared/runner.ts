@@ -8,6 +8,7 @@ import type { Inventory } from '../../core/inventory/read.ts'
 import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
 import { caravanRoot, keepsFirstRelease, playbookAt, projectRoot } from '../../core/local/project.ts'
 import { IMPLIED_SHELL, shellOfProject } from '../../core/local/project-shell.ts'
+import { rolePackagesOf } from '../../core/local/role-package.ts'
 import { type Fleet, sshFleet } from '../../core/remote/ssh.ts'
 import {
   type CommonFlag,
@@ -106,8 +107,9 @@ export const runPlaybook = <const Own extends Flags = NoFlags, Common extends Co
   roles: readonly Role[],
   work: (input: PlaybookInput<Options<Own, Common>>) => Promise<number>,
 ): Promise<void> =>
-  start(playbook, async (options) =>
-    withInventory(await findInventory(playbook, options), options, roles, work, playbook.plays),
+  start(
+    { ...playbook, names: { roles: () => [...new Set(roles.map(({ name }) => name))], ...playbook.names } },
+    async (options) => withInventory(await findInventory(playbook, options), options, roles, work, playbook.plays),
   )
 
 // zx may precede the playbook in argv
@@ -204,9 +206,9 @@ const listHosts = (hosts: Inventory['hosts'], { json }: Pick<CommonOptions, 'jso
   return 0
 }
 
-/** The roles of Caravan and of the project. */
+/** The roles of Caravan, of the project and of its packages. */
 export const roleNames = (): readonly string[] =>
-  [...new Set([caravanRoot, projectRoot])].flatMap((cwd) =>
+  [...new Set([caravanRoot, projectRoot, ...rolePackagesOf(projectRoot)])].flatMap((cwd) =>
     globSync('roles/*/', { cwd, exclude: cwd === caravanRoot ? ['roles/shared'] : [] }).map((path) => basename(path)),
   )
 

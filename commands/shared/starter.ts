@@ -42,8 +42,9 @@ export const playbooksFor = (kind: Kind): readonly string[] =>
 /** Maps each path in a project to its source. In starter/, `NAME.servers.EXT` is `NAME.EXT` of that kind. */
 export const starterFiles = (kind: Kind): ReadonlyMap<string, string> => {
   const starter = join(caravanRoot, 'starter')
-  const { common = [], servers = [] } = Object.groupBy(globSync('**/*.*', { cwd: starter }), (path) =>
-    path.includes('.servers.') ? 'servers' : 'common',
+  const { common = [], servers = [] } = Object.groupBy(
+    globSync('**/*.*', { cwd: starter, exclude: ['package'] }),
+    (path) => (path.includes('.servers.') ? 'servers' : 'common'),
   )
   const own = kind === 'servers' ? [...common, ...servers] : common
   return new Map([

@@ -70,12 +70,35 @@ const valueAt = (value: unknown, path: YamlPath): unknown =>
 
 /** Explains a YAML value whose type is not what it looks like. */
 const wrongType = (issue: z.core.$ZodIssue, value: unknown): { words?: string; quoted?: true } => {
+  if (issue.code === 'invalid_union' && issue.message === 'Invalid input') return validForms(issue)
   if (issue.code !== 'invalid_type' || !issue.message.startsWith('Invalid input')) return {}
   if (value === undefined) return { words: 'is missing' }
   if (issue.expected === 'string' && ['number', 'boolean'].includes(typeof value))
     return { words: 'must be text: write it in quotes', quoted: true }
   if (issue.expected === 'boolean' && typeof value === 'string') return { words: 'must be true or false' }
   return { words: value === null ? 'is empty' : expectation(issue.expected, value) }
+}
+
+const FORMS: Readonly<Record<string, string>> = {
+  string: 'text',
+  number: 'a number',
+  int: 'a number',
+  boolean: 'true or false',
+  array: 'a list',
+  object: 'keys and values',
+  record: 'keys and values',
+}
+
+/** Names the forms of a union if the value has none of them. */
+const validForms = ({ errors }: z.core.$ZodIssueInvalidUnion): { words?: string } => {
+  const forms = errors.map(([first]) => {
+    if (first?.path.length !== 0) return undefined
+    if (first.code === 'invalid_value') return first.values.map(String).join(', ')
+    return first.code === 'invalid_type' ? (FORMS[first.expected] ?? first.expected) : undefined
+  })
+  return forms.length === 0 || forms.includes(undefined)
+    ? {}
+    : { words: `must be one of: ${[...new Set(forms)].join(', ')}` }
 }
 
 const expectation = (expected: string, value: unknown): string => {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type KeptRelease, releaseOfProject } from './project-shell.ts'
+import { callingPackages } from './role-package.ts'
 
 /** Caravan's own directory, with its roles, templates and versions.yaml. Ends with a slash. */
 export const caravanRoot = fileURLToPath(new URL('../../', import.meta.url))
@@ -38,8 +39,17 @@ export const keptRelease = (project = projectRoot): KeptRelease => {
 /** Where 0.1.0 and later releases conflict, a project with the shell of 0.1.0 gets the behaviour of that release. */
 export const keepsFirstRelease = (project = projectRoot): boolean => keptRelease(project) === '0.1.0'
 
-/** A file that a role names. A relative path starts in the project, or else in the working directory. */
+const foundInPackage = (path: string): string | undefined =>
+  callingPackages(caravanRoot)
+    .map(({ root }) => resolve(root, path))
+    .find(existsSync)
+
+export const inPackageOrProject = (path: string): string => foundInPackage(path) ?? resolve(projectRoot, path)
+
+/** A file that a role names. A relative path starts in the role's package, the project, or the working directory. */
 export const sourcePath = (path: string): string => {
+  const inPackage = foundInPackage(path)
+  if (inPackage !== undefined) return inPackage
   const [inProject, here] = [resolve(projectRoot, path), resolve(path)]
   if (here === inProject || !existsSync(here)) return inProject
   return existsSync(inProject) && !keepsFirstRelease() ? inProject : here

@@ -1,15 +1,24 @@
 import { createHash } from 'node:crypto'
 import { existsSync, globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { isAbsolute, join } from 'node:path'
 import { caravanRoot, projectRoot } from '../local/project.ts'
+import { callingPackages } from '../local/role-package.ts'
 import { decryptedFile, isVault, staysEncrypted } from '../secrets/encryption.ts'
 import { isSecret, Secret } from '../secrets/secret.ts'
 
+/** The places of a template before Caravan's own. A project overrides that of a package below the package's name. */
+export const templatePlaces = (name: string): readonly string[] => [
+  ...callingPackages(caravanRoot).flatMap((found) => [
+    join(projectRoot, 'templates', found.name, name),
+    join(found.root, 'templates', name),
+  ]),
+  join(projectRoot, 'templates', name),
+  ...(isAbsolute(name) ? [name] : []),
+]
+
 /** A project's template overrides Caravan's template with the same name. */
-export const templatePath = (name: string): string => {
-  const own = join(projectRoot, 'templates', name)
-  return existsSync(own) ? own : join(caravanRoot, 'templates', name)
-}
+export const templatePath = (name: string): string =>
+  templatePlaces(name).find(existsSync) ?? join(caravanRoot, 'templates', name)
 
 export type OwnTemplate = Readonly<{
   /** Such as `consul/consul.hcl.ejs`. */

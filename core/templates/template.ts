@@ -6,6 +6,7 @@ import { CaravanError, DeclarationError } from '../errors.ts'
 import { onDemand } from '../local/on-demand.ts'
 import { keepsFirstRelease } from '../local/project.ts'
 import { isSecret, revealed, Secret, secretsIn } from '../secrets/secret.ts'
+import { callSite } from '../text/call-site.ts'
 import { warnOnce } from '../text/warn-once.ts'
 import { escaperFor } from './escape.ts'
 import { type Escaper, type Place, Refusal, VALUE } from './syntax.ts'
@@ -16,10 +17,11 @@ import {
   secretResult,
   type TemplateText,
   templatePath,
+  templatePlaces,
 } from './template-path.ts'
 
 /**
- * Renders `templates/<name>` from the project if it has that file, else from Caravan. The extension before `.ejs`
+ * Renders `templates/<name>` from the role's package, the project or Caravan. The extension before `.ejs`
  * decides how `<%= %>` writes a value (`core/templates/escape.ts`):
  * - `.hcl`, `.yaml`, `.json`, `.toml`, `.env`, `.sql`: as a whole value, a string with its quotes.
  * - `.cfg`, `Corefile`: as a word.
@@ -125,7 +127,11 @@ const readTemplate = (name: string, read = readTemplateText): TemplateText => {
     return read(templatePath(name))
   } catch (error) {
     if (error instanceof CaravanError) throw error
-    throw renderError(name, error, false)
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw renderError(name, error, false)
+    throw new DeclarationError(`template ${name}: no such file`, {
+      at: callSite(),
+      hint: `create ${templatePlaces(name).join(' or ')}`,
+    })
   }
 }
 

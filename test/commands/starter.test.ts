@@ -10,7 +10,7 @@ test.serial('init writes only the playbooks that apply to servers, also the seco
   const project = directoryWith(t, {})
   const { stdout } = await runHere('commands/caravan.mjs', ['init', '--no-install', '--for', 'servers', project])
   t.regex(stdout, /^wrote inventory\.yaml$/m)
-  t.is(readdirSync(join(project, 'playbooks')).length, 13)
+  t.is(readdirSync(join(project, 'playbooks')).length, 14)
   t.regex((await runHere('commands/caravan.mjs', ['init', '--no-install', project])).stdout, /^nothing is missing/)
 })
 
@@ -18,12 +18,12 @@ test.serial('a project for the cluster becomes one for servers, and keeps its ed
   const project = directoryWith(t, {})
   await runHere('commands/caravan.mjs', ['init', '--no-install', project])
   t.is(kindOf(project), 'cluster')
-  appendFileSync(join(project, 'playbooks/backup.mjs'), '// ours\n')
+  appendFileSync(join(project, 'playbooks/alert.mjs'), '// ours\n')
   t.true(reduceToServers(project))
   t.is(kindOf(project), 'servers')
   t.deepEqual(
     readdirSync(join(project, 'playbooks')).map((name) => `playbooks/${name}`),
-    ['playbooks/backup.mjs', ...playbooksFor('servers')],
+    ['playbooks/alert.mjs', 'playbooks/tsconfig.json', ...playbooksFor('servers')].sort(),
   )
 })
 

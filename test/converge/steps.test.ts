@@ -71,6 +71,7 @@ test('restarts once for an input that two declarations share', async (t) => {
 for (const marker of ['with', 'without'])
   test(`--roles neither does nor loses the restart of another role, ${marker} a marker`, async (t) => {
     const { at, converge, site } = webHost(t)
+    writeFileSync(at('conf/wiki'), 'wiki1')
     await converge({ blog: site('blog', 'restartOn'), wiki: site('wiki', 'reloadOn') })
     if (marker === 'without') rmSync(at('run/web.service'))
     // as after a run that was cut off

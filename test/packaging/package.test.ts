@@ -9,6 +9,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { projectRoot } from '../../core/local/project.ts'
 import { runHere } from '../commands/in-process.ts'
+import { needs } from '../programs/needs.ts'
 
 const execute = promisify(execFile)
 const room = mkdtempSync(join(tmpdir(), 'caravan-package-'))
@@ -146,7 +147,7 @@ test('a project for servers keeps its Ansible files, and both kinds of project p
   mkdirSync(join(servers, 'roles/nginx/tasks'), { recursive: true })
   writeFileSync(join(servers, 'hosts'), '[web]\nweb[1:2]\n')
   const { stdout } = await caravan('init', '--no-install', 'servers')
-  t.notRegex(stdout, /inventory\.yaml|backup\.mjs/)
+  t.notRegex(stdout, /inventory\.yaml|tokens\.mjs/)
   const listed = await run(process.execPath, 'servers/playbooks/site.mjs', '--list-hosts')
   t.is(listed.stdout, '  hosts (2):\n    web1\n    web2\n', listed.stderr)
   await caravan('init', '--no-install', '--for', 'cluster', 'cluster')
@@ -154,7 +155,7 @@ test('a project for servers keeps its Ansible files, and both kinds of project p
     mkdirSync(join(project, kind, 'node_modules'))
     for (const name of ['@types', 'ava'])
       symlinkSync(join(projectRoot, 'node_modules', name), join(project, kind, 'node_modules', name))
-    t.like(await run(join(projectRoot, 'node_modules/.bin/tsc'), '-p', kind), { code: 0, stdout: '' })
+    t.like(await runIn(kind, 'npm', 'run', '-s', 'types'), { code: 0, stdout: '' })
   }
 })
 
@@ -205,4 +206,122 @@ console.log(resourcesOf(role).map(({ at }) => at).join('\\n'))`
 test('the package has the licences of the bundled libraries', (t) => {
   const text = readFileSync(join(own, 'dist/THIRD-PARTY-LICENSES'), 'utf8')
   for (const name of ['zod', 'yaml', 'age-encryption', '@noble/ciphers']) t.true(text.includes(`# ${name} `), name)
+})
+
+const write = (path: string, text: string): void => {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, text)
+}
+
+const linkTools = (directory: string): void => {
+  mkdirSync(join(directory, 'node_modules'), { recursive: true })
+  for (const name of ['@types', 'ava', 'zx'])
+    symlinkSync(join(projectRoot, 'node_modules', name), join(directory, 'node_modules', name))
+}
+
+const runIn = (directory: string, ...words: readonly string[]) => run('env', '-C', directory, ...words)
+const caravanIn = (directory: string, ...words: readonly string[]) =>
+  runIn(directory, join(project, 'node_modules/.bin/caravan'), ...words)
+
+test('a project for servers gets advice, completions and type errors that fit it', async (t) => {
+  const plain = join(project, 'plain')
+  await caravan('init', '--no-install', '--for', 'servers', plain)
+  t.regex((await caravanIn(plain, 'tokens')).stderr, /^tokens is for the cluster.*\n {2}try: npx caravan --help/)
+  write(
+    join(plain, 'list.yaml'),
+    'hosts: { a: { address: 127.0.0.1 } }\nvars: { ssh: { settings: { AllowUsers: [a] } } }',
+  )
+  t.regex(
+    (await caravanIn(plain, 'site', '-i', 'list.yaml', '--list-hosts')).stderr,
+    /AllowUsers: must be one of: text, a n/,
+  )
+  const [, role = ''] = /```js\n(.*?)```/s.exec(readFileSync(join(projectRoot, 'README.md'), 'utf8')) ?? []
+  write(join(plain, 'playbooks/web.mjs'), role)
+  t.is((await caravanIn(plain, '--complete', 'web', '--roles', '')).stdout, 'web\n')
+  write(join(plain, 'playbooks/typo.mjs'), role.replace('running', 'runing'))
+  linkTools(plain)
+  t.regex((await runIn(plain, 'npm', 'run', '-s', 'types')).stdout, /^\S*typo\.mjs.*'runing'.*\n$/)
+  write(join(plain, 'playbooks/lost.mjs'), "import 'caravan/start'\nawait import('not-installed')")
+  t.regex((await caravanIn(plain, 'lost')).stderr, /^Cannot find package 'not-installed'.*\n {2}try: .*\n$/)
+})
+
+test('a new package of roles passes its tests and its type check', async (t) => {
+  const roles = join(project, 'caravan-shop')
+  await caravan('init', '--no-install', '--for', 'roles', roles)
+  t.regex((await caravan('init', '--no-install', roles)).stdout, /^nothing is missing/)
+  linkTools(roles)
+  t.like(await run('tsc', '-p', roles), { code: 0, stdout: '' })
+  // ava looks for a configuration up to the root of a repository
+  mkdirSync(join(roles, '.git'))
+  const { stdout, stderr } = await runIn(roles, 'ava', '--timeout', '3m')
+  t.regex(stdout + stderr, /2 tests passed/)
+})
+
+/** Begins a package of roles outside the project, and returns what `npm install` takes. */
+const rolePackage = async (name: string): Promise<string> => {
+  const directory = join(room, 'our roles', name)
+  await runHere('commands/caravan.mjs', ['init', '--no-install', '--for', 'roles', directory])
+  const shell = (script: string) => execute('sh', ['-ec', script], { cwd: directory, env })
+  if (name.endsWith('js'))
+    await shell(
+      `sed -i s/index.ts/index.js/ package.json index.ts; mv index.ts index.js; cd roles/*; mv index.ts index.js`,
+    )
+  else await shell(`echo 'export type Port = number' >>roles/${name}/index.ts`)
+  if (name.startsWith('packed')) return join(directory, (await shell('npm pack --silent')).stdout.trim())
+  if (name.startsWith('linked')) return directory
+  await shell(
+    `git init -q; git add .; git -c user.name=a -c user.email=a@example.com commit -qm first; mv "$PWD" ${room}`,
+  )
+  return `git+file://${join(room, name)}`
+}
+
+needs('git')('runs roles in TypeScript and JavaScript from git, a packed file and a linked folder', async (t) => {
+  const user = join(project, 'user')
+  const names = ['git', 'packed', 'linked'].flatMap((source) => [`${source}ts`, `${source}js`])
+  await caravan('init', '--no-install', '--for', 'servers', user)
+  // Caravan is installed above it, so npm needs no registry
+  write(join(user, 'package.json'), '{ "name": "user", "type": "module", "caravan": { "shell": "strict" } }')
+  const sources = await Promise.all(names.map(rolePackage))
+  const installed = await runIn(
+    user,
+    'npm',
+    'install',
+    '--offline',
+    '--no-audit',
+    '--cache',
+    join(room, 'cache'),
+    ...sources,
+  )
+  t.is(installed.code, 0, installed.stderr)
+  const second = join(room, 'our roles/linkedts/node_modules/caravan')
+  write(join(second, 'index.js'), "throw new Error('a second Caravan was loaded')")
+  write(
+    join(user, 'playbooks/plays.mjs'),
+    `import { play } from 'caravan'
+${names.map((name) => `import ${name} from '${name}'`).join('\n')}
+export const plays = [${names.map((name) => `play(${name})`)}]`,
+  )
+  write(
+    join(user, 'playbooks/show.mjs'),
+    `import 'caravan/start'
+const { resourcesOf, textOf } = await import('caravan/testing')
+for (const { role } of (await import('./plays.mjs')).plays)
+  for (const file of ['settings.conf', 'notice.txt'])
+    console.log(textOf(resourcesOf(role), ['/etc', role.name, file].join('/')).slice(0, 7))`,
+  )
+  write(join(user, 'templates/gitts/gitts/settings.conf.ejs'), 'ours')
+  write(join(user, 'templates/gitjs/settings.conf.ejs'), 'only the same name')
+  write(join(user, 'files/gitjs/notice.txt'), 'only the same name')
+  t.like(await caravanIn(user, 'show'), { stderr: '', stdout: `ours\nCaravan\n${'port = \nCaravan\n'.repeat(5)}` })
+
+  await caravanIn(user, 'schema')
+  t.deepEqual(Object.keys(read(user, 'inventory.schema.json').properties.vars.properties), names.toSorted())
+  write(join(user, 'inventory.yaml'), 'hosts: { a: { address: 127.0.0.1 } }\nvars: { gitts: { port: 81 } }')
+  t.like(await caravanIn(user, 'exec', '--list-hosts', 'true'), { code: 0, stderr: '' })
+
+  rmSync(second, { recursive: true })
+  mkdirSync(join(room, 'our roles/node_modules'))
+  symlinkSync(own, join(room, 'our roles/node_modules/caravan'))
+  linkTools(user)
+  t.like(await run('tsc', '-p', join(user, 'playbooks')), { code: 0, stdout: '' })
 })

@@ -1,8 +1,8 @@
 /** The work of `ansibleVars`. Source: docs.ansible.com, "Understanding variable precedence" */
 import { existsSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Host } from '../../declare/host.ts'
-import { projectRoot } from '../../local/project.ts'
+import { inPackageOrProject } from '../../local/project.ts'
 import { MORE_VARS, type TemplateData } from '../../templates/jinja/values.ts'
 import type { AnsibleVarsInput, AnsibleVarsOptions } from '../ansible-vars.ts'
 import { varsAt, varsInFile } from './load.ts'
@@ -15,11 +15,11 @@ export const templateVars = (
   { roles = [], files = [] }: AnsibleVarsOptions,
 ): TemplateData => {
   const site = siteFor(host, hosts)
-  const directories = roles.map((role) => resolve(projectRoot, role))
+  const directories = roles.map((role) => inPackageOrProject(role))
   for (const directory of directories) if (!existsSync(directory)) throw wrong(directory, 'this role does not exist')
   const ofRoles = (kind: string) => directories.flatMap((role) => once(site, join(role, kind, 'main'), varsAt))
   const ofFiles = files.flatMap((file) =>
-    once(site, resolve(projectRoot, file), (path) => [varsInFile(path, site.vault)]),
+    once(site, inPackageOrProject(file), (path) => [varsInFile(path, site.vault)]),
   )
   const path = directories.at(-1)
   const special = path && { role_path: path, role_name: basename(path), ansible_role_name: basename(path) }

@@ -32,11 +32,11 @@ export const checkFilePath = (type: string, path: string): string => {
   return path
 }
 
-/** Returns four octal digits. @throws DeclarationError unless the mode has three or four. */
+/** Returns four octal digits. @throws DeclarationError unless the mode has three or four after its leading zeros. */
 export const checkMode = (resource: string, mode: string): string => {
-  if (!/^[0-7]{3,4}$/.test(mode))
+  if (!/^0*[0-7]{3,4}$/.test(mode))
     throw declarationError(resource, `mode ${JSON.stringify(mode)} is not octal`, "write it as '0644'")
-  return mode.padStart(4, '0')
+  return mode.padStart(4, '0').slice(-4)
 }
 
 /** Returns the name or number of a user or group as text. @throws DeclarationError */

@@ -1,10 +1,10 @@
 /** Jinja as Ansible renders it. Load this file with `onDemand`, so that a run without Jinja does not load the folder. */
 import { existsSync } from 'node:fs'
-import { basename, dirname, join, relative, resolve } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { CaravanError, DeclarationError } from '../../errors.ts'
-import { projectRoot } from '../../local/project.ts'
+import { inPackageOrProject, projectRoot } from '../../local/project.ts'
 import { Secret } from '../../secrets/secret.ts'
-import { HIDDEN_REASON, readTemplateText, secretResult } from '../template-path.ts'
+import { HIDDEN_REASON, readTemplateText, secretResult, templatePlaces } from '../template-path.ts'
 import { str } from './python.ts'
 import { renderJinja } from './render.ts'
 import { fromData, Hidden, JinjaError, MORE_VARS, type Scope, type TemplateData, withSecrets } from './values.ts'
@@ -13,7 +13,7 @@ export { renderJinja }
 
 /** Renders `templates/<name>` of the project, or else `<name>`. It is a secret if it prints one. @throws DeclarationError */
 export const renderTemplate = (name: string, data: TemplateData): string | Secret => {
-  const path = [resolve(projectRoot, 'templates', name), resolve(projectRoot, name)].find(existsSync)
+  const path = [...templatePlaces(name), inPackageOrProject(name)].find(existsSync)
   if (path === undefined)
     throw new DeclarationError(`template ${name}: it is neither in templates/ nor a path in the project`)
   const vaults = new Set<string>()

@@ -1,0 +1,1 @@
+export { default } from './roles/example/index.ts'
