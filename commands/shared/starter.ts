@@ -14,11 +14,13 @@ export const KIND_NOTE = [
 
 const PLAYS = 'playbooks/plays.mjs'
 const FOR_SERVERS = [
+  'backup',
   'exec',
   'history',
   'lab',
   'logs',
   'reboot',
+  'restore',
   'role',
   'schema',
   'secrets',

@@ -8,4 +8,6 @@ export const plays = [
   [roles.firewall, roles.people.logins, roles.ssh, roles.updates, roles.logs],
   // Add roles.docker here to install Docker. Add your own roles as in play(nginx, { on: 'web' })
   [play(motd)],
+  // Last, so that the directories and databases exist. Idle without backup.volumes. See npx caravan docs server-backups
+  [roles.serverBackups],
 ].flat(2)

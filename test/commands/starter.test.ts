@@ -10,7 +10,7 @@ test.serial('init writes only the playbooks that apply to servers, also the seco
   const project = directoryWith(t, {})
   const { stdout } = await runHere('commands/caravan.mjs', ['init', '--no-install', '--for', 'servers', project])
   t.regex(stdout, /^wrote inventory\.yaml$/m)
-  t.is(readdirSync(join(project, 'playbooks')).length, 14)
+  t.is(readdirSync(join(project, 'playbooks')).length, 16)
   t.regex((await runHere('commands/caravan.mjs', ['init', '--no-install', project])).stdout, /^nothing is missing/)
 })
 
