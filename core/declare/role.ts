@@ -12,7 +12,7 @@ import { strictly } from './private-network.ts'
 import type { ImageOf, Pins, Releases } from './providers.ts'
 import type { Resource } from './resource.ts'
 import type { Uses } from './uses.ts'
-import { noteOwner } from './vars-of.ts'
+import { type AnsibleVarsOptions, noteOwner } from './vars-of.ts'
 
 /** The input from which a role declares its resources. */
 export type RoleInput<Vars> = Readonly<{
@@ -148,6 +148,8 @@ export type RoleOptions<Vars> = Partial<
     | 'yieldsName'
     | 'isOff'
   > & {
+    /** With an Ansible inventory, `vars` also come from these roles and files, as those of `ansibleVars` do. */
+    ansible: AnsibleVarsOptions
     /** A script that fails while the role cannot lose this host. `spares` is its former name. */
     canStop: Role<Vars>['spares']
     /** A script that runs before the host stops. `handsOver` is its former name. */
@@ -182,6 +184,7 @@ const OPTIONS: Known<RoleOptions<unknown> & Role> = {
   ...{ spares: 'function', handsOver: 'function', canStop: 'function', beforeStop: 'function', isOff: 'function' },
   ...{ products: 'function', images: 'function', uses: 'function', builtOn: 'list', reads: 'list' },
   questions: 'any',
+  ansible: 'any',
   ...{ sizing: 'any', secrets: 'any', secretsOf: 'function', yieldsName: 'flag' },
 }
 
@@ -198,7 +201,8 @@ export const defineRole = <Schema extends z.ZodType>(
       at: callSite(),
       hint: "defineRole('web', z.strictObject({}), () => [ … ])",
     })
-  noteOwner(vars, name)
+  if (options.ansible) checkOptions(`ansible of role ${name}`, options.ansible, { roles: 'list', files: 'list' })
+  noteOwner(vars, name, options.ansible)
   const { canStop = options.spares, beforeStop = options.handsOver, ...others } = options
   const given = Object.entries({ ...others, spares: canStop, handsOver: beforeStop })
   const own: typeof DEFAULTS = { ...DEFAULTS, ...Object.fromEntries(given.filter(([, value]) => value !== undefined)) }

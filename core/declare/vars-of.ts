@@ -1,17 +1,38 @@
 import type { z } from 'zod'
 import { DeclarationError } from '../errors.ts'
+import { inPackageOrProject } from '../local/project.ts'
 import { callSite } from '../text/call-site.ts'
 import { type Host, varsOn } from './host.ts'
 
-/** The names of the roles that were defined with a schema. */
-const owners = new WeakMap<z.ZodType, ReadonlySet<string>>()
+/** Paths start in the role's package or in the project. Among several, a later one wins. */
+export type AnsibleVarsOptions = Readonly<{
+  /** Directories of Ansible's roles. Their `defaults/` rank below the inventory, and their `vars/` above it. */
+  roles?: readonly string[]
+  /** Files of vars, as in `vars_files`. They rank above the inventory. */
+  files?: readonly string[]
+}>
 
-export const noteOwner = (schema: z.ZodType, role: string): void =>
-  void owners.set(schema, new Set([...(owners.get(schema) ?? []), role]))
+/** Call it while the role's code is running, because that decides which package is searched. */
+export const located = ({ roles = [], files = [] }: AnsibleVarsOptions): Required<AnsibleVarsOptions> => ({
+  roles: roles.map(inPackageOrProject),
+  files: files.map(inPackageOrProject),
+})
+
+/** The roles that were defined with a schema, each with its option `ansible`. */
+const owners = new WeakMap<z.ZodType, ReadonlyMap<string, AnsibleVarsOptions | undefined>>()
+
+export const noteOwner = (schema: z.ZodType, role: string, ansible?: AnsibleVarsOptions): void =>
+  void owners.set(
+    schema,
+    new Map(owners.get(schema)).set(role, ansible ? located(ansible) : ansibleFilesOf(schema, role)),
+  )
+
+export const ansibleFilesOf = (schema: z.ZodType, role: string): AnsibleVarsOptions | undefined =>
+  owners.get(schema)?.get(role)
 
 /** The role that has this schema. Its title decides when none or several have it. @throws DeclarationError */
 export const ownerOf = (schema: z.ZodType): string => {
-  const names = [...(owners.get(schema) ?? [])]
+  const names = [...(owners.get(schema)?.keys() ?? [])]
   const name = names.length === 1 ? names[0] : schema.meta()?.title
   if (name !== undefined) return name
   throw new DeclarationError(

@@ -1,8 +1,9 @@
 import type { z } from 'zod'
 import { type Role, rolesByName } from '../declare/role.ts'
-import { ownerOf } from '../declare/vars-of.ts'
+import { ansibleFilesOf, ownerOf } from '../declare/vars-of.ts'
 import { isPlainObject } from '../secrets/secret.ts'
 import { didYouMean } from '../text/nearest.ts'
+import { warnOnce } from '../text/warn-once.ts'
 import type { PlacedYaml, YamlPath } from './places.ts'
 import type { InventoryFile } from './schema.ts'
 import { checkSchema, placeProblem, type SchemaProblem } from './schema-problems.ts'
@@ -54,6 +55,9 @@ export const checkVars = (
   schemas: ReadonlyMap<string, z.ZodType>,
   yaml: PlacedYaml,
 ): Readonly<{ vars: RoleVars; problems: readonly string[] }> => {
+  for (const [role, schema] of schemas)
+    if (ansibleFilesOf(schema, role))
+      warnOnce(`the option ansible of the role ${role} requires an Ansible inventory, so its schema's defaults apply`)
   const merged = mergeLayers(layers)
   const found = [...schemas].map(([role, schema]) => ({ role, ...checkSchema(schema, merged[role] ?? {}) }))
   return {

@@ -7,6 +7,7 @@ export const ON_DEMAND = [
   'core/templates/jinja/index',
   'core/inventory/ansible/template-vars',
   'core/inventory/ansible/vault-password',
+  'core/inventory/ansible/yaml',
 ] as const
 
 /** Loads a module at its first use. It is TypeScript in the repository, and JavaScript in the package. */

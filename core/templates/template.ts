@@ -29,7 +29,8 @@ import {
  * - any other: as plain text.
  *
  * `<%- %>` writes text or a secret unescaped. If the data contains a secret, the whole result is a secret.
- * A name that ends in `.j2` is Jinja (docs/jinja.md). Without data, any other file but `.ejs` is returned as it is.
+ * A name that ends in `.j2` is Jinja (docs/jinja.md), and so is any but `.ejs` with the data of `ansibleVars`.
+ * Without data, any other file but `.ejs` is returned as it is.
  * A template that ansible-vault has encrypted is decrypted, and its result is a secret.
  * @throws DeclarationError if the template is missing, or a value is undefined or cannot be written safely.
  */
@@ -44,6 +45,7 @@ export const template = <
   if (ofJinja !== undefined) return ofJinja as never
   const isRendered = data !== undefined || name.endsWith('.ejs')
   const { text, isEncrypted } = readTemplate(name, isRendered ? readTemplateText : readStaticText)
+  if (data !== undefined) warnOfJinja(name, text, data)
   if (isRendered) return render(name, text, data ?? {}, isEncrypted) as never
   return (isEncrypted ? secretResult(name, text) : text) as never
 }
@@ -69,15 +71,29 @@ const renderedAsJinja = (
   }
 }
 
+const JINJA_NAME = /\.(j2|jinja2?)$/
+
+/** Only the data of `ansibleVars` has a symbol. */
+const isOfAnsible = (data: object = {}): boolean => Object.getOwnPropertySymbols(data).length > 0
+
+/** Other programs have such braces too, so this is not an error. */
+const warnOfJinja = (name: string, text: string, data: object): void => {
+  if (text.includes('<%')) return
+  const key = [...text.matchAll(/\{\{-?\s*(\w+)/g)].find(([, word = '']) => Object.hasOwn(data, word))?.[1]
+  if (key !== undefined)
+    warnOnce(
+      `template ${name}: {{ ${key} }} stays as it is. For Jinja, end the name in .j2 or add ...ansibleVars(input) to the data`,
+    )
+}
+
 /** A template that was ported to EJS may have kept its name. A Jinja template may write ERB or JSP, with the same tags. */
 const isJinja = (name: string, data: object | undefined): boolean => {
-  if (!/\.(j2|jinja2?)$/.test(name)) return false
+  if (!JINJA_NAME.test(name) && (name.endsWith('.ejs') || !isOfAnsible(data))) return false
   if (!existsSync(templatePath(name))) return true
   const { text } = readTemplate(name)
   if (/<%[-=]? *it\b/.test(text)) return false
   const tags = text.match(/<%.*?%>/gs)
-  // only the data of `ansibleVars` has a symbol
-  if (tags === null || data === undefined || Object.getOwnPropertySymbols(data).length > 0) return true
+  if (tags === null || data === undefined || (isOfAnsible(data) && JINJA_NAME.test(name))) return true
   const usesData = tags.some((tag) => /\bit\b|\binclude\(/.test(tag))
   return !((usesData || !/\{[{%]/.test(text)) && isEjs(text))
 }

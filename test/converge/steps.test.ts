@@ -179,3 +179,15 @@ needs('private-host')('adds a user to a group that is created after its first de
   t.deepEqual(errors, [])
   t.is((await machine.run('id -Gn shop')).stdout.toString(), 'shop adm uploads\n')
 })
+
+test('reports the mistakes of all roles in one run, and accepts a mode as Ansible writes it', async (t) => {
+  const role = (mode: string) => () => [directory('/srv/shared', { mode })]
+  const { events } = await toyRun(
+    [toyHost(t)],
+    { first: role('9'), second: role('02775'), third: role('12775') },
+    { check: true },
+  )
+  const error = events.find((event) => event.event === 'error')?.error
+  t.deepEqual(`${error?.message}${error?.detail}`.match(/mode "\d+"/g), ['mode "9"', 'mode "12775"'])
+  t.is(role('02775')()[0]?.want.mode, '2775')
+})

@@ -27,6 +27,11 @@ for (const [machine, known] of Object.entries(facts)) {
       const providers = { ...noProviders, secrets: unopened.secrets, releases: () => releasesOf('1.15.4') }
       const entries = compile(plays, new Set(plays.keys()), { ...own, facts: known }, inventory, providers)
       t.true(entries.length > 50)
+      t.deepEqual(
+        entries.flatMap(({ resource, identity }) => (resource.step ? [identity] : [])),
+        [],
+        'nothing is probed twice',
+      )
       t.deepEqual(compile(plays, new Set(), { ...own, facts: known }, inventory, providers), [])
     }
   })

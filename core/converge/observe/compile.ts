@@ -7,7 +7,7 @@ import { noProviders, type Providers } from '../../declare/providers.ts'
 import { describe, identityOf, type Placed, type Resource, thingOf } from '../../declare/resource.ts'
 import { ownVarsOf, type RoleInput, secretsWith } from '../../declare/role.ts'
 import { inSteps } from '../../declare/steps.ts'
-import { ConflictError } from '../../errors.ts'
+import { ConflictError, DeclarationError, formatError } from '../../errors.ts'
 import type { Inventory } from '../../inventory/read.ts'
 import { isPlainObject } from '../../secrets/secret.ts'
 import { misplaced } from '../paths/root-alone.ts'
@@ -61,11 +61,12 @@ export const compile = (
   const site: Placed[] = []
   const wanted = new Set<string>()
   const conflicts: ConflictError[] = []
+  const mistakes: DeclarationError[] = []
   const hostPlays = playsOfHost(plays, host, inventory)
   for (const [index, play] of plays.entries()) {
     if (!hostPlays.includes(play)) continue
     const declare = () => resourcesOf(play, inputFor(plays, play, host, inventory, selected.has(index), providers))
-    const resources = selected.has(index) ? declare() : ifAvailable(declare)
+    const resources = selected.has(index) ? collecting(mistakes, declare) : ifAvailable(declare)
     if (resources === undefined) continue
     const isOffHere = isOff(play, [host], inventory)
     for (const resource of resources) {
@@ -82,8 +83,16 @@ export const compile = (
       site.push({ resource, play: index, role: entry.role, position: site.length, isSelected: selected.has(index) })
     }
   }
+  refuseMistakes(mistakes)
   conflicts.push(...misplaced(host.name, [...merged.values()]))
   if (conflicts.length > 0) throw joined(conflicts)
+  return entriesOf(site, { merged, parts, wanted })
+}
+
+/** By identity: each thing, a part of each whole, and the things of the roles that are on. */
+type Things = Readonly<Record<'merged' | 'parts', ReadonlyMap<string, Entry>> & { wanted: ReadonlySet<string> }>
+
+const entriesOf = (site: readonly Placed[], { merged, parts, wanted }: Things): readonly Entry[] => {
   const declared = [...merged.values()].map(({ resource }) => resource)
   const isDeclared = (input: Resource) => merged.has(identityOf(input)) || parts.has(identityOf(input))
   const steps = inSteps(site, (identity) => (merged.get(identity) as Entry).resource)
@@ -98,6 +107,29 @@ export const compile = (
       ...(!wanted.has(thingOf(resource)) && { off: true }),
       ...(undeclared.length > 0 && { undeclared }),
     }
+  })
+}
+
+/** A mistake ends only its own role, so that one run reports those of all roles. */
+const collecting = (mistakes: DeclarationError[], declare: () => readonly Resource[]) => {
+  try {
+    return declare()
+  } catch (error) {
+    if (error instanceof DeclarationError && error.constructor === DeclarationError) return void mistakes.push(error)
+    refuseMistakes(mistakes)
+    throw error
+  }
+}
+
+const refuseMistakes = ([first, ...others]: readonly DeclarationError[]): void => {
+  if (first === undefined) return
+  const more = others
+    .filter((other) => formatError(other) !== formatError(first))
+    .map((other) => `also: ${formatError(other)}`)
+  if (more.length === 0) throw first
+  throw new DeclarationError(first.message, {
+    ...first.details,
+    detail: [first.details.detail ?? [], more].flat().join('\n'),
   })
 }
 

@@ -67,3 +67,5 @@ export const factNamed = (name: string, facts: Facts): Value | undefined => {
 }
 
 export const isCommonFact = (name: string): boolean => Object.hasOwn(COMMON, name) || /^default_ipv[46]$/.test(name)
+
+export const factNames = (): readonly string[] => [...Object.keys(COMMON), 'default_ipv4', 'default_ipv6']

@@ -3,6 +3,7 @@
 import { statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import type { Host } from '../../declare/host.ts'
+import { ansibleFilesOf } from '../../declare/vars-of.ts'
 import { InventoryError } from '../../errors.ts'
 import { projectRoot } from '../../local/project.ts'
 import type { VaultOptions } from '../../secrets/encryption.ts'
@@ -14,12 +15,14 @@ import { keysAt } from '../schema-problems.ts'
 import { hasLocation, homeOf, nameByDirectory } from '../source.ts'
 import { schemasOf } from '../vars.ts'
 import { CONNECTION_VARS, type Connection, connectionOf } from './connection.ts'
+import { noteOrigin } from './disagreement.ts'
 import { extraVarsOf, unreadIn } from './extra-vars.ts'
 import { givenTo, overridden } from './given.ts'
 import { type LoadedHost, load } from './load.ts'
 import { nearMisses } from './near-misses.ts'
+import { layersOf } from './role-files.ts'
 import { roleVarsOf } from './role-vars.ts'
-import { type HostScope, noteSite, type Site, scopeOf } from './scope.ts'
+import { type Additions, noteSite, type Site, scopeOf } from './scope.ts'
 import { isSetting, refuseDiffering, settingsOf } from './settings.ts'
 import { layered, type Value, type Vars, wrong } from './value.ts'
 import { vaultOf } from './vault-password.ts'
@@ -172,9 +175,9 @@ const hostOf = (
   const privateIp = privateIpIn(network, given)
   const { address = name, ...ssh }: Connection =
     unknownAddress(loaded) ?? connectionOf(vars, scope, options.asksSudo || sudoPasswordFile !== undefined)
-  const ofRoles = rolesOf(loaded, site, scope, used, options, machine)
+  const ofRoles = rolesOf(loaded, site, used, options, machine)
   const ansible: Host['ansible'] = {
-    varsWith: (role, facts, factsOf) => ofRoles.get(role)?.again?.(scopeOf(site, name, { facts, factsOf })),
+    varsWith: (role, facts, factsOf) => ofRoles.get(role)?.again?.({ facts, factsOf }),
   }
   noteSite(ansible, site)
   const none = { user: undefined, port: undefined, identityFile: undefined }
@@ -194,14 +197,13 @@ const hostOf = (
 type OfRole = Readonly<{
   vars: Host['vars'][string]
   /** Resolves them in a scope with facts. Undefined: they use none. */
-  again?: (scope: HostScope) => Host['vars'][string]
+  again?: (facts: Additions) => Host['vars'][string]
 }>
 
 /** Adds the names of the vars that the roles take to `used`. */
 const rolesOf = (
-  { at, vars, locked, certain }: LoadedHost,
-  { extra }: Site,
-  scope: HostScope,
+  { name: host, at, vars, locked, certain }: LoadedHost,
+  site: Site,
   used: Set<string>,
   { roles, overrides = [] }: AnsibleOptions,
   machine: Host | undefined,
@@ -211,13 +213,22 @@ const rolesOf = (
       const keys = keysAt(schema, [])
       const written = givenTo(role, schema, vars)
       for (const { name } of written.values()) used.add(name).add(name.split('.')[0] ?? '')
-      const known = certain ? givenTo(role, schema, layered([certain, extra])) : written
       const ofLab = Object.entries(machine?.vars[role] ?? {}).flatMap(([key, value]) =>
         keys.includes(key) && !written.has(key) ? [{ role, key, value }] : [],
       )
-      const given = overridden(role, known, [...ofLab, ...overrides])
-      const first = roleVarsOf(role, schema, given, scope, { at, locked })
-      const again = (withFacts: HostScope) => roleVarsOf(role, schema, given, withFacts, { at, locked }).vars
+      const files = ansibleFilesOf(schema, role)
+      const readWith = (additions: Additions) => {
+        const { below = new Map(), above = new Map() } = additions
+        // an unread vault may replace a default
+        const known = layered([...(locked ? [] : [below]), certain ?? vars, above, site.extra])
+        const given = overridden(role, givenTo(role, schema, known), [...ofLab, ...overrides])
+        const reading = { given, ...roleVarsOf(role, schema, given, scopeOf(site, host, additions), { at, locked }) }
+        if (files === undefined) noteOrigin({ ...reading, role, readWith })
+        return reading
+      }
+      const layers = layersOf(site, files ?? {})
+      const first = readWith(layers)
+      const again = (facts: Additions) => readWith({ ...layers, ...facts }).vars
       return [role, { vars: first.vars, ...(first.requiresFacts && { again }) }]
     }),
   )

@@ -1,6 +1,7 @@
 /** The vars and facts of a host for people, without secrets. */
 import { type Facts, type Host, varsOn } from '../../declare/host.ts'
 import type { Role } from '../../declare/role.ts'
+import { ansibleFilesOf } from '../../declare/vars-of.ts'
 import { projectRoot } from '../../local/project.ts'
 import { isPlainObject } from '../../secrets/secret.ts'
 import { toData } from '../../templates/jinja/values.ts'
@@ -9,7 +10,9 @@ import type { Inventory } from '../read.ts'
 import { textOf } from '../source.ts'
 import { givenTo } from './given.ts'
 import { revealedData } from './resolve.ts'
+import { layersOf } from './role-files.ts'
 import { scopeOf, siteOf } from './scope.ts'
+import { layered } from './value.ts'
 
 export type Row = Readonly<{ name: string; text: string; source: string }>
 
@@ -68,19 +71,21 @@ const ofInventory = ({ host, facts }: Asked): readonly Row[] => {
 
 const ofRole = (role: Role, { inventory, host, facts, overrides }: Asked): readonly Row[] => {
   const vars = (varsOn(facts ? { ...host, facts } : host, role.name) ?? {}) as Readonly<Record<string, unknown>>
-  const written = siteOf(host)?.hosts.get(host.name)?.vars
-  const given = written && givenTo(role.name, role.vars, written)
+  const site = siteOf(host)
+  const written = site?.hosts.get(host.name)?.vars
+  const layers = site && layersOf(site, ansibleFilesOf(role.vars, role.name) ?? {})
+  const given =
+    written && layers && givenTo(role.name, role.vars, layered([layers.below, written, layers.above, site.extra]))
   const placeOf = given ? (key: string) => given.get(key)?.at : placesIn(inventory, host, role.name)
   return Object.keys(vars).map((key) => {
     const isOverridden = overrides.some((override) => override.role === role.name && override.key === key)
     // a number from a vault reaches a role as it is
     const entry = given?.get(key)
-    const site = siteOf(host)
     const isVaulted = () =>
       entry &&
       site &&
-      revealedData(entry.name, entry.at, scopeOf(site, host.name, { facts }).resolve(entry.name, entry)).hidden.length >
-        0
+      revealedData(entry.name, entry.at, scopeOf(site, host.name, { facts, ...layers }).resolve(entry.name, entry))
+        .hidden.length > 0
     const source = isOverridden ? '--vars' : (placeOf(key) ?? 'default')
     return rowOf(`${role.name}.${key}`, source, () => (isVaulted() ? '[secret]' : vars[key]))
   })

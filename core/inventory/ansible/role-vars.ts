@@ -7,6 +7,7 @@ import { keptRelease } from '../../local/project.ts'
 import { plain } from '../../templates/jinja/python.ts'
 import { Missing } from '../../templates/jinja/values.ts'
 import { warnOnce } from '../../text/warn-once.ts'
+import type { YamlPath } from '../places.ts'
 import { checkSchema, keysAt } from '../schema-problems.ts'
 import { withValue } from '../vars.ts'
 import { exposes, repeats } from './exposure.ts'
@@ -14,7 +15,7 @@ import { type Given, plainName, snakeName } from './given.ts'
 import type { LoadedHost } from './load.ts'
 import { type Revealed, revealedData } from './resolve.ts'
 import type { HostScope } from './scope.ts'
-import { isComputed, unmarked } from './value.ts'
+import { isComputed, isMap, unmarked, type Value } from './value.ts'
 import { scalarOf } from './yaml.ts'
 
 type Resolved = Given & Pick<Revealed, 'hidden'>
@@ -58,8 +59,10 @@ export const checkGiven = (
     }
   const values = Object.fromEntries([...resolved].map(([key, { value }]) => [key, value]))
   for (const { path } of checkSchema(schema, values).problems) {
-    const entry = resolved.get(String(path[0]))
-    if (entry !== undefined && path.length === 1) values[String(path[0])] = converted(entry)
+    const [key, inner] = [String(path[0]), path.slice(1)]
+    const entry = resolved.get(key)
+    if (entry !== undefined)
+      values[key] = inner.length === 0 ? converted(entry) : convertedAt(values[key], inner, given.get(key))
   }
   for (const { path, message } of checkSchema(schema, values).problems) {
     const key = String(path[0] ?? '')
@@ -87,11 +90,20 @@ const withOverrides = (found: Resolved | undefined, { name, at, overrides = [] }
 }
 
 /** Ansible converts where a value is used: `-e port=80` and `enabled=yes` in INI are text, and `version: 16` is not. */
-const converted = ({ value, source }: Given): unknown => {
+const converted = ({ value, source }: Pick<Given, 'value' | 'source'>): unknown => {
   if (typeof value === 'string')
     return /^(0|-?[1-9]\d*|-?\d+\.\d+|yes|no|true|false|on|off)$/i.test(value) ? scalarOf(value.toLowerCase()) : value
   // 0644 and 1.10 are other text in Ansible than in the file
   return typeof value === 'number' && source === String(value) ? source : value
+}
+
+/** Like `converted`, for a part of a list or map. */
+const convertedAt = (value: unknown, [part, ...rest]: YamlPath, written: Value | undefined): unknown => {
+  if (part === undefined) return converted({ value, source: written?.source ?? String(value) })
+  if (Array.isArray(value))
+    return value.map((item, index) => (index === part ? convertedAt(item, rest, written?.items?.[index]) : item))
+  if (!isMap(value) || !Object.hasOwn(value, part)) return value
+  return { ...value, [part]: convertedAt(value[part], rest, written?.entries?.get(String(part))) }
 }
 
 type RoleVars = Readonly<Record<string, unknown>>

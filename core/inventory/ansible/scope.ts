@@ -3,7 +3,7 @@ import type { Facts, FactsOf, Host } from '../../declare/host.ts'
 import { FactsRequiredError } from '../../declare/private-network.ts'
 import { fail, fromData, LazyDict, Missing, orFailed, type Scope, type Value } from '../../templates/jinja/values.ts'
 import { ansibleConfig } from '../ansible-config.ts'
-import { factNamed, isCommonFact, partial } from './facts.ts'
+import { factNamed, factNames, isCommonFact, partial } from './facts.ts'
 import type { LoadedHost } from './load.ts'
 import { resolved } from './resolve.ts'
 import type { Vars, Value as Written } from './value.ts'
@@ -91,6 +91,13 @@ const SPECIAL = new Map<string, (host: LoadedHost, site: Site) => Value | undefi
   ['groups', (_, { hosts, groups }) => fromData({ all: [...hosts.keys()], ...groups }, 'groups')],
   ['inventory_dir', (_, { directory }) => directory],
 ])
+
+/** The names that no file of vars has to define. */
+export const providedNames = (): readonly string[] => [
+  ...SPECIAL.keys(),
+  'hostvars',
+  ...['host', 'managed', 'facts', ...factNames()].map((name) => `ansible_${name}`),
+]
 
 /** As in Ansible, it has the inventory's vars and the facts of each host, without those of roles. */
 const hostvarsOf = (site: Site, ownName: string, { facts, factsOf, trail = [] }: Additions): LazyDict => {

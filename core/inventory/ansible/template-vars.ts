@@ -1,44 +1,66 @@
-/** The work of `ansibleVars`. Source: docs.ansible.com, "Understanding variable precedence" */
-import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+/** The work of `ansibleVars`. */
 import type { Host } from '../../declare/host.ts'
-import { inPackageOrProject } from '../../local/project.ts'
-import { MORE_VARS, type TemplateData } from '../../templates/jinja/values.ts'
-import type { AnsibleVarsInput, AnsibleVarsOptions } from '../ansible-vars.ts'
-import { varsAt, varsInFile } from './load.ts'
-import { type Site, scopeOf, siteOf } from './scope.ts'
-import { layered, type Vars, wrong } from './value.ts'
+import { type AnsibleVarsOptions, located } from '../../declare/vars-of.ts'
+import { DeclarationError } from '../../errors.ts'
+import { Secret } from '../../secrets/secret.ts'
+import {
+  type Hidden,
+  JinjaError,
+  MORE_VARS,
+  type Scope,
+  type TemplateData,
+  toData,
+} from '../../templates/jinja/values.ts'
+import { callSite } from '../../text/call-site.ts'
+import { warnOnce } from '../../text/warn-once.ts'
+import type { AnsibleVarsInput } from '../ansible-vars.ts'
+import { reportDisagreement } from './disagreement.ts'
+import { layersOf } from './role-files.ts'
+import { providedNames, type Site, scopeOf, siteOf } from './scope.ts'
 import { vaultOf } from './vault-password.ts'
 
-export const templateVars = (
-  { host, hosts }: AnsibleVarsInput,
-  { roles = [], files = [] }: AnsibleVarsOptions,
-): TemplateData => {
+export const templateVars = ({ host, hosts, vars }: AnsibleVarsInput, options: AnsibleVarsOptions): TemplateData => {
   const site = siteFor(host, hosts)
-  const directories = roles.map((role) => inPackageOrProject(role))
-  for (const directory of directories) if (!existsSync(directory)) throw wrong(directory, 'this role does not exist')
-  const ofRoles = (kind: string) => directories.flatMap((role) => once(site, join(role, kind, 'main'), varsAt))
-  const ofFiles = files.flatMap((file) =>
-    once(site, inPackageOrProject(file), (path) => [varsInFile(path, site.vault)]),
+  const { below, above } = layersOf(site, located(options))
+  const additions = { facts: host.facts, factsOf: host.factsOf, below, above }
+  if (above.size > 0) reportDisagreement(vars, additions)
+  const scopeWith = (data: Scope) => scopeOf(site, host.name, { ...additions, data }).get
+  const scope = scopeWith(() => undefined)
+  const names = [
+    ...below.keys(),
+    ...above.keys(),
+    ...(site.hosts.get(host.name)?.vars.keys() ?? []),
+    ...providedNames(),
+  ]
+  const getters = Object.fromEntries(
+    names.map((name) => [name, { get: () => valueForCode(name, scope), set: shadow(name) }]),
   )
-  const path = directories.at(-1)
-  const special = path && { role_path: path, role_name: basename(path), ansible_role_name: basename(path) }
-  const names: Vars = new Map(Object.entries(special ?? {}).map(([key, value]) => [key, { value, at: '' }]))
-  const [below, above] = [layered(ofRoles('defaults')), layered([...ofFiles, ...ofRoles('vars'), names])]
-  return {
-    [MORE_VARS]: (data) =>
-      scopeOf(site, host.name, { facts: host.facts, factsOf: host.factsOf, below, above, data }).get,
-  }
+  // inherited, so that `{ ...vars, item }` resolves no var before it has its `item`
+  return Object.assign(Object.create(Object.defineProperties({}, getters)), { [MORE_VARS]: scopeWith })
 }
 
-/** A file is read once for all hosts. */
-const once = (
-  site: Site,
-  path: string,
-  read: (path: string, vault: Site['vault']) => readonly Vars[],
-): readonly Vars[] => {
-  if (!site.files.has(path)) site.files.set(path, read(path, site.vault))
-  return site.files.get(path) ?? []
+/** An assignment adds a key, as it does on a plain object. */
+const shadow = (name: string) =>
+  function (this: object, value: unknown): void {
+    Object.defineProperty(this, name, { value, enumerable: true, writable: true, configurable: true })
+  }
+
+/** @throws CaravanError if the var cannot be resolved */
+const valueForCode = (name: string, scope: Scope): unknown => {
+  const asKey = (key: Hidden) => {
+    warnOnce(`a role takes the keys of ${name} as plain text, although they are from a vault (docs/ansible.md)`)
+    return key.value
+  }
+  try {
+    const found = scope(name)
+    return found === undefined
+      ? undefined
+      : toData(found, ({ value, secrets }) => Secret.of(name, String(value), secrets), asKey)
+  } catch (error) {
+    if (!(error instanceof JinjaError)) throw error
+    const hint = providedNames().includes(name) ? 'in code, use host.facts and hosts of the input' : undefined
+    throw new DeclarationError(`${name}: ${error.message}${error.at ? ` (${error.at})` : ''}`, { at: callSite(), hint })
+  }
 }
 
 const plainSites = new WeakMap<readonly Host[], Site>()

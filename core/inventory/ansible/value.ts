@@ -14,6 +14,8 @@ export type Value = Readonly<{
   source?: string
   /** The entries of a map. */
   entries?: Vars
+  /** The items of a list. */
+  items?: readonly Value[]
 }>
 
 /** Vars by name. A later one has the higher precedence. */

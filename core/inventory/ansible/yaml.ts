@@ -115,6 +115,7 @@ const exactIn = ({ exact, value }: Value): Exact => (exact === undefined ? (valu
 
 const listOf = (items: readonly Value[], at: string): Value => ({
   at,
+  items,
   value: items.map(({ value }) => value),
   exact: items.map(exactIn),
 })

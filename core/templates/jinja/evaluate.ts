@@ -2,7 +2,7 @@
 import { filterNamed } from './filters.ts'
 import { memberOf } from './methods.ts'
 import { COMPARISONS, operate, sliceOf } from './operators.ts'
-import { asDict, asKey, asText, isTrue, itemsOf, plain, typeOf } from './python.ts'
+import { asDict, asKey, asText, isNumber, isTrue, itemsOf, plain, typeOf } from './python.ts'
 import { testNamed } from './tests.ts'
 import type { Binary, Call, Expression, Member } from './tree.ts'
 import { dictFrom, fail, Hidden, JinjaError, Missing, Named, tuple, type Value } from './values.ts'
@@ -41,6 +41,7 @@ export const evaluate = (node: Expression, lookup: Lookup): Value => {
     case 'MemberExpression':
       return member(node, lookup)
     case 'FilterExpression':
+      if (isMarkup(node.operand) && ['e', 'escape'].includes(filterName(node.filter))) return of(node.operand)
       return filtered(of(node.operand), node.filter, lookup)
     case 'CallExpression':
       return called(node, lookup)
@@ -54,7 +55,23 @@ export const written = (nodes: readonly Expression[]): readonly Expression[] =>
   nodes.filter((node) => node.type !== 'Identifier' || node.value !== '% nothing')
 
 const unary = (operator: string, value: Value): Value =>
-  operator === 'not' ? !isTrue(value) : operate(operator, 0n, value)
+  operator === 'not' ? !isTrue(value) : operate('*', operator === '-' ? -1n : 1n, asNumber(value))
+
+const asNumber = (value: Value): Value => (isNumber(plain(value)) ? value : fail(`${typeOf(value)} has no sign`))
+
+const filterName = (filter: Expression): string => {
+  const callee = filter.type === 'CallExpression' ? filter.callee : filter
+  return callee.type === 'Identifier' ? callee.value : ''
+}
+
+/** Jinja takes such a result for HTML. It never escapes that again, and escapes all text that is added to it. */
+const isMarkup = (node: Expression): boolean =>
+  node.type === 'BinaryExpression'
+    ? node.operator.value === '+' && [node.left, node.right].some(isMarkup)
+    : node.type === 'FilterExpression' && ['e', 'escape', 'tojson'].includes(filterName(node.filter))
+
+const asMarkup = (node: Expression, value: Value): Value =>
+  isMarkup(node) || typeOf(value) !== 'str' ? value : filterNamed('escape')([value], new Map())
 
 const binary = ({ operator: { value: operator }, left, right }: Binary, lookup: Lookup): Value => {
   const isComparison = (name: string) => Object.hasOwn(COMPARISONS, name)
@@ -64,6 +81,8 @@ const binary = ({ operator: { value: operator }, left, right }: Binary, lookup: 
   const first = evaluate(left, lookup)
   if (operator === 'and' || operator === 'or')
     return isTrue(first) === (operator === 'or') ? first : evaluate(right, lookup)
+  if (operator === '+' && [left, right].some(isMarkup))
+    return operate('+', asMarkup(left, first), asMarkup(right, evaluate(right, lookup)))
   return operate(operator, first, evaluate(right, lookup))
 }
 

@@ -1,5 +1,6 @@
 /** Filters for lists and dicts. They pass items on as they are, so a plain item beside a secret stays plain. */
 import { memberAt, memberOf, orDefault, reversed } from './methods.ts'
+import { difference, hashedAs, intersection, type SetOperation, union } from './number-sets.ts'
 import { operate } from './operators.ts'
 import {
   areEqual,
@@ -11,6 +12,7 @@ import {
   compare,
   contains,
   isDict,
+  isNumber,
   isTrue,
   itemsOf,
   joined,
@@ -19,7 +21,18 @@ import {
 } from './python.ts'
 import { passing, type Table } from './signature.ts'
 import { testNamed } from './tests.ts'
-import { type Callable, type Dict, dictFrom, fail, keyIn, Missing, tuple, type Value, withSecrets } from './values.ts'
+import {
+  type Callable,
+  type Dict,
+  dictFrom,
+  fail,
+  Group,
+  keyIn,
+  Missing,
+  tuple,
+  type Value,
+  withSecrets,
+} from './values.ts'
 
 const attributeOf = (item: Value, attribute: Value): Value => (attribute === null ? item : memberAt(item, attribute))
 
@@ -98,9 +111,33 @@ const combine: Callable = (dicts, named) =>
     return given.reduceRight((added, base) => merged(base, added, isTrue(isRecursive), asText(listMerge)))
   })([], named)
 
-/** Ansible computes these with Python's sets, whose order of text differs from run to run. This keeps the list's order. */
-const ofSets = (work: (first: Value[], second: Value[]) => Value[]) =>
-  passing('value other', (first, second) => uniqueBy(work(itemsOf(first), itemsOf(second))))
+/** Ansible computes these with Python's sets. Their order of text differs from run to run, so text keeps the list's order. */
+const ofSets = (ofNumbers: SetOperation, work: (first: Value[], second: Value[]) => Value[]) =>
+  passing('value other', (value, other) => {
+    const [first, second] = [itemsOf(value), itemsOf(other)]
+    const items = uniqueBy(work(first, second))
+    if (![...first, ...second].every((item) => isNumber(plain(item)) && Number.isFinite(Number(plain(item)))))
+      return items
+    const numberOf = (item: Value) => hashedAs(plain(item) as bigint | number | boolean)
+    const byNumber = new Map(items.map((item) => [numberOf(item), item]))
+    return ofNumbers(first.map(numberOf), second.map(numberOf)).map((number) => byNumber.get(number) as Value)
+  })
+
+const groupby = passing(
+  'value attribute default? case_sensitive?',
+  (items, attribute, otherwise = null, isCaseSensitive = false) => {
+    const grouperOf = (item: Value) =>
+      otherwise === null ? memberAt(item, attribute) : orDefault(memberAt(item, attribute), otherwise)
+    const key = (item: Value) => keyOf(grouperOf(item), null, isCaseSensitive)
+    const sorted = sortedBy(itemsOf(items), key)
+    return uniqueBy(sorted, key).map((first) =>
+      Group.of<Value>(
+        grouperOf(first),
+        sorted.filter((item) => areEqual(key(item), key(first))),
+      ),
+    )
+  },
+)
 
 const length = passing('value', (value) => BigInt(itemsOf(value).length))
 
@@ -148,9 +185,10 @@ export const LIST_FILTERS: Table = {
   selectattr: selecting(true, true),
   rejectattr: selecting(false, true),
   flatten: passing('value levels? skip_nulls?', flatten),
-  union: ofSets((first, second) => [...first, ...second]),
-  intersect: ofSets((first, second) => first.filter((item) => contains(second, item))),
-  difference: ofSets(without),
+  groupby,
+  union: ofSets(union, (first, second) => [...first, ...second]),
+  intersect: ofSets(intersection, (first, second) => first.filter((item) => contains(second, item))),
+  difference: ofSets(difference, without),
   zip: (lists) => {
     const columns = lists.map(itemsOf)
     const rows = Math.min(...columns.map((column) => column.length))

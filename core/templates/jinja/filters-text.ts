@@ -32,13 +32,15 @@ const int = (value: Value, otherwise: Value = 0n, base: Value = 10n): Value => {
   if (typeof value === 'bigint') return value
   const prefix = PREFIXES[asInteger(base)] ?? fail('only the bases 2, 8, 10 and 16 are supported')
   const pattern = new RegExp(`^\\s*([-+]?)(?:${prefix})?([${'0123456789abcdef'.slice(0, asInteger(base))}]+)\\s*$`, 'i')
-  const [, sign, digits] = (typeof value === 'string' && pattern.exec(value)) || []
+  const [, sign, digits] =
+    (typeof value === 'string' && pattern.exec(value.replaceAll(/(?<=[\da-f])_(?=[\da-f])/gi, ''))) || []
   if (digits !== undefined) return BigInt(prefix + digits) * (sign === '-' ? -1n : 1n)
   const float = floatIn(value)
   return float === undefined ? otherwise : BigInt(Math.trunc(float))
 }
 
 const round = (value: Value, precision: Value = 0n, method: Value = 'common'): Value => {
+  if (typeof value === 'boolean') return round(BigInt(value), precision, method)
   const decimals = asInteger(precision)
   if (method === 'common')
     return typeof value === 'bigint' && decimals >= 0 ? value : Number(fixed(asFloat(value), decimals))
@@ -194,7 +196,9 @@ export const TEXT_FILTERS: Table = {
   float: computing('value default?', (value, otherwise = 0) => floatIn(value) ?? otherwise),
   round: computing('value precision? method?', round),
   abs: computing('value', (value) =>
-    typeof value === 'bigint' ? (value < 0 ? -value : value) : Math.abs(asFloat(value)),
+    typeof value === 'bigint' || typeof value === 'boolean'
+      ? BigInt(value) * (BigInt(value) < 0n ? -1n : 1n)
+      : Math.abs(asFloat(value)),
   ),
   pow: computing('value y', (value, exponent) => asFloat(value) ** asFloat(exponent)),
 }

@@ -1,4 +1,5 @@
 /** All filters by name. Source: jinja.palletsprojects.com, "List of Builtin Filters"; docs.ansible.com, "Filters" */
+import { ADDRESS_FILTERS } from './filters-addresses.ts'
 import { LIST_FILTERS, mapWith } from './filters-lists.ts'
 import { TEXT_FILTERS } from './filters-text.ts'
 import { fromJson, toJson } from './json.ts'
@@ -8,10 +9,12 @@ import { random } from './random.ts'
 import { computing, entryOf, passing, type Table } from './signature.ts'
 import { shortName } from './tests.ts'
 import { type Callable, fail, type Value } from './values.ts'
-import { toYaml } from './yaml.ts'
+import { fromYaml, toYaml } from './yaml.ts'
 
 export const filterNamed = (name: string): Callable =>
-  entryOf(FILTERS, shortName(name)) ?? fail(`the filter ${name} is not supported`)
+  entryOf(FILTERS, shortName(name)) ??
+  entryOf(ADDRESS_FILTERS, name.replace(/^ansible\.(utils|netcommon|builtin)\./, '')) ??
+  fail(`the filter ${name} is not supported`)
 
 const json = (usualIndent: Value, sortsUsually: boolean) =>
   computing(
@@ -57,6 +60,13 @@ const FILTERS: Table = {
   to_json: json(null, false),
   to_nice_json: json(4n, true),
   from_json: computing('value', (text) => fromJson(asText(text))),
+  tojson: computing('value indent?', (value, indent = null) =>
+    asText(json(indent, true)([value], new Map())).replaceAll(
+      /[<>&']/g,
+      (sign) => `\\u00${sign.charCodeAt(0).toString(16)}`,
+    ),
+  ),
+  from_yaml: computing('value', (value) => (typeof value === 'string' ? fromYaml(value) : value)),
   to_yaml: yaml(2n, null),
   to_nice_yaml: yaml(4n, false),
 }

@@ -15,11 +15,6 @@ const range = computing('start stop? step?', (start, stop, step = 1n) => {
   return Array.from({ length }, (_, index) => BigInt(from + index * stride))
 })
 
-const lookup = ([name]: readonly Value[]): never =>
-  fail(
-    `the lookup ${typeof name === 'string' ? `${name} ` : ''}is not supported, because Caravan executes nothing in Jinja`,
-  )
-
 const GLOBALS: Table = {
   range,
   dict: dictOf,
@@ -30,9 +25,6 @@ const GLOBALS: Table = {
   }),
   undef: passing('hint?', (hint) => new Missing('undefined', typeof hint === 'string' ? hint : 'a var is mandatory')),
   now: () => fail('now() is not supported, because its result differs in each run'),
-  lookup,
-  query: lookup,
-  q: lookup,
 }
 
 export const globalNamed = (name: string): Value =>

@@ -26,7 +26,7 @@ export const renderTemplate = (name: string, data: TemplateData): string | Secre
     const source = {
       text: readable(() => read(path, (content) => UTF8.decode(content))),
       placeOf: (line: string) => `${path}:${line}`,
-      files: { directories: searchPath(path), read },
+      files: { directories: searchPath(path), read, role: roleOf(dirname(path)) },
     }
     if (/<%[=-]/.test(source.text) && !/\{[{%]/.test(source.text))
       throw new JinjaError('it is EJS, so its name must end in .ejs')

@@ -19,6 +19,7 @@ import {
   type Dict,
   dictFrom,
   fail,
+  Group,
   Hidden,
   type Key,
   keyIn,
@@ -30,18 +31,25 @@ import {
   type Value,
 } from './values.ts'
 
+/** Unlike `\s`, Python's white space lacks the byte order mark. */
+const WORD = '[^\\p{White_Space}\\x1c-\\x1f]+'
+
+export const stripped = (text: string, isLeft: boolean, isRight: boolean, chars?: string): string => {
+  const [characters, word] = [[...text], new RegExp(WORD, 'u')]
+  const isKept = (character: string) => (chars === undefined ? word.test(character) : !chars.includes(character))
+  if (!characters.some(isKept)) return isLeft || isRight ? '' : text
+  const [from, to] = [characters.findIndex(isKept), characters.findLastIndex(isKept) + 1]
+  return characters.slice(isLeft ? from : 0, isRight ? to : undefined).join('')
+}
+
 const stripping = (isLeft: boolean, isRight: boolean) =>
-  computing('value chars?', (text, chars = null) => {
-    const characters = [...asText(text)]
-    const isKept = (character: string) => (chars === null ? /\S/.test(character) : !asText(chars).includes(character))
-    if (!characters.some(isKept)) return ''
-    const [from, to] = [characters.findIndex(isKept), characters.findLastIndex(isKept) + 1]
-    return characters.slice(isLeft ? from : 0, isRight ? to : undefined).join('')
-  })
+  computing('value chars?', (text, chars = null) =>
+    stripped(asText(text), isLeft, isRight, chars === null ? undefined : asText(chars)),
+  )
 
 const split = (text: string, separator: Value, most: number): string[] => {
   if (separator === null) {
-    const words = [...text.matchAll(/\S+/g)]
+    const words = [...text.matchAll(new RegExp(WORD, 'gu'))]
     const rest = most < 0 ? undefined : words[most]
     return rest ? [...words.slice(0, most).map(([word]) => word), text.slice(rest.index)] : words.map(([word]) => word)
   }
@@ -58,7 +66,8 @@ export const linesOf = (text: string): string[] => {
   return lines.at(-1) === '' ? lines.slice(0, -1) : lines
 }
 
-export const capitalized = (text: string): string => text.toLowerCase().replace(/^./su, (first) => first.toUpperCase())
+export const capitalized = (text: string): string =>
+  text.toLowerCase().replace(/^./su, (first) => first.toUpperCase().replace(/(?<=.).+/u, (rest) => rest.toLowerCase()))
 
 const matching = (test: (text: string, part: string) => boolean) =>
   computing('value part', (text, part) =>
@@ -86,7 +95,7 @@ export const TEXT_METHODS = {
   upper: ofText((text) => text.toUpperCase()),
   capitalize: ofText(capitalized),
   title: ofText((text) => text.replaceAll(/\p{Cased}+/gu, capitalized)),
-  isdigit: ofText((text) => /^\p{Nd}+$/u.test(text)),
+  isdigit: ofText((text) => /^[\p{Nd}²³¹⁰⁴-⁹₀-₉]+$/u.test(text)),
   splitlines: ofText(linesOf),
   split: computing('value sep? maxsplit?', (text, separator = null, most = -1n) =>
     split(asText(text), separator, asInteger(most)),
@@ -163,6 +172,8 @@ const DICT_METHODS: Table = {
 /** Python's other attributes. They exist in Ansible, so they must not count as undefined. */
 const OTHERS: Readonly<Record<string, RegExp>> = {
   str: /^(casefold|center|encode|expandtabs|format_map|r?index|is(al\w+|ascii|decimal|lower|numeric|space|title|upper)|r?partition|remove(pre|suf)fix|swapcase|translate)$/,
+  int: /^(real|imag|numerator|denominator|bit_length)$/,
+  float: /^(real|imag|is_integer)$/,
   list: /^(clear|copy|insert|pop|remove|reverse|sort)$/,
   dict: /^(clear|fromkeys|popitem|setdefault)$/,
 }
@@ -179,8 +190,9 @@ const storedAt = (container: Value, given: Value): Value | undefined => {
   const [value, key] = [plain(container), plain(given)]
   if (value instanceof Map) return value.get(keyIn(value, key as Key))
   if (value instanceof LazyDict) return typeof key === 'string' ? value.get(key) : undefined
+  if (value instanceof Group && typeof key === 'string') return value[['grouper', 'list'].indexOf(key)]
   const hasItems = Array.isArray(value) || typeof value === 'string'
-  if (!hasItems || typeof key !== 'bigint') return undefined
+  if (!hasItems || (typeof key !== 'bigint' && typeof key !== 'boolean')) return undefined
   return (Array.isArray(value) ? value : itemsOf(container)).at(Number(key))
 }
 

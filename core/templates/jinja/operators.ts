@@ -73,7 +73,7 @@ const arithmetic = (operator: string, left: Numeric, right: Numeric): Value => {
 const ofFloats = (operator: string, left: number, right: number): number => {
   const rest = left % right !== 0 && left < 0 !== right < 0 ? (left % right) + right : left % right
   const results = { '+': left + right, '-': left - right, '*': left * right, '/': left / right, '**': left ** right }
-  if (operator === '%') return rest
+  if (operator === '%') return rest === 0 ? 0 * right : rest
   return operator === '//' ? Math.round((left - rest) / right) : results[operator as keyof typeof results]
 }
 

@@ -3,7 +3,7 @@ import { asText, checkSize, isTrue } from './python.ts'
 import { fail, type Value } from './values.ts'
 
 const END = '(?![^])'
-const PIECE = /\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\(\?P<|\(\?P=\w+\)|\{,(?=\d+\})|[.^$]/gs
+const PIECE = /\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\(\?P<|\(\?P=\w+\)|\{,(?=\d*\})|[.^$]/gs
 
 const translated = (piece: string, flags: string): string => {
   const isMultiline = flags.includes('m')
@@ -30,7 +30,23 @@ export const matchesIn = (text: string, { pattern, ignoreCase, multiline }: Sear
     fail('\\w, \\d and \\b are supported only for text with ASCII letters')
   if (/[\u{10000}-\u{10ffff}]/u.test(text)) fail('a regular expression is not supported for text with emoji')
   const javascript = source.replaceAll(PIECE, (piece) => translated(piece, flags))
-  return [...text.matchAll(compiled(javascript, flags.includes('i') ? 'gi' : 'g'))]
+  const casing = flags.includes('i') ? 'i' : ''
+  const search = compiled(javascript, `g${casing}`)
+  const matches: RegExpExecArray[] = []
+  for (let match = search.exec(text); match !== null; match = search.exec(text)) {
+    matches.push(match)
+    if (match[0] !== '') continue
+    const longer = nonEmptyAt(text, match.index, javascript, casing)
+    if (longer !== null) matches.push(longer)
+    search.lastIndex += longer?.[0].length ?? 1
+  }
+  return matches
+}
+
+/** After an empty match, Python tries for a longer one at the same place. Only a lazy or alternative part has one. */
+const nonEmptyAt = (text: string, index: number, source: string, casing: string): RegExpExecArray | null => {
+  if (!/[*+?}]\?|\|/.test(source)) return null
+  return Object.assign(compiled(`(?:${source})(?<!^[^]{${index}})`, `y${casing}`), { lastIndex: index }).exec(text)
 }
 
 const compiled = (source: string, flags: string): RegExp => {

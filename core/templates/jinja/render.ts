@@ -3,23 +3,13 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Lookup } from './evaluate.ts'
 import { globalNamed } from './globals.ts'
+import { lookupNamed } from './lookups.ts'
 import { parseJinja } from './parse.ts'
 import { asText, itemsOf, plain } from './python.ts'
 import { concatenated, type Frame, lookupIn, run, within } from './statements.ts'
 import { type Syntax, SyntaxProblem } from './tokens.ts'
-import type { Body } from './tree.ts'
-import { fail, JinjaError, Missing, mapScalars, type Scope, type Value, withSecrets } from './values.ts'
-
-export type Source = Readonly<{
-  text: string
-  /** `file:line` for a line of the text. */
-  placeOf: (line: string) => string
-  /** Undefined: the text is the value of a var. */
-  files?: Files
-}>
-
-/** Where `include` looks for files, and how it reads them. */
-type Files = Readonly<{ directories: readonly string[]; read: (path: string) => string }>
+import type { Body, Files, Source } from './tree.ts'
+import { fail, JinjaError, Missing, mapItems, type Scope, type Value, withSecrets } from './values.ts'
 
 const MOST_STEPS = 1_000_000
 
@@ -31,12 +21,13 @@ export const renderJinja = (source: Source, scope: Scope): Value => {
   const rendering: Rendering = {
     syntax,
     files: source.files,
+    globals: (name) => lookupNamed(name, { scope, role: source.files?.role, render: renderJinja }) ?? globalNamed(name),
     step: () =>
       void (steps++ < MOST_STEPS || fail(`the rendering takes more than ${MOST_STEPS} steps, which is the limit`)),
   }
   try {
     const placeOf = (line: string) => source.placeOf(String(Number(line) + skipped))
-    const { outputs } = runFile({ text, placeOf }, withCopies(scope), rendering)
+    const { outputs } = runFile({ text, placeOf }, withCopies(scope, rendering.globals), rendering)
     return withLastLineBreaks(concatenated(outputs), text)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
@@ -45,16 +36,19 @@ export const renderJinja = (source: Source, scope: Scope): Value => {
 }
 
 /** A template can change a list or a dict, so it gets copies. */
-const withCopies = (scope: Scope): Lookup => {
+const withCopies = (scope: Scope, globals: Lookup): Lookup => {
   const copies = new Map<string, Value>()
   return (name) => {
     if (!copies.has(name)) {
       const value = scope(name)
-      copies.set(name, value === undefined ? globalNamed(name) : mapScalars(value, (scalar) => scalar))
+      copies.set(name, value === undefined ? globals(name) : copyOf(value))
     }
     return copies.get(name) as Value
   }
 }
+
+/** Each alias of YAML becomes a value of its own. */
+const copyOf = (value: Value): Value => (Array.isArray(value) || value instanceof Map ? mapItems(value, copyOf) : value)
 
 /** Jinja drops the last line break, and Ansible restores as many as the template has. */
 const withLastLineBreaks = (result: Value, template: string): Value => {
@@ -81,7 +75,7 @@ const withHeader = ({ text, placeOf, files }: Source) => {
   return { text: text.slice(header.length), syntax, skipped: header === '' ? 0 : 1 }
 }
 
-type Rendering = Readonly<{ syntax: Syntax; files: Files | undefined; step: () => void }>
+type Rendering = Readonly<{ syntax: Syntax; files: Files | undefined; globals: Lookup; step: () => void }>
 
 /** Each text is parsed once for all hosts. */
 const parsed = new Map<string, Body>()
@@ -123,7 +117,7 @@ const runFile = (
     if (keyword === 'extends' || file === undefined) return []
     const hasContext =
       keyword === 'include' ? !/without context$/.test(asText(words)) : /with context$/.test(asText(words))
-    const result = runFile(file, hasContext ? lookupIn(frame) : globalNamed, rendering)
+    const result = runFile(file, hasContext ? lookupIn(frame) : rendering.globals, rendering)
     if (keyword === 'include') return result.outputs
     importNames(result.names, asText(words), frame)
     return []

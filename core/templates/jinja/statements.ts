@@ -1,10 +1,11 @@
 /** Runs statements. Source: jinja.palletsprojects.com, "List of Control Structures" */
 import { argumentsOf, called, evaluate, filtered, type Lookup, written } from './evaluate.ts'
 import { Namespace } from './globals.ts'
+import { rounds } from './loop.ts'
 import { checkSize, isTrue, itemsOf, joined, str } from './python.ts'
 import { passing } from './signature.ts'
 import type { Body, CallBlock, Expression, For, Statement } from './tree.ts'
-import { type Callable, type Dict, fail, JinjaError, Missing, mapItems, type Value, withSecrets } from './values.ts'
+import { type Callable, fail, Group, JinjaError, Missing, mapItems, type Value, withSecrets } from './values.ts'
 
 /** The place where statements run. */
 export type Frame = Readonly<{
@@ -41,7 +42,7 @@ export const concatenated = (outputs: readonly Value[]): Value => {
 }
 
 const withoutTuples = (value: Value): Value =>
-  Array.isArray(value) || value instanceof Map
+  (Array.isArray(value) && !(value instanceof Group)) || value instanceof Map
     ? mapItems(Array.isArray(value) ? [...value] : value, withoutTuples)
     : value
 
@@ -96,7 +97,8 @@ const outputsOf = (node: Exclude<Statement, { type: 'Comment' }>, frame: Frame, 
       return fail('break and continue are not supported')
     default: {
       const keyword = keywordOf(node)
-      if (keyword === undefined || node.type !== 'CallExpression') return [evaluate(node, lookup)]
+      // a copy, because the template may change the value after it has printed it
+      if (keyword === undefined || node.type !== 'CallExpression') return [withoutTuples(evaluate(node, lookup))]
       const [values] = argumentsOf(node.args, lookup)
       return keyword === 'do'
         ? values.filter((value) => value instanceof Missing)
@@ -141,23 +143,13 @@ const loop = ({ loopvar, iterable, body, defaultBlock }: For, frame: Frame): rea
     return inner
   }
   const { lhs, test } = iterable.type === 'SelectExpression' ? iterable : { lhs: iterable, test: undefined }
-  const items = itemsOf(evaluate(lhs, lookupIn(frame))).filter(
-    (item) => test === undefined || isTrue(evaluate(test, lookupIn(frameFor(item)))),
+  const given = evaluate(lhs, lookupIn(frame))
+  const passes = (item: Value) => test === undefined || isTrue(evaluate(test, lookupIn(frameFor(item))))
+  // the body may append to the list
+  const outputs = Array.from(rounds(Array.isArray(given) ? given : itemsOf(given), passes), ([item, variable]) =>
+    run(body, within(frameFor(item), [['loop', variable]])),
   )
-  if (items.length === 0) return run(defaultBlock, within(frame))
-  return items.flatMap((item, index) => run(body, within(frameFor(item), [['loop', loopVar(items, index)]])))
-}
-
-const loopVar = (items: readonly Value[], index: number): Dict => {
-  const { length } = items
-  const numbers = { index: index + 1, index0: index, revindex: length - index, revindex0: length - index - 1, length }
-  const variable: Dict = new Map(Object.entries(numbers).map(([name, number]) => [name, BigInt(number)]))
-  if (index > 0) variable.set('previtem', items[index - 1] as Value)
-  if (index < length - 1) variable.set('nextitem', items[index + 1] as Value)
-  return variable
-    .set('first', index === 0)
-    .set('last', index === length - 1)
-    .set('cycle', (values) => values[index % values.length] ?? null)
+  return outputs.length === 0 ? run(defaultBlock, within(frame)) : outputs.flat()
 }
 
 const macroOf = (parameters: readonly Expression[], body: Body, frame: Frame): Callable => {
@@ -168,7 +160,10 @@ const macroOf = (parameters: readonly Expression[], body: Body, frame: Frame): C
   )
   const withCaller = [...declared, { name: 'caller', otherwise: undefined }]
   return passing(withCaller.map(({ name }) => `${name}?`).join(' '), (...values) => {
-    const inner = within(frame)
+    const inner = within(frame, [
+      ['varargs', []],
+      ['kwargs', new Map()],
+    ])
     for (const [index, { name, otherwise }] of withCaller.entries()) {
       const usual = () =>
         otherwise ? evaluate(otherwise, lookupIn(inner)) : new Missing('undefined', `${name} is undefined`)

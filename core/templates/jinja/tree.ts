@@ -40,3 +40,18 @@ export type Statement =
   | Node<'Macro', { name: Identifier; args: readonly Expression[]; body: Body }>
   | Node<'FilterStatement', { filter: Expression; body: Body }>
   | Node<'Break' | 'Continue', object>
+
+export type Source = Readonly<{
+  text: string
+  /** `file:line` for a line of the text. */
+  placeOf: (line: string) => string
+  /** Undefined: the text is the value of a var. */
+  files?: Files
+}>
+
+/** Where `include` looks for files, and how it reads them. Lookups start in the directory `role`. */
+export type Files = Readonly<{
+  directories: readonly string[]
+  read: (path: string) => string
+  role: string | undefined
+}>

@@ -31,6 +31,9 @@ export class Tuple extends Array<Value> {
   }
 }
 
+/** An item of `groupby`, whose two parts also have names. */
+export class Group extends Tuple {}
+
 export const tuple = (items: Iterable<Value>): Value[] => Tuple.from(items)
 
 /** Text or a number that is a secret, or was computed from secrets. */
@@ -118,7 +121,11 @@ export const hide = (scalar: Value, secrets: readonly Secret[]): Value =>
     ? new Hidden(scalar, secrets)
     : scalar
 
-const plainKey = (key: Key): Key => (key instanceof Hidden ? key.value : key)
+/** In Python, 1, 1.0 and True are one key. */
+const plainKey = (given: Key): Key => {
+  const key = given instanceof Hidden ? given.value : given
+  return typeof key === 'boolean' || (typeof key === 'number' && Number.isInteger(key)) ? BigInt(key) : key
+}
 
 /** The key under which the dict has this entry, hidden or not. Without such an entry, it is the given key. */
 export const keyIn = (dict: Dict, key: Key): Key => {
@@ -154,13 +161,15 @@ export const fromData = (data: unknown, name: string): Value => {
 }
 
 /** The reverse of `fromData`. `ofHidden` decides what becomes of a secret. @throws the error of a missing value */
-export const toData = (value: Value, ofHidden: (hidden: Hidden) => unknown): unknown => {
+export const toData = (value: Value, ofHidden: (hidden: Hidden) => unknown, ofKey = ofHidden): unknown => {
   if (value instanceof Missing) throw value.error
   if (value instanceof Hidden) return ofHidden(value)
-  if (value instanceof LazyDict) return toData(dictOfLazy(value), ofHidden)
-  if (Array.isArray(value)) return value.map((item) => toData(item, ofHidden))
+  if (value instanceof LazyDict) return toData(dictOfLazy(value), ofHidden, ofKey)
+  if (Array.isArray(value)) return value.map((item) => toData(item, ofHidden, ofKey))
   if (value instanceof Map)
-    return Object.fromEntries([...value].map(([key, item]) => [String(toData(key, ofHidden)), toData(item, ofHidden)]))
+    return Object.fromEntries(
+      [...value].map(([key, item]) => [String(toData(key, ofKey)), toData(item, ofHidden, ofKey)]),
+    )
   if (typeof value === 'function') return fail('a method is not called: add () to it')
   return typeof value === 'bigint' ? Number(value) : value
 }

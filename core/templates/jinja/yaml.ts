@@ -1,4 +1,6 @@
 /** YAML in the layout of PyYAML, which no library of JavaScript has. Source: pyyaml.org, "PyYAML Documentation" */
+import { InventoryError } from '../../errors.ts'
+import { onDemand } from '../../local/on-demand.ts'
 import { entriesOf } from './json.ts'
 import { checkSize, repr } from './python.ts'
 import { type Dict, fail, type Value } from './values.ts'
@@ -15,6 +17,19 @@ export const toYaml = (value: Value, style: Style): string => {
   const page = { ...style, indent, width, lines: [''], seen: new Set<Value>() }
   writeNode(page, value, -1, 'root')
   return `${page.lines.join('\n')}\n`
+}
+
+type Reader = Readonly<{ parseAnsibleYaml: (text: string, file: string) => Readonly<{ value: Value; exact?: Value }> }>
+
+export const fromYaml = (text: string): Value => {
+  if (/(^|[\s[,])!(vault|unsafe)\b/.test(text)) return fail('!vault and !unsafe are not supported')
+  try {
+    const { value, exact = value } = onDemand<Reader>('core/inventory/ansible/yaml').parseAnsibleYaml(text, '')
+    return exact
+  } catch (error) {
+    if (error instanceof InventoryError) return fail('the value is not YAML, or has a tag that is not supported')
+    throw error
+  }
 }
 
 const lineOf = ({ lines }: Page): string => lines.at(-1) ?? ''

@@ -6,7 +6,7 @@ import test, { type ExecutionContext } from 'ava'
 import { refuseUnusableVars } from '../../../commands/shared/selection.ts'
 import type { Host } from '../../../core/declare/host.ts'
 import { ownVarsOf } from '../../../core/declare/role.ts'
-import { defineRole, play, type Secret, z } from '../../../core/index.ts'
+import { defineRole, play, type Secret, template, z } from '../../../core/index.ts'
 import { type AnsibleOptions, readAnsible } from '../../../core/inventory/ansible/index.ts'
 import { listVars } from '../../../core/inventory/ansible/listing.ts'
 import { ansibleVars, secretText } from '../../../core/inventory/ansible-vars.ts'
@@ -237,3 +237,61 @@ for (const [title, schema, files] of [
     const { refuse } = withoutPassword(t, schema, { 'host_vars/a/vault.yml': VAULTED, ...files })
     t.throws(refuse, { message: /vault\.yml: is encrypted/ })
   })
+
+const SHOP = {
+  'defaults/main.yml': 'shop_tls: true\nshop_base_port: 8080\nshop_name: "{{ item }}"',
+  'templates/shop.conf': 'port={{ shop_port }} tls={{ shop_tls }} {{ shop_name }}',
+}
+const SHOP_PORT = { 'group_vars/all.yml': 'shop_port: "{{ shop_base_port | default(80) }}"' }
+const shopVars = () => z.strictObject({ port: z.int().default(1), tls: z.boolean().default(false) })
+
+test('gives the code of a role the vars of its templates, whatever their ending', (t) => {
+  const ansible = { roles: [directoryWith(t, SHOP)] }
+  const shop = defineRole('shop', shopVars(), () => [], { ansible })
+  const { host, hosts } = read(t, { ...SHOP_PORT, 'host_vars/a.yml': encrypted('token: hunter2') }, { roles: [shop] })
+  t.deepEqual(ownVarsOf(shop, host), { port: 8080, tls: true })
+  const vars = ansibleVars({ host, hosts, vars: ownVarsOf(shop, host) }, ansible)
+  t.deepEqual([vars.shop_port, vars.shop_tls, vars.inventory_hostname, vars.unset], [8080, true, 'a', undefined])
+  t.is(isSecret(vars.token) && vars.token.reveal(), 'hunter2')
+  t.throws(() => vars.shop_name, { message: /^shop_name: item is undefined/ })
+  t.is(template(`${ansible.roles[0]}/templates/shop.conf`, { ...vars, item: 'x' }), 'port=8080 tls=True x')
+})
+
+test('rejects a var of the inventory that a role and its templates would resolve differently', (t) => {
+  const shop = defineRole('shop', shopVars().omit({ tls: true }), () => [])
+  const { host, hosts } = read(t, SHOP_PORT, { roles: [shop] })
+  t.throws(() => ansibleVars({ host, hosts, vars: ownVarsOf(shop, host) }, { roles: [directoryWith(t, SHOP)] }), {
+    message: /^vars\.port of the role shop differs from shop_port in its templates/,
+  })
+})
+
+test('converts values inside lists and maps, except a number whose text would change', (t) => {
+  const option = z.object({ value: z.string(), enabled: z.boolean().optional() })
+  const nested = defineRole('nested', z.strictObject({ options: z.array(option).default([]) }), () => [])
+  const optionsOf = (yaml: string) =>
+    ownVarsOf(nested, read(t, { 'host_vars/a.yml': `nested_options: ${yaml}` }, { roles: [nested] }).host).options
+  t.deepEqual(optionsOf('[{ value: 50, enabled: "yes" }, { value: a }]'), [
+    { value: '50', enabled: true },
+    { value: 'a' },
+  ])
+  t.throws(() => optionsOf('[{ value: 0644 }]'), { message: /must be text/ })
+})
+
+test('looks files up in the role, and keeps vaults, keys and tokens secret', (t) => {
+  process.env.SHOP_TOKEN = 'hunter2'
+  const role = directoryWith(t, {
+    'files/note': '{{ text }}\n',
+    'files/vault': encrypted('hunter2'),
+    'files/key': 'PRIVATE KEY',
+    'templates/vault.j2': encrypted('{{ role_name | length > 0 }} hunter2'),
+    'defaults/main.yml': `found:
+  - "{{ lookup('file', 'note') }}"
+  - "{{ lookup('file', 'vault') }}"
+  - "{{ lookup('file', 'key') }}"
+  - "{{ lookup('template', 'vault.j2') }}"
+  - "{{ lookup('env', 'SHOP_TOKEN') }}"`,
+  })
+  const found = ansibleVars(read(t, {}), { roles: [role] }).found as readonly unknown[]
+  t.deepEqual(revealed(found), ['{{ text }}', 'hunter2', 'PRIVATE KEY', 'True hunter2', 'hunter2'])
+  t.deepEqual(found.map(isSecret), [false, true, true, true, true])
+})

@@ -23,6 +23,8 @@ inner:
   note: 'it''s
 here'
 ports: { 443: https, 80: http }
+base: &base { size: 1 }
+pools: { one: *base, two: *base }
 users:
   - { name: ada, uid: 1001, admin: true, groups: [sudo, adm] }
   - { name: bob, uid: 1000, admin: false, groups: [], shell: /bin/sh }
@@ -40,6 +42,15 @@ const lines = (text: string): readonly string[] => text.trim().split('\n')
 
 /** Each line is printed as a list in JSON. */
 export const EXPRESSIONS = lines(String.raw`
+'abc' | regex_replace('^(.*?)', 'p'), 'abc' | regex_findall('|b|.*?'), 'a{,}' | regex_replace('a{,}', 'b')
+{1: 'a', 1.0: 'b', true: 'c'}, words[true], -0.0, -4.0 % 2, true | abs, true | round, '1_0' | int(base=16)
+'ßa' | capitalize, '\ufeffa\x1c' | trim | length, '²'.isdigit()
+{'b': "<é'&>", 'a': [1, none]} | tojson, nested | tojson(indent=2), name | tojson | e, '"' + (name | tojson) + '<'
+users | groupby('admin'), ['ab', 'Ac', 'b'] | groupby(0)
+'a: [1, 1.0, yes, 010, ~]' | from_yaml, '' | from_yaml, 'a' | from_yaml, none | from_yaml
+lookup('env', 'HOME', 'NO_SUCH_NAME'), query('env', 'NO_SUCH_NAME', default='a'), lookup('file', 'no-such-file', errors='ignore')
+lookup('file', here ~ '/part.j2'), lookup('file', here ~ '/part.j2', rstrip=false)
+lookup('ansible.builtin.template', here ~ '/part.j2', template_vars={'word': 1})
 ports, words, users[1], nested, ratio, enabled, (1,), [nothing], www, alias, raw, renamed
 key, inner
 'a' ~ true ~ none ~ 1.50 ~ [1]
@@ -91,6 +102,14 @@ name | to_yaml, port | to_nice_yaml, empty | to_yaml, [] | to_nice_yaml
 `)
 
 export const STATEMENTS = [
+  ...['', '{{ loop.last }}', '{{ loop.length }}'].map(
+    (early) =>
+      `{% set seen = [] %}{% for a in words if a not in seen %}${early}{% set _ = seen.append(a) %}{{ a }} {% endfor %}`,
+  ),
+  '{% set ns = namespace(done=false) %}{% for a in words if not ns.done %}{% set ns.done = true %}{{ a }} {% endfor %}',
+  '{% set list = [1] %}{% for a in list %}{% if a < 3 %}{% set _ = list.append(a + 1) %}{% endif %}.{{ a }}{% endfor %}',
+  '{% set _ = pools.one.update({"size": 9}) %}={{ pools.one.size }} {{ pools.two.size }}',
+  '{% set word = "local" %}{{ lookup("template", here ~ "/part.j2") }}.',
   '={{ [ports, words, users[1], nested, ratio, nothing] }} {{ nothing }} {{ "a" if false }}',
   '{% for key, value in ports.items() %}\n{{ loop.index }}/{{ loop.length }} {{ key }}={{ value }}{{ "," if not loop.last }}\n{% endfor %}\n',
   '{% for user in users if user.admin %}{{ user.name }} {{ loop.last }} {{ loop.cycle("a", "b") }}{% else %}none{% endfor %}',
@@ -115,7 +134,21 @@ export const STATEMENTS = [
 ]
 
 /** Older releases of Ansible render these differently. */
+const numbers = fc.array(fc.oneof(fc.integer({ min: -3, max: 40 }), fc.nat(65535), fc.constantFrom(0.5, 1.1, -2.25)), {
+  maxLength: 40,
+  size: 'max',
+})
+
+const numberSets = fc
+  .tuple(numbers, fc.constantFrom('union', 'intersect', 'difference'), numbers)
+  .map(([first, filter, second]) => `={{ [${first}] | ${filter}([${second}]) }}`)
+
 export const SINCE_2_19 = [
+  ...fc.sample(numberSets, 30),
+  '={{ [443, 80, 22] | difference([22]) }} {{ [true, false] | union([]) }}',
+  '={% set list = [1] %}{{ list }}{% set _ = list.append(2) %}{{ list }}',
+  '={{ ["ab"] | groupby(0) }}{% for group in users | groupby("admin") %}{{ group.grouper }}{{ group.list | length }}{% endfor %}',
+  '={{ pools | to_yaml }}{% macro rest() %}{{ varargs }}{% endmacro %}{{ rest() }}',
   '{% if false %}{{ name | no_such_filter }}{% endif %}ok',
   '{% extends "base.j2" %}\nignored\n{% block one %}\n{{ super() }}child\n{% endblock %}\n',
   'no Jinja\r\n\n\n',
@@ -126,6 +159,8 @@ export const SINCE_2_19 = [
 
 /** Ansible rejects these too. */
 export const MISTAKES = [
+  '{{ lookup("file", "no-such-file") | default(1) }}',
+  '{{ "a: [" | from_yaml }}',
   '{{ unknown }}',
   '{{ broken }}',
   '{% if unknown %}{% endif %}',

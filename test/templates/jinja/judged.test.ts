@@ -1,4 +1,5 @@
 // The real Ansible decides what a template means.
+import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DeclarationError } from '../../../core/errors.ts'
 import { ansibleVars } from '../../../core/inventory/ansible-vars.ts'
@@ -25,6 +26,7 @@ test('renders each template as Ansible does, and rejects those that Ansible reje
   const files = Object.fromEntries(sources.map((source, index) => [`${index}.j2`, source]))
   const directory = directoryWith(t, { ...files, ...INCLUDED, 'vars.yml': VARS })
   const [vars, templates] = [join(directory, 'vars.yml'), Object.keys(files).map((name) => join(directory, name))]
+  appendFileSync(vars, `here: ${directory}\n`)
   const { isCurrent, texts } = askAnsible<{ isCurrent: boolean; texts: readonly (string | null)[] }>(
     join(import.meta.dirname, 'judge.py'),
     {

@@ -17,7 +17,7 @@ for (const [source, message, at] of [
   ['#jinja2: trim_blocks: True\n{{ users[0].uid }}', 'this dict has no item uid', 'x.j2:2'],
   ['{% include "part.j2" %}', 'nmae is undefined', 'part.j2:3'],
   ['\n{{ name name }}', 'this Jinja is not valid', 'x.j2:2'],
-  ['{{ name | ipaddr | default(1) }}', 'the filter ipaddr is not supported', 'x.j2:1'],
+  ['{{ name | json_query | default(1) }}', 'the filter json_query is not supported', 'x.j2:1'],
   ['{{ name | indent(wdith=2) }}', 'indent: the argument wdith is not supported', 'x.j2:1'],
   ['{{ lookup("pipe", "id") }}', 'the lookup pipe is not supported', 'x.j2:1'],
   ['{{ name.constructor.constructor("return 1")() }}', 'this str has no item constructor', 'x.j2:1'],
@@ -49,6 +49,19 @@ for (const [source, text] of [
     const result = rendered(t, source)
     t.deepEqual(isSecret(result) && [result.reveal(), result.parts], [text, [password]])
   })
+
+// The results of Ansible 2.19 with ansible.utils. Debian 12 has an older Ansible, and its package lacks that collection.
+for (const [expression, text] of [
+  ['[443, 80, 22] | difference([22])', '[80, 443]'],
+  ['["10.0.0.1", "host", "2001:DB8:0::1/64", "1.2.3.4/33"] | ipaddr', "['10.0.0.1', '2001:db8::1/64']"],
+  ['["10.0.0.0/8", "10.0.0.5/255.0.0.0"] | map("ipaddr", "host") | list', "[None, '10.0.0.5/8']"],
+  ['"10.1.0.0/20" | ipaddr(-2) | ipaddr("address")', '10.1.15.254'],
+  ['"10.1.0.0/20" | ansible.utils.ipaddr("netmask")', '255.255.240.0'],
+  ['["10.0.0.1", "192.0.0.9", "fe80::1"] | ipaddr("private") | ipwrap', "['10.0.0.1', '[fe80::1]']"],
+  ['["10.0.0.1", "10.1.0.1", "::1"] | ipv4("10.0.0.0/16")', "['10.0.0.1']"],
+  ['"10.0.0.1" | ipv6', 'False'],
+] as const)
+  test(`renders ${expression}`, (t) => t.is(rendered(t, `{{ ${expression} }}`), text))
 
 test('returns plain text when it prints no secret', (t) => {
   const source = '{% if password is defined and password %}{{ users | map(attribute="name") | join }}{% endif %}'

@@ -1,0 +1,31 @@
+/** The vars of Ansible's roles and of `vars_files`. Source: docs.ansible.com, "Understanding variable precedence" */
+import { existsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import type { AnsibleVarsOptions } from '../../declare/vars-of.ts'
+import { varsAt, varsInFile } from './load.ts'
+import type { Site } from './scope.ts'
+import { layered, type Vars, wrong } from './value.ts'
+
+/** The vars that rank below and above those of the inventory. */
+export type Layers = Readonly<{ below: Vars; above: Vars }>
+
+/** The paths are absolute. @throws InventoryError */
+export const layersOf = (site: Site, { roles: directories = [], files = [] }: AnsibleVarsOptions): Layers => {
+  for (const directory of directories) if (!existsSync(directory)) throw wrong(directory, 'this role does not exist')
+  const ofRoles = (kind: string) => directories.flatMap((role) => once(site, join(role, kind, 'main'), varsAt))
+  const ofFiles = files.flatMap((file) => once(site, file, (path) => [varsInFile(path, site.vault)]))
+  const path = directories.at(-1)
+  const special = path && { role_path: path, role_name: basename(path), ansible_role_name: basename(path) }
+  const names: Vars = new Map(Object.entries(special ?? {}).map(([key, value]) => [key, { value, at: '' }]))
+  return { below: layered(ofRoles('defaults')), above: layered([...ofFiles, ...ofRoles('vars'), names]) }
+}
+
+/** A file is read once for all hosts. */
+const once = (
+  site: Site,
+  path: string,
+  read: (path: string, vault: Site['vault']) => readonly Vars[],
+): readonly Vars[] => {
+  if (!site.files.has(path)) site.files.set(path, read(path, site.vault))
+  return site.files.get(path) ?? []
+}
