@@ -325,3 +325,21 @@ for (const { role } of (await import('./plays.mjs')).plays)
   linkTools(user)
   t.like(await run('tsc', '-p', join(user, 'playbooks')), { code: 0, stdout: '' })
 })
+
+test('a package can hold a role of Ansible, and name a template by its whole path', async (t) => {
+  const ported = join(project, 'node_modules/ported')
+  write(join(ported, 'package.json'), '{ "type": "module", "exports": "./index.ts" }')
+  write(join(ported, 'ansible/defaults/main.yml'), `port: "{{ (lookup('file', 'app.yml') | from_yaml).port }}"`)
+  write(join(ported, 'ansible/files/app.yml'), 'port: 81')
+  write(join(ported, 'ansible/templates/app.conf'), '{{ port }}')
+  write(join(ported, 'port.ejs'), '<%= it.port %>')
+  write(
+    join(ported, 'index.ts'),
+    `import { ansibleVars, template } from 'caravan'
+import { hosts } from 'caravan/testing'
+const vars = ansibleVars({ host: hosts[0], hosts }, { roles: ['ansible'] })
+console.log(template('ansible/templates/app.conf', vars), template(import.meta.dirname + '/port.ejs', { port: vars.port }))`,
+  )
+  const ended = await run(process.execPath, '--import=caravan/start', '--eval', "import('ported')")
+  t.like(ended, { stderr: '', stdout: '81 81\n' })
+})

@@ -10,6 +10,7 @@ import { defineRole, play, type Secret, template, z } from '../../../core/index.
 import { type AnsibleOptions, readAnsible } from '../../../core/inventory/ansible/index.ts'
 import { listVars } from '../../../core/inventory/ansible/listing.ts'
 import { ansibleVars, secretText } from '../../../core/inventory/ansible-vars.ts'
+import { useVaultPasswords } from '../../../core/secrets/encryption.ts'
 import { isSecret, revealed, secretsIn } from '../../../core/secrets/secret.ts'
 import { renderTemplate } from '../../../core/templates/jinja/index.ts'
 import { machines } from '../../../testing/index.ts'
@@ -278,6 +279,7 @@ test('converts values inside lists and maps, except a number whose text would ch
 })
 
 test('looks files up in the role, and keeps vaults, keys and tokens secret', (t) => {
+  useVaultPasswords({ vaultPassword: 'open' })
   process.env.SHOP_TOKEN = 'hunter2'
   const role = directoryWith(t, {
     'files/note': '{{ text }}\n',
