@@ -1,6 +1,6 @@
+import { getCallSites } from 'node:util'
 import type { z } from 'zod'
 import { DeclarationError } from '../errors.ts'
-import { inPackageOrProject } from '../local/project.ts'
 import { callSite } from '../text/call-site.ts'
 import { type Host, varsOn } from './host.ts'
 
@@ -12,22 +12,24 @@ export type AnsibleVarsOptions = Readonly<{
   files?: readonly string[]
 }>
 
-/** Call it while the role's code is running, because that decides which package is searched. */
-export const located = ({ roles = [], files = [] }: AnsibleVarsOptions): Required<AnsibleVarsOptions> => ({
-  roles: roles.map(inPackageOrProject),
-  files: files.map(inPackageOrProject),
-})
+/** `callers`: the scripts that defined the role, whose package may hold the paths. Default: those that are running. */
+export type AnsibleFiles = AnsibleVarsOptions & Readonly<{ callers?: readonly string[] }>
 
 /** The roles that were defined with a schema, each with its option `ansible`. */
-const owners = new WeakMap<z.ZodType, ReadonlyMap<string, AnsibleVarsOptions | undefined>>()
+const owners = new WeakMap<z.ZodType, ReadonlyMap<string, AnsibleFiles | undefined>>()
 
 export const noteOwner = (schema: z.ZodType, role: string, ansible?: AnsibleVarsOptions): void =>
   void owners.set(
     schema,
-    new Map(owners.get(schema)).set(role, ansible ? located(ansible) : ansibleFilesOf(schema, role)),
+    new Map(owners.get(schema)).set(
+      role,
+      ansible
+        ? { ...ansible, callers: getCallSites().map(({ scriptName }) => scriptName) }
+        : ansibleFilesOf(schema, role),
+    ),
   )
 
-export const ansibleFilesOf = (schema: z.ZodType, role: string): AnsibleVarsOptions | undefined =>
+export const ansibleFilesOf = (schema: z.ZodType, role: string): AnsibleFiles | undefined =>
   owners.get(schema)?.get(role)
 
 /** The role that has this schema. Its title decides when none or several have it. @throws DeclarationError */

@@ -39,12 +39,13 @@ export const keptRelease = (project = projectRoot): KeptRelease => {
 /** Where 0.1.0 and later releases conflict, a project with the shell of 0.1.0 gets the behaviour of that release. */
 export const keepsFirstRelease = (project = projectRoot): boolean => keptRelease(project) === '0.1.0'
 
-const foundInPackage = (path: string): string | undefined =>
-  callingPackages(caravanRoot)
+const foundInPackage = (path: string, callers?: readonly string[]): string | undefined =>
+  callingPackages(caravanRoot, callers)
     .map(({ root }) => resolve(root, path))
     .find(existsSync)
 
-export const inPackageOrProject = (path: string): string => foundInPackage(path) ?? resolve(projectRoot, path)
+export const inPackageOrProject = (path: string, callers?: readonly string[]): string =>
+  foundInPackage(path, callers) ?? resolve(projectRoot, path)
 
 /** A file that a role names. A relative path starts in the role's package, the project, or the working directory. */
 export const sourcePath = (path: string): string => {

@@ -38,9 +38,12 @@ const findPackage = (directory: string): RolePackage | undefined => {
 const MOST_FRAMES = 30
 
 /** The packages whose code is calling Caravan, from the innermost, up to the first code that is not in one. */
-export const callingPackages = (caravanRoot: string): readonly RolePackage[] => {
+export const callingPackages = (
+  caravanRoot: string,
+  callers: readonly string[] = getCallSites(MOST_FRAMES).map(({ scriptName }) => scriptName),
+): readonly RolePackage[] => {
   const packages = new Set<RolePackage>()
-  for (const { scriptName } of getCallSites(MOST_FRAMES)) {
+  for (const scriptName of callers) {
     const file = scriptName.startsWith('file:') ? fileURLToPath(scriptName) : scriptName
     if (!isAbsolute(file)) continue
     const isCaravan = file.startsWith(caravanRoot) && !file.startsWith(join(caravanRoot, 'node_modules'))

@@ -37,7 +37,7 @@ export type Planned = Entry &
     kind: 'firm' | 'provisional' | 'wait'
     changes: readonly Change[]
     have: unknown
-    /** The resource is absent now, but an earlier package may install it with other content. */
+    /** The resource is absent now, but an earlier package or role may create it with other content. */
     mayAppear?: true
     /** The resource is up to date now, but an earlier change of its role may outdate it. */
     isRecheck?: true
@@ -226,7 +226,8 @@ const planEntry = (
       mayCreate,
     })
     if (changes.length === 0) return undefined
-    const mayAppear = installs && changes.some((change) => change.property === 'state' && creates(change))
+    const isNew = changes.some((change) => change.property === 'state' && creates(change))
+    const mayAppear = isNew && (installs || isBegunEarlier(entry.resource, planned))
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }
   } catch (error) {
@@ -236,6 +237,13 @@ const planEntry = (
     return notYet(entry, { from }, new Unknown(error.message))
   }
 }
+
+const wholeOf = ({ type, id }: Resource): string | undefined => type.owners?.partOf?.(id)
+
+/** Whether an earlier change creates the thing: another step of it, or another part of its file. */
+const isBegunEarlier = (resource: Resource, planned: readonly Planned[]): boolean =>
+  earlierStepsOf(resource, planned).length > 0 ||
+  (wholeOf(resource) !== undefined && planned.some((earlier) => wholeOf(earlier.resource) === wholeOf(resource)))
 
 const RECHECK: Change = { property: 'state', from: '(as declared, before the changes above)', to: 'checked again' }
 

@@ -1,7 +1,8 @@
 /** The vars of Ansible's roles and of `vars_files`. Source: docs.ansible.com, "Understanding variable precedence" */
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { AnsibleVarsOptions } from '../../declare/vars-of.ts'
+import type { AnsibleFiles } from '../../declare/vars-of.ts'
+import { inPackageOrProject } from '../../local/project.ts'
 import { varsAt, varsInFile } from './load.ts'
 import type { Site } from './scope.ts'
 import { layered, type Vars, wrong } from './value.ts'
@@ -9,11 +10,14 @@ import { layered, type Vars, wrong } from './value.ts'
 /** The vars that rank below and above those of the inventory. */
 export type Layers = Readonly<{ below: Vars; above: Vars }>
 
-/** The paths are absolute. @throws InventoryError */
-export const layersOf = (site: Site, { roles: directories = [], files = [] }: AnsibleVarsOptions): Layers => {
+/** @throws InventoryError */
+export const layersOf = (site: Site, { roles = [], files = [], callers }: AnsibleFiles): Layers => {
+  const directories = roles.map((role) => inPackageOrProject(role, callers))
   for (const directory of directories) if (!existsSync(directory)) throw wrong(directory, 'this role does not exist')
   const ofRoles = (kind: string) => directories.flatMap((role) => once(site, join(role, kind, 'main'), varsAt))
-  const ofFiles = files.flatMap((file) => once(site, file, (path) => [varsInFile(path, site.vault)]))
+  const ofFiles = files.flatMap((file) =>
+    once(site, inPackageOrProject(file, callers), (path) => [varsInFile(path, site.vault)]),
+  )
   const path = directories.at(-1)
   const special = path && { role_path: path, role_name: basename(path), ansible_role_name: basename(path) }
   const names: Vars = new Map(Object.entries(special ?? {}).map(([key, value]) => [key, { value, at: '' }]))

@@ -1,6 +1,6 @@
 /** The work of `ansibleVars`. */
 import type { Host } from '../../declare/host.ts'
-import { type AnsibleVarsOptions, located } from '../../declare/vars-of.ts'
+import type { AnsibleVarsOptions } from '../../declare/vars-of.ts'
 import { DeclarationError } from '../../errors.ts'
 import { Secret } from '../../secrets/secret.ts'
 import {
@@ -21,7 +21,7 @@ import { vaultOf } from './vault-password.ts'
 
 export const templateVars = ({ host, hosts, vars }: AnsibleVarsInput, options: AnsibleVarsOptions): TemplateData => {
   const site = siteFor(host, hosts)
-  const { below, above } = layersOf(site, located(options))
+  const { below, above } = layersOf(site, options)
   const additions = { facts: host.facts, factsOf: host.factsOf, below, above }
   if (above.size > 0) reportDisagreement(vars, additions)
   const scopeWith = (data: Scope) => scopeOf(site, host.name, { ...additions, data }).get
