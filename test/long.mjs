@@ -45,4 +45,5 @@ export const LONG = [
   'resources/files/json',
   'converge/leases',
   'commands/asked',
+  'resources/python/venv',
 ].map((name) => `test/${name}.test.ts`)

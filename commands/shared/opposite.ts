@@ -42,13 +42,15 @@ const directoriesIn = (resources: readonly Resource[]): readonly Resource<Direct
 const oppositeOf = (resource: Resource, all: readonly Resource[], purge: boolean): readonly Resource[] =>
   (OPPOSITES[resource.type.name] ?? (() => []))(resource, all, purge).map((one) => ({ ...one, at: resource.at }))
 
+/** A file that was only created stays, because its content is not the role's. */
 const withoutFiles = (resource: Resource): readonly Resource[] =>
-  writtenBy(resource).flatMap(({ path, becomes }) => (becomes === 'a file' ? [absent(path)] : []))
+  writtenBy(resource).flatMap(({ path, becomes, edits }) => (becomes === 'a file' && !edits ? [absent(path)] : []))
 
 /** Indexed by resource type. Other types are not undone. */
 const OPPOSITES: Readonly<
   Record<string, (resource: Resource, all: readonly Resource[], purge: boolean) => readonly Resource[]>
 > = {
+  aptKey: withoutFiles,
   aptRepository: withoutFiles,
   certificate: withoutFiles,
   directory: ({ id, want: { secret } }) => (secret ? [absent(id, { recursive: true })] : []),

@@ -59,6 +59,7 @@ type Declared = caravan.Resource | readonly caravan.Resource[]
 /** The shortest declaration of each type that has a value as a default. */
 const DECLARATIONS: Readonly<Record<string, (options: object) => Declared>> = {
   absent: (options) => caravan.absent('/a', options),
+  aptRepository: (options) => caravan.aptRepository('a', { uris: ['file:/a'], suites: ['./'], ...options }),
   archive: (options) => caravan.archive('/a', { ...download, ...options }),
   artifact: (options) => caravan.artifact('a', { ...download, to: '/a/', ...options }),
   authorizedKey: (options) => caravan.authorizedKey('a', KEY, options),
@@ -81,6 +82,8 @@ const DECLARATIONS: Readonly<Record<string, (options: object) => Declared>> = {
   nomadJob: (options) => caravan.nomadJob('a', { hcl: 'job "a" {}', tasks: [], within: '1s', again: 'a', ...options }),
   packages: (options) => caravan.packages([{ name: 'curl', ...options }]),
   permissions: (options) => caravan.permissions('/srv/a', { owner: 'a', ...options }),
+  postgresGrant: (options) =>
+    caravan.postgresGrant('a', { on: 'tables', database: 'a', privileges: ['ALL'], ...options }),
   postgresUser: (options) => caravan.postgresUser('a', options),
   service: (options) => caravan.service('a', { running: true, ...options }),
   symlink: (options) => caravan.symlink('/a', '/b', options),

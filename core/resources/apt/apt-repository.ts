@@ -24,18 +24,20 @@ import { fingerprintsOf, keyringOf } from './openpgp.ts'
 const sh = hostFunctions('resources/apt/apt-repository.sh')
 
 const REPOSITORY_KEY = {
-  /** An OpenPGP keyring, as armored text or bytes. Set either this or `source`. */
+  /** An OpenPGP keyring, as armored text or bytes. Set one of `content`, `source` and `path`. */
   content: optional<string | Uint8Array>('any'),
   /** A keyring file in the project. */
   source: optional('text'),
+  /** A keyring on the host, such as that of `aptKey` or of a package. It takes no `fingerprint`. */
+  path: optional('text'),
   /**
    * The published fingerprint, 40 or 64 hex digits. With a list, such as an old key and its successor, the keyring must
-   * hold at least one of them and no other.
+   * hold at least one of them and no other. Default: the keyring is trusted as it is.
    */
-  fingerprint: required<string | readonly string[]>('any'),
+  fingerprint: optional<string | readonly string[]>('any'),
 }
 
-/** The key that signs a repository. Set exactly one of `content` and `source`. */
+/** The key that signs a repository. Set exactly one of `content`, `source` and `path`. */
 export type RepositoryKey = OptionsOf<typeof REPOSITORY_KEY>
 
 const APT_REPOSITORY_OPTIONS = {
@@ -47,14 +49,17 @@ const APT_REPOSITORY_OPTIONS = {
   components: optional('list'),
   /** dpkg's architecture names. Default: the host's architectures. */
   architectures: optional('list'),
-  /** The key that signs the repository. */
-  key: required<RepositoryKey>('any'),
+  /** Also lists its source packages, as `deb-src`. Default: `false`. */
+  sourcePackages: optional('flag'),
+  /** The key that signs the repository. Default: the keys that apt trusts for all repositories, as for backports. */
+  key: optional<RepositoryKey>('any'),
 }
 
 /** Source: sources.list(5), "deb822-style format" */
 export type RepositoryOptions = OptionsOf<typeof APT_REPOSITORY_OPTIONS>
 
 type Content = Readonly<{ path: string; content: Uint8Array }>
+/** A `keyring` without content is not written, because the key is on the host. */
 export type RepositoryWant = Readonly<{ sources: Content; keyring: Content }>
 export type RepositoryHave = Readonly<{
   sources: PathState
@@ -70,6 +75,8 @@ const LIMIT = 64 * 1024
 const sourcesOf = (name: string): string => `/etc/apt/sources.list.d/${name}.sources`
 
 const TWO_KEYS = 'has this repository too, and apt rejects a repository with two keys'
+
+const hasOwnKey = ({ keyring }: RepositoryWant): boolean => keyring.content.length > 0
 
 const listedIn = ({ sources }: RepositoryWant) => ({ path: sources.path, text: textOf(sources) })
 
@@ -100,20 +107,23 @@ export const aptRepositoryType: ResourceType<RepositoryWant, RepositoryHave> = {
       throw new ForeignError(`${staying} ${TWO_KEYS}`, {
         hint: `remove it from ${staying}, or declare that file as absent before this repository`,
       })
-    return [...partChanges('key', want.keyring, have.keyring), ...partChanges('source', want.sources, have.sources)]
+    return [
+      ...(hasOwnKey(want) ? partChanges('key', want.keyring, have.keyring) : []),
+      ...partChanges('source', want.sources, have.sources),
+    ]
   },
   apply: async ({ want, upload }) => {
     const put = (part: Content) => replaceFile({ ...OWNERSHIP, ...part }, upload)
     const { keyring, sources } = want
     return `other=$(${listedTwice([listedIn(want)])})
 [ -z "$other" ] || { printf '%s\\n' "$other" | sed -n '1s/^twice:0:\\(.*\\)/\\1 ${TWO_KEYS}/p'; exit 1; }
-${sh.call('add_repository', keyring.path, nameOf(sources.path), textOf(sources), await put(keyring), await put(sources))}`
+${sh.call('add_repository', keyring.path, nameOf(sources.path), textOf(sources), hasOwnKey(want) ? await put(keyring) : ':', await put(sources))}`
   },
   owners: { identity: (name) => pathIdentity(sourcesOf(name)) },
   paths: {
-    writes: (_, { sources, keyring }) => [
-      { path: sources.path, becomes: 'a file' },
-      { path: keyring.path, becomes: 'a file', parents: true },
+    writes: (_, want) => [
+      { path: want.sources.path, becomes: 'a file' },
+      ...(hasOwnKey(want) ? [{ path: want.keyring.path, becomes: 'a file', parents: true } as const] : []),
     ],
   },
   guards: { stillIs: (name, { sources }) => stillIs(sourcesOf(name), sources) },
@@ -127,31 +137,43 @@ export const aptRepository = (name: string, options: RepositoryOptions): Resourc
   // apt skips files with other names
   if (!/^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,99}$/.test(name))
     throw declarationError(resource, 'its name must be letters, digits, "-", "_" and "."')
-  const key = keyOf(resource, options.key)
+  const key = options.key === undefined ? new Uint8Array() : keyOf(resource, options.key)
   const keyring = `/etc/apt/keyrings/${name}.gpg`
-  const sources = Buffer.from(sourceText(resource, options, keyring))
+  const sources = Buffer.from(sourceText(resource, options, key.length > 0 ? keyring : (options.key?.path ?? '')))
   return declare(aptRepositoryType, name, {
     keyring: { path: keyring, content: key },
     sources: { path: sourcesOf(name), content: sources },
   })
 }
 
-const keyOf = (resource: string, { content, source, fingerprint }: RepositoryKey): Uint8Array => {
+const keyOf = (resource: string, options: RepositoryKey): Uint8Array => {
+  const { content, source, path, fingerprint } = options
+  // a misspelt fingerprint must not pass as none
+  if (fingerprint === undefined) checkOptions(resource, options, REPOSITORY_KEY)
+  if (path !== undefined) {
+    if (/^\/[\w./+@-]+$/.test(path) && (content ?? source ?? fingerprint) === undefined) return new Uint8Array()
+    throw declarationError(resource, 'the path of a key must be absolute, without spaces, and its only option')
+  }
   if ((content === undefined) === (source === undefined))
     throw declarationError(resource, 'exactly one of content and source of the key must be given')
   try {
     const given = Buffer.from(content ?? readFileSync(sourcePath(source ?? '')))
     refuseVault(resource, source ?? 'its key', given)
     const key = keyringOf(given)
-    const expected = [fingerprint].flat().map((one) => one.replaceAll(/\s/g, '').toUpperCase())
-    if (expected.length === 0 || expected.some((one) => !/^([0-9A-F]{40}|[0-9A-F]{64})$/.test(one)))
-      throw declarationError(resource, 'a fingerprint is 40 hexadecimal digits', 'a short key id can be forged')
-    checkFingerprints(resource, expected, fingerprintsOf(key))
+    const found = fingerprintsOf(key)
+    if (fingerprint !== undefined) checkFingerprints(resource, expectedFingerprints(resource, fingerprint), found)
     return key
   } catch (error) {
     if (error instanceof DeclarationError) throw error
     throw declarationError(resource, `its key cannot be used: ${error instanceof Error ? error.message : error}`)
   }
+}
+
+/** @throws DeclarationError */
+export const expectedFingerprints = (resource: string, given: string | readonly string[]): readonly string[] => {
+  const expected = [given].flat().map((text) => String(text).replaceAll(/\s/g, '').toUpperCase())
+  if (expected.length > 0 && expected.every((text) => /^([0-9A-F]{40}|[0-9A-F]{64})$/.test(text))) return expected
+  throw declarationError(resource, 'a fingerprint is 40 hexadecimal digits', 'a short key id can be forged')
 }
 
 // apt trusts every primary key in the keyring, so each must be listed.
@@ -176,7 +198,7 @@ const sourceText = (resource: string, options: RepositoryOptions, keyring: strin
   if ((components.length === 0) !== suites.every((suite) => suite.endsWith('/')))
     throw declarationError(resource, 'suites have components, unless they are paths, which end with / and have none')
   const fields = [
-    ['Types', 'deb'],
+    ['Types', options.sourcePackages ? 'deb deb-src' : 'deb'],
     ['URIs', check('uris', uris, /^(https?|file):\/[\x21-\x7e]+$/)],
     ['Suites', check('suites', suites, /^[A-Za-z0-9.:~+_/-]+$/)],
     ['Components', check('components', components, /^[A-Za-z0-9.~+_/-]+$/)],

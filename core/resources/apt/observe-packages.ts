@@ -6,6 +6,7 @@ import { type Blocked, parseBlocked } from './blocked.ts'
 import { type DebOptions, probeDeb } from './deb.ts'
 
 const sh = hostFunctions('resources/apt/observe-packages.sh')
+const latestSh = hostFunctions('resources/apt/latest.sh')
 
 export type PackageWant =
   | Readonly<{ state: 'absent' }>
@@ -18,6 +19,8 @@ export type PackageWant =
       deb?: DebOptions
       /** Requires the newest version in the package lists. */
       newest?: true
+      /** Like `newest`, but old lists are not trusted, and a foreign hold is respected. */
+      latest?: true
     }>
 
 /** `broken`: dpkg was interrupted or failed. `apt-get install` fixes that. */
@@ -34,8 +37,10 @@ export type PackageHave = (
       state: 'installed' | 'broken'
       version: string
       hold: boolean
-      /** The version that apt would install. Set only with `newest`. */
+      /** The version that apt would install. Set only with `newest` or `latest`. */
       candidate?: string
+      /** True for one package if the candidates come from old lists. */
+      isStale?: true
       /** True: it is not from the declared release. */
       isBehind?: true
     }>
@@ -58,9 +63,11 @@ export const requestOf = (
 export const probePackages = (packages: Packages): string => {
   const wanted = packages.flatMap(({ id, want }) => (want.state === 'installed' ? [{ id, ...want }] : []))
   const requests = wanted.flatMap((want) => (want.deb ? [] : [requestOf(want.id, want)]))
+  const latest = wanted.flatMap((want) => (want.latest ? [requestOf(want.id, want)] : []))
   return sequence(
     sh.call('print_packages', ...packages.map(({ id }) => id)),
     requests.length === 0 ? '' : `${sh.call('check_missing_packages')} "$rows" ${words(requests)}`,
+    latest.length === 0 ? '' : latestSh.call('print_latest', ...latest),
     candidatesOf(wanted.flatMap(({ id, newest }) => (newest ? [id] : []))),
     ...wanted.flatMap(({ id, deb }) => (deb ? [probeDeb(id, deb)] : [])),
     ...wanted.flatMap(({ id, release }) => (release ? [sh.call('print_if_behind', id, release)] : [])),
@@ -74,7 +81,7 @@ const candidatesOf = (names: readonly string[]): string =>
     : `LC_ALL=C timeout 30 apt-cache policy ${names.join(' ')} | awk '/^[^ ]/ { sub(/:$/, "", $1); name = $1 } /^  Candidate:/ { print "candidate|" name "|" $2 }'`
 
 /** A line `KIND|NAME|VALUE`, beside the rows of dpkg. */
-const NOTE = /^(unknown|virtual|candidate|behind|deb)\|([^|]+)\|([^|]*)$/
+const NOTE = /^(unknown|virtual|candidate|stale|behind|deb)\|([^|]+)\|([^|]*)$/
 
 /** @throws ProbeError for unexpected output. */
 export const parsePackages = (output: string, packages: Packages): Observed<PackageHave> => {
@@ -95,6 +102,7 @@ export const parsePackages = (output: string, packages: Packages): Observed<Pack
         ...have,
         ...deb,
         ...(candidate && { candidate }),
+        ...(valuesOf('stale').length > 0 && { isStale: true }),
         ...(valuesOf('behind').length > 0 && { isBehind: true }),
       }
     }

@@ -8,6 +8,7 @@ import {
   type Resource,
   type ResourceType,
   Unknown,
+  type Warning,
   writtenBy,
 } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
@@ -32,6 +33,7 @@ export const packageType: ResourceType<PackageWant, PackageHave> = {
     return [...versionChange(want, have), ...holdChange(want.hold, have.hold)]
   },
   apply: (input) => applyPackages([input]),
+  warnings: (want, have) => (want.state === 'installed' && have.state !== 'absent' ? latestWarnings(want, have) : []),
   owners: {
     merge: (one, other) => {
       if (one.state === 'absent' || other.state === 'absent') return one.state === other.state ? one : undefined
@@ -39,7 +41,7 @@ export const packageType: ResourceType<PackageWant, PackageHave> = {
         (key) => one[key] !== undefined && other[key] !== undefined && !isDeepStrictEqual(one[key], other[key]),
       )
       const { minimal, ...both } = { ...one, ...other }
-      if (contradicts || (both.release && (both.version || both.deb))) return undefined
+      if (contradicts || ((both.release || both.latest) && (both.version || both.deb))) return undefined
       return one.minimal && other.minimal ? { ...both, minimal: true } : both
     },
   },
@@ -73,6 +75,7 @@ export const packageType: ResourceType<PackageWant, PackageHave> = {
         ? [{ property: 'state', from: '(another package may need it)', to: 'absent', removes: true }]
         : [],
     outdatedBy: (want, earlier) => {
+      if (want.state === 'installed' && want.latest) return changesSources(earlier)
       const { path, sha256 } = (want.state === 'installed' && want.deb) || {}
       if (path === undefined || sha256 !== undefined) return false
       return earlier.type.name === 'command' || writtenBy(earlier).some((written) => path.startsWith(written.path))
@@ -119,8 +122,28 @@ const stateChange = (want: PackageWant, have: PackageHave): readonly Change[] =>
 const matches = (pattern: string, version: string): boolean =>
   new RegExp(`^${pattern.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '.*')}$`).test(version)
 
-const wantedVersion = ({ version, newest }: Wanted, have: PackageHave | undefined): string | undefined =>
-  version ?? (newest && have?.state !== 'absent' ? have?.candidate : undefined)
+/** A hold that no role declares is a person's decision. */
+const followsLatest = ({ latest, hold }: Wanted, have: PackageHave | undefined): boolean =>
+  latest === true && (hold !== undefined || have?.state === 'absent' || !have?.hold)
+
+const latestWarnings = (want: Wanted, have: Present): readonly Warning[] => {
+  const { version, candidate = version, isStale } = have
+  const held = {
+    message: `a held package stays at ${version}, although the latest is ${candidate}`,
+    hint: 'apt-mark showhold on the host names it. Declare its hold to upgrade it',
+  }
+  const stale = {
+    message: 'new package lists could not be read, so the latest versions may be newer',
+    hint: 'apt-get update on the host',
+  }
+  return [
+    ...(want.latest && !followsLatest(want, have) && candidate !== version ? [held] : []),
+    ...(isStale ? [stale] : []),
+  ]
+}
+
+const wantedVersion = (want: Wanted, have: PackageHave | undefined): string | undefined =>
+  want.version ?? ((want.newest || followsLatest(want, have)) && have?.state !== 'absent' ? have?.candidate : undefined)
 
 const versionChange = (want: Wanted, have: Present): readonly Change[] => {
   const change = (to: string) => [{ property: 'version', from: have.version, to }]
@@ -142,10 +165,11 @@ const applyPackages = async (inputs: readonly ApplyInput<PackageWant, PackageHav
   const present = inputs.flatMap(({ id, want, have: observed, changes }) => {
     if (want.state === 'absent') return []
     const have = Unknown.is(observed) ? undefined : observed
-    // an earlier change may have replaced the file
-    const isRecheck = want.deb !== undefined && changes.some(({ property }) => property === 'state')
+    // an earlier change may have replaced the file, or added a repository
+    const mayDiffer = want.deb !== undefined || followsLatest(want, have)
+    const isRecheck = mayDiffer && changes.some(({ property }) => property === 'state')
     const isDue = have?.state !== 'installed' || isRecheck || versionChange(want, have).length > 0
-    return [{ ...want, name: id, version: wantedVersion(want, have), have, isDue }]
+    return [{ ...want, name: id, version: want.latest ? undefined : wantedVersion(want, have), have, isDue }]
   })
   const due = present.filter(({ isDue }) => isDue)
   const debs = due.flatMap(({ name, deb, version, have }) =>

@@ -13,6 +13,8 @@ const PACKAGES_OPTIONS = {
    * stays. Default: any installed version.
    */
   version: optional('text'),
+  /** A newer version in the repositories, or in `release`, is drift. Default: `false`. */
+  latest: optional('flag'),
   /** True: apt does not upgrade the package automatically. False: apt may upgrade it. Default: unchanged. */
   hold: optional('flag'),
   /** Skips recommended packages, if all packages in the same apt run are minimal. Default: `false`. */
@@ -45,7 +47,7 @@ export const packages = (all: readonly (string | PackageOptions)[]): readonly Re
   listOf(all).map((entry) => {
     const options: PackageOptions = typeof entry === 'string' ? { name: entry } : entry
     checkOptions(`package ${options?.name}`, options, PACKAGES_OPTIONS)
-    const { name, version, hold, minimal, release } = options
+    const { name, version, hold, minimal, release, latest } = options
     checkName(name)
     // Source: deb-version(7)
     if (version !== undefined && !/^[0-9*][A-Za-z0-9.+:~*-]*$/.test(version))
@@ -55,11 +57,14 @@ export const packages = (all: readonly (string | PackageOptions)[]): readonly Re
       throw declarationError(`package ${name}`, `${JSON.stringify(release)} is not the name of a release`)
     if (release !== undefined && (version !== undefined || deb !== undefined))
       throw declarationError(`package ${name}`, 'release cannot be combined with a version or a .deb file')
+    if (latest && (version !== undefined || deb !== undefined))
+      throw declarationError(`package ${name}`, 'latest cannot be combined with a version or a .deb file')
     const pinned = { ...(version === undefined ? {} : { version }), ...(hold === undefined ? {} : { hold }) }
     return declare(packageType, name, {
       state: 'installed',
       ...pinned,
       ...(release && { release }),
+      ...(latest && { latest }),
       ...(deb && { deb }),
       ...(minimal && { minimal }),
     })

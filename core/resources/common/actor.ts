@@ -11,7 +11,7 @@ export const asActor = (path: string, script: string): string =>
 
 /** The arguments OWNER and MODE of the shell functions. An empty one changes nothing. */
 export const ownerAndMode = ({ owner = '', group, mode = '' }: Partial<Ownership>) =>
-  [group === undefined ? owner : `${owner}:${group}`, mode] as const
+  [group ? `${owner}:${group}` : owner, mode] as const
 
 /** Sets what is given of owner, group and mode. It follows `asActor`. */
 export const give = (path: string, ownership: Partial<Ownership>): string =>

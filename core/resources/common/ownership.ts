@@ -35,13 +35,18 @@ export const ownershipOf = (resource: string, options: OwnershipOptions, mode: s
 })
 
 /** Like `ownershipOf`, for a file. The default mode for a secret is `'0600'`. @throws DeclarationError */
-export const ownershipOfFile = (resource: string, options: OwnershipOptions, secret: boolean): Ownership => {
+export const ownershipOfFile = (
+  resource: string,
+  options: OwnershipOptions,
+  secret: boolean,
+  orElse = '',
+): Ownership => {
   const ownership = ownershipOf(resource, options, secret ? '0600' : '0644')
   if (secret && /[^0]$/.test(ownership.mode))
     throw declarationError(
       resource,
       `mode ${ownership.mode} lets every user of the host read a secret`,
-      "such as '0640'",
+      `such as '0640'${orElse}`,
     )
   return ownership
 }

@@ -1,5 +1,6 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
+import { complementary } from '../common/complementary.ts'
 import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName } from './declared.ts'
@@ -20,7 +21,7 @@ type Have = Readonly<{ charset: string; collation: string }> | null
 /** `utf8` is another name for `utf8mb3`. */
 const canonical = (name: string): string => name.toLowerCase().replace(/^utf8(?=_|$)/, 'utf8mb3')
 
-const mariadbDatabaseType = fromScripts<MariadbDatabaseOptions, Have>({
+const scripted = fromScripts<MariadbDatabaseOptions, Have>({
   name: 'mariadbDatabase',
   probe: (name) =>
     mariadb(`SELECT JSON_OBJECT('charset', default_character_set_name, 'collation', default_collation_name)
@@ -38,6 +39,8 @@ FROM information_schema.schemata WHERE BINARY schema_name = ${literal(name)};`),
     return mariadb(defaults === '' ? create : `${create}\nALTER DATABASE ${identifier(name)}${defaults};`)
   },
 })
+
+const mariadbDatabaseType: typeof scripted = { ...scripted, owners: { merge: complementary } }
 
 /** A database of the host's MariaDB. It is never dropped. @throws DeclarationError */
 export const mariadbDatabase = (

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import { Secret } from '../../secrets/secret.ts'
+import { complementary } from '../common/complementary.ts'
 import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName, checkPassword, DROPPED, listOf, NEW_PASSWORD } from './declared.ts'
@@ -35,7 +36,7 @@ type Have = Readonly<{ verifier: string; grants: Grants }> | null
 
 const accountOf = ({ name, host }: Want): string => `${literal(name)}@${literal(host)}`
 
-const mariadbUserType = fromScripts<Want, Have>({
+const scripted = fromScripts<Want, Have>({
   name: 'mariadbUser',
   probe: (_, want) => {
     const found = `FROM mysql.global_priv WHERE user = ${literal(want.name)} AND host = ${literal(want.host)}`
@@ -82,6 +83,15 @@ EXECUTE IMMEDIATE @show;`)
     )
   },
 })
+
+/** Privileges on different databases and tables are joined. */
+const merge = (first: Want, second: Want): Want | undefined => {
+  if (first.grants === undefined || second.grants === undefined) return complementary(first, second)
+  const grants = complementary(first.grants, second.grants)
+  return grants && complementary<Want>({ ...first, grants }, { ...second, grants })
+}
+
+const mariadbUserType: typeof scripted = { ...scripted, owners: { merge } }
 
 const isAdministrator = ({ name, host }: Pick<Want, 'name' | 'host'>): boolean =>
   name === 'root' && host === 'localhost'

@@ -1,6 +1,7 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, type Resource } from '../../declare/resource.ts'
 import type { Secret } from '../../secrets/secret.ts'
+import { complementary } from '../common/complementary.ts'
 import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName, checkPassword, DROPPED, listOf, NEW_PASSWORD } from './declared.ts'
@@ -47,7 +48,7 @@ type Have = Readonly<Record<Attribute, boolean> & { verifier: string }> | null
 const hasPassword = ({ name, password }: Want, have: Have | undefined): boolean =>
   password === undefined || verifies(have?.verifier ?? '', name, password)
 
-const postgresUserType = fromScripts<Want, Have>({
+const scripted = fromScripts<Want, Have>({
   name: 'postgresUser',
   user: 'postgres',
   probe: (_, want) => {
@@ -79,6 +80,14 @@ COMMIT;`,
     )
   },
 })
+
+/** The user gets the attributes of both, unless only one lets it log in. */
+const merge = (first: Want, second: Want): Want | undefined =>
+  first.attributes.includes('login') === second.attributes.includes('login')
+    ? complementary(first, second, ['attributes'])
+    : undefined
+
+const postgresUserType: typeof scripted = { ...scripted, owners: { merge } }
 
 /** A user of the host's PostgreSQL. @throws DeclarationError */
 export const postgresUser = (name: string, options: PostgresUserOptions = {}): Resource<Want> => {

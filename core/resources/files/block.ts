@@ -13,6 +13,7 @@ import { hostFunctions } from '../../local/host-script.ts'
 import { printBytes } from '../../remote/shell.ts'
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
 import { count } from '../../text/layout.ts'
+import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
@@ -94,7 +95,10 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
   sensitive: ({ content }) => isSecret(content),
   warnings: (want, have) => secondCopy(want, have),
   recordsSecret: true,
-  owners: { partOf: (id) => pathIdentity(pathOf(id)) },
+  owners: {
+    partOf: (id) => pathIdentity(pathOf(id)),
+    merge: complementaryIn<BlockWant>('validate', 'siblings', 'anchor'),
+  },
   prominent: true,
   paths: { createsNothingElse: true, writes: (id) => editedAt(pathOf(id)) },
   restarts: { nonDisruptive: () => true, inputs: (id) => [pathOf(id)] },

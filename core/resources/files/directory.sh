@@ -1,8 +1,8 @@
 # shellcheck shell=dash
-. ../common/fail.sh
+. ../common/actor.sh
 
-# create_directory PATH PARENT CREATES_PARENTS
-# A new directory is private until it gets its owner and mode.
+# create_directory PATH PARENT CREATES_PARENTS UMASK
+# With the umask 077, a new directory is private until it gets its owner and mode.
 create_directory() {
   local path="$1" parent="$2" creates_parents="$3"
   if [ -L "$path" ] || { [ -e "$path" ] && [ ! -d "$path" ]; }; then
@@ -10,5 +10,17 @@ create_directory() {
   fi
   if "$creates_parents"; then (umask 022 && mkdir -p -- "$parent"); fi
   require_directory "$parent"
-  [ -d "$path" ] || (umask 077 && mkdir -- "$path")
+  [ -d "$path" ] || (umask "$4" && mkdir -- "$path")
+}
+
+# create_missing PATH OWNER MODE
+# The directory gets its name last, because no later run corrects its owner and mode.
+create_missing() {
+  local parent="${1%/*}" new="${1%/*}/.${1##*/}.caravan"
+  if [ -e "$1" ] || [ -L "$1" ]; then return; fi
+  actor_in "${parent:-/}"
+  require_directory "${parent:-/}"
+  actor_runs mkdir -p -- "$new"
+  give_path "$new" "$2" "$3"
+  actor_runs mv -T -- "$new" "$1"
 }

@@ -1,17 +1,12 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { ANY_USER, creation, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
-import { asActor, give } from '../common/actor.ts'
+import { asActor, give, ownerAndMode } from '../common/actor.ts'
 import { checkPath, parentOf } from '../common/declared.ts'
 import { NO_CONTENT, type PathState } from '../common/observe.ts'
-import {
-  OWNER_AND_GROUP,
-  type OwnerAndGroup,
-  type Ownership,
-  ownershipChanges,
-  ownershipOf,
-} from '../common/ownership.ts'
+import { OWNER_AND_GROUP, type OwnerAndGroup, ownershipChanges, ownershipOf } from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
+import { completedBy, declaredOf, type Keeping, keptOf, resultingOwnership } from './kept.ts'
 
 const sh = hostFunctions('resources/files/directory.sh')
 
@@ -23,6 +18,13 @@ const DIRECTORY_OPTIONS = {
    * Also creates missing parent directories. They get the mode `0755`, and not the declared owner. Default: `false`.
    */
   parents: optional('flag'),
+  /** Like `parents`, but new parents get the declared owner, group and mode, as with Ansible. Default: `false`. */
+  ownParents: optional('flag'),
+  /**
+   * An existing directory keeps the owner, group and mode that you leave out, as with Ansible. A new one gets them as
+   * from mkdir. Default: `false`.
+   */
+  keepPermissions: optional('flag'),
   /**
    * `teardown --purge` deletes it with its content. Set it only if the role's programs alone write there.
    * Default: `false`.
@@ -34,7 +36,11 @@ const DIRECTORY_OPTIONS = {
 
 export type DirectoryOptions = OptionsOf<typeof DIRECTORY_OPTIONS> & OwnerAndGroup
 
-export type DirectoryWant = Ownership & Readonly<{ parents: boolean; purge?: true; secret?: true }>
+export type DirectoryWant = Keeping & Readonly<{ parents: boolean; ownParents?: true; purge?: true; secret?: true }>
+
+/** From the top. */
+const parentsOf = (path: string): readonly string[] =>
+  parentOf(path) === '/' ? [] : [...parentsOf(parentOf(path)), parentOf(path)]
 
 export const directoryType: ResourceType<DirectoryWant, PathState> = {
   name: 'directory',
@@ -47,13 +53,23 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
   diff: (want, have) => {
     if (have.kind === 'absent') return [creation()]
     if (have.kind !== 'directory') return [{ property: 'kind', from: have.kind, to: 'directory' }]
-    return ownershipChanges(want, have)
+    return ownershipChanges(resultingOwnership(want, have), have)
   },
   apply: ({ id, want }) =>
-    sequence(asActor(id, sh.call('create_directory', id, parentOf(id), want.parents)), give(id, want)),
+    sequence(
+      ...(want.ownParents ? parentsOf(id) : []).map((parent) =>
+        sh.call('create_missing', parent, ...ownerAndMode(declaredOf(want))),
+      ),
+      asActor(
+        id,
+        sh.call('create_directory', id, parentOf(id), want.parents, want.kept?.includes('mode') ? '022' : '077'),
+      ),
+      give(id, declaredOf(want)),
+    ),
   owners: {
     identity: pathIdentity,
-    merge: (one, other) => {
+    merge: (first, second) => {
+      const [one, other] = [completedBy(first, second), completedBy(second, first)]
       const same = one.owner === other.owner && one.group === other.group && one.mode === other.mode
       if (!same) return undefined
       const { purge, ...both } = { ...one, ...other, parents: one.parents || other.parents }
@@ -74,7 +90,10 @@ export const directory = (path: string, options: DirectoryOptions = {}): Resourc
   checkOptions(`directory ${path}`, options, DIRECTORY_OPTIONS)
   const ownership = ownershipOf(`directory ${path}`, options, '0755')
   return declare(directoryType, path, {
-    ...{ ...ownership, parents: options.parents ?? false },
+    ...ownership,
+    ...keptOf(options),
+    parents: Boolean(options.parents || options.ownParents),
+    ...(options.ownParents && { ownParents: true as const }),
     ...(options.purge && { purge: true as const }),
     ...(options.secret && { secret: true as const }),
   })

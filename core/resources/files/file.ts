@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs'
-import { isDeepStrictEqual } from 'node:util'
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import {
   ANY_USER,
@@ -18,18 +17,21 @@ import { sourcePath } from '../../local/project.ts'
 import { decryptedFile, isVault, staysEncrypted } from '../../secrets/encryption.ts'
 import { hidden, isSecret, Secret } from '../../secrets/secret.ts'
 import { onlyGive } from '../common/actor.ts'
+import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, declarationError, parentOf, unreadableSource } from '../common/declared.ts'
 import { type Absent, type PathState, type Present, sha256Of, stillIs } from '../common/observe.ts'
 import {
   OWNERSHIP,
-  type Ownership,
   type OwnershipOptions,
   ownershipChanges,
+  ownershipOf,
   ownershipOfFile,
 } from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
 import { judgeContent, replaceAsActor, VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
+import { onlyCreating } from './initial-file.ts'
+import { completedBy, type Keeping, keptOf, replaceUnseen, resultingOwnership } from './kept.ts'
 import { replaceMany } from './many-files.ts'
 import { isPublic, masked } from './old-content.ts'
 
@@ -52,14 +54,21 @@ const FILE_OPTIONS = {
    * file to other users. Default: `false`.
    */
   keepPermissions: optional('flag'),
+  /**
+   * Writes the file only if it is missing, like Ansible's `force: false`. An existing file or link stays as it is, and
+   * `line`, `ini`, `block` and `permissions` may change it. Default: `false`.
+   */
+  onlyCreate: optional('flag'),
+  /** Accepts a mode that lets every user of the host read a secret. Plans still hide it. Default: `false`. */
+  worldReadable: optional('flag'),
 }
 
 export type FileOptions = OptionsOf<typeof FILE_OPTIONS> & OwnershipOptions & Validation
 
 /** A secret has no `sha256`, because a short secret can be guessed from its hash. */
-export type FileWant = Ownership &
+export type FileWant = Keeping &
   Validation &
-  Readonly<{ /** What an existing file keeps. */ kept?: readonly (keyof Ownership)[] }> &
+  Readonly<{ worldReadable?: true }> &
   Readonly<{ content: Uint8Array; sha256: string } | { content: Secret; sha256: undefined }>
 
 // The probe returns a differing file up to this many bytes, so that the plan can show a diff.
@@ -80,7 +89,11 @@ export const fileType: ResourceType<FileWant, PathState> = {
   },
   apply: (input) => applyFile(input),
   sensitive: ({ content }) => isSecret(content),
-  owners: { identity: pathIdentity, merge: (one, other) => (isDeepStrictEqual(one, other) ? one : undefined) },
+  owners: {
+    identity: pathIdentity,
+    merge: (first, second) =>
+      complementaryIn<FileWant>('validate', 'siblings')(completedBy(first, second), completedBy(second, first)),
+  },
   paths: {
     createsNothingElse: true,
     writes: (path, want) => [
@@ -96,18 +109,28 @@ export const fileType: ResourceType<FileWant, PathState> = {
   restarts: { nonDisruptive: () => true, inputs: (id) => [id] },
 }
 
+/** Every user can read its secret, so only a record keeps later plans from showing it as old content. */
+const readableFileType: typeof fileType = { ...fileType, recordsSecret: true }
+const initialFileType = onlyCreating(readableFileType)
+
 type Input = ApplyInput<FileWant, PathState>
 
 const hasContent = (want: FileWant, have: PathState | Unknown): boolean =>
   !Unknown.is(have) && have.kind === 'file' && have.sha256 === hashOf(want)
 
+const isPrivate = ({ content, worldReadable }: FileWant): boolean => isSecret(content) && !worldReadable
+
 /** A secret never keeps a mode that lets every user read it. */
 const withKept = (want: FileWant, have: PathState | Unknown): FileWant => {
   if (want.kept === undefined || Unknown.is(have) || have.kind !== 'file') return want
-  const mode = isSecret(want.content) ? have.mode.replace(/.$/, '0') : have.mode
-  const existing = { owner: have.uid, group: have.gid, mode }
-  return { ...want, ...Object.fromEntries(want.kept.map((key) => [key, existing[key]])) }
+  return {
+    ...want,
+    ...resultingOwnership(want, { ...have, mode: isPrivate(want) ? have.mode.replace(/.$/, '0') : have.mode }),
+  }
 }
+
+const isUnseen = ({ kept = [] }: FileWant, have: PathState | Unknown): boolean =>
+  kept.length > 0 && (Unknown.is(have) || have.kind === 'absent')
 
 const replacementOf = ({ id, want, have }: Pick<Input, 'id' | 'want' | 'have'>) => ({
   ...withKept(want, have),
@@ -115,10 +138,15 @@ const replacementOf = ({ id, want, have }: Pick<Input, 'id' | 'want' | 'have'>) 
   path: id,
 })
 
-const applyFile = ({ id, want, have, upload }: Input): string | Promise<string> =>
-  hasContent(want, have)
-    ? onlyGive(id, withKept(want, have), '-f')
-    : replaceAsActor(replacementOf({ id, want, have }), upload)
+const applyFile = ({ id, want, have, upload }: Input): string | Promise<string> => {
+  if (hasContent(want, have)) return onlyGive(id, withKept(want, have), '-f')
+  const replacement = replacementOf({ id, want, have })
+  if (!isUnseen(want, have)) return replaceAsActor(replacement, upload)
+  let uploaded: Promise<string> | undefined
+  return replaceUnseen(id, want, isPrivate(want), ({ owner, group, mode }) =>
+    replaceAsActor({ ...replacement, owner, group, mode }, (content) => (uploaded ??= upload(content))),
+  )
+}
 
 /** Fewer files are applied one by one, so that an error names the one that failed. */
 const MANY = 10
@@ -126,7 +154,7 @@ const MANY = 10
 const MOST = 250
 
 const isPlain = ({ want, have }: Input): boolean =>
-  want.validate === undefined && bytesOf(want).length <= DIFF_LIMIT && !hasContent(want, have)
+  want.validate === undefined && bytesOf(want).length <= DIFF_LIMIT && !hasContent(want, have) && !isUnseen(want, have)
 
 /** Joins consecutive small files of one directory that need no validator. */
 const applyFiles = async (inputs: readonly Input[]): Promise<readonly Batched[]> => {
@@ -154,12 +182,12 @@ export const file = (path: string, options: FileOptions): Resource<FileWant> => 
   checkOptions(resource, options, FILE_OPTIONS)
   checkFilePath('file', path)
   const content = contentOf(resource, options)
-  return declare(fileType, path, {
-    ...ownershipOfFile(resource, options, isSecret(content)),
+  return declare(options.onlyCreate ? initialFileType : options.worldReadable ? readableFileType : fileType, path, {
+    ...(options.worldReadable
+      ? { ...ownershipOf(resource, options, '0644'), worldReadable: true as const }
+      : ownershipOfFile(resource, options, isSecret(content), ', or accept it with worldReadable: true')),
     ...checkValidation(resource, path, options),
-    ...(options.keepPermissions && {
-      kept: (['owner', 'group', 'mode'] as const).filter((key) => options[key] === undefined),
-    }),
+    ...keptOf(options),
     ...(isSecret(content) ? { content, sha256: undefined } : { content, sha256: sha256Of(content) }),
   })
 }

@@ -1,6 +1,7 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType, type Warning } from '../../declare/resource.ts'
 import { isSecret, revealed } from '../../secrets/secret.ts'
+import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { needPath } from '../common/need.ts'
@@ -58,7 +59,10 @@ export const lineType: ResourceType<Want, LineHave> = {
   sensitive: ({ line }) => isSecret(line),
   recordsSecret: true,
   warnings: (want, have) => otherMatches(want, have),
-  owners: { partOf: (id) => pathIdentity(id.slice(0, id.indexOf(SEPARATOR))) },
+  owners: {
+    partOf: (id) => pathIdentity(id.slice(0, id.indexOf(SEPARATOR))),
+    merge: complementaryIn<Want>('validate', 'siblings', 'anchor', 'create'),
+  },
   prominent: true,
   paths: { createsNothingElse: true, writes: (_, { path }) => editedAt(path) },
   restarts: { nonDisruptive: () => true, inputs: (_, { path }) => [path] },

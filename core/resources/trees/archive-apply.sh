@@ -2,6 +2,7 @@
 # Root's steps of an archive's apply, in their order.
 . ../../remote/flush.sh
 . ./archive-files.sh
+. ./archive-on-host.sh
 
 # begin_archive OWNER DIRECTORY RECORD MARKS KEY
 # Chooses the archive for the functions below, and makes its work directory.
@@ -23,12 +24,19 @@ download_archive() {
   accept_archive "$work/download" "$2"
 }
 
+# copy_archive FILE SHA256
+# Follows `find_archive_sum`. Nobody can change the copy after its check.
+copy_archive() {
+  print_host_archive "$1" "$owner" "$2" >"$work/download"
+  accept_archive "$work/download" "$archive_sum"
+}
+
 # accept_archive FILE SHA256
 accept_archive() {
   local sum
   sum=$(sha256sum <"$1")
   [ "${sum%% *}" = "$2" ] || fail_with "its sha256 is ${sum%% *}, not $2"
-  accepted=$1
+  accepted=$1 accepted_sum=$2
 }
 
 # stage_archive GROUP STRIP DECLARED_BY_OTHERS…
@@ -43,9 +51,9 @@ stage_archive() {
   as_owner "$owner" "$directory" "$(script_of unpack_into_stage)" "$@" <"$accepted" >"$work/names"
 }
 
-# record_archive HEADER SHA256
+# record_archive HEADER
 record_archive() {
-  { printf '%s\n' "$1" "$2 $key"; cat "$work/names"; } >"$work/record"
+  { printf '%s\n' "$1" "$accepted_sum $key"; cat "$work/names"; } >"$work/record"
   mv -f -- "$work/record" "$record"
 }
 

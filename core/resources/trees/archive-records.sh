@@ -77,9 +77,9 @@ recorded_names() {
 }
 
 # probe_archive HEADER SHA256 DECLARED_BY_OTHERS…
-# Prints the fields of `ArchiveHave`.
+# Prints the fields of `ArchiveHave`. An empty SHA256 is that of `find_archive_sum`.
 probe_archive() {
-  local wanted=$1 sha256=$2 header='' missing='' edited='' sum other
+  local wanted=$1 sha256=${2:-${archive_sum-}} header='' missing='' edited='' sum other
   shift 2
   [ ! -f "$record" ] || { IFS= read -r header; read -r sum _; } <"$record"
   [ "$header" != "$wanted" ] || [ "$sum" = "$sha256" ] || header=another

@@ -13,14 +13,17 @@ import { decodeNames } from './names.ts'
 import { type Owned, strictly } from './staging.ts'
 
 const sh = hostFunctions('resources/trees/archive-records.sh')
+const onHost = hostFunctions('resources/trees/archive-on-host.sh')
 
 export type ArchiveWant = Owned &
   Readonly<{
     path: string
+    /** Empty: only the host has the sum of `file`. */
     sha256: string
     strip: number
     source?: string
     url?: string
+    file?: string
     /** The ids of the host's other archives. */
     otherArchives: readonly string[]
     /** The paths in the directory that other resources declare as a whole, as `./a/b`. */
@@ -34,10 +37,12 @@ export type ArchiveHave = Readonly<{
   missing: readonly string[]
   /** Only if it is not: files that it may overwrite, and whose content no archive wrote. */
   edited: readonly string[]
+  /** True: the archive should be a file of the host, and is not there. */
+  lacksFile?: true
 }>
 
 export const headerOf = ({ sha256, strip, owner, group }: ArchiveWant): string =>
-  `sha256 ${sha256.slice(0, 16)}${strip === 0 ? '' : `, strip ${strip}`}, for ${owner}${group ? `:${group}` : ''}`
+  `${sha256 === '' ? 'the archive of the host' : `sha256 ${sha256.slice(0, 16)}`}${strip === 0 ? '' : `, strip ${strip}`}, for ${owner}${group ? `:${group}` : ''}`
 
 const recordOf = (id: string): string => `${stampOf(id)}.files`
 
@@ -56,14 +61,23 @@ export const withRecords = (id: string, want: ArchiveWant, ...scripts: readonly 
   return strictly(sequence(sh.call('open_records', ...placesOf(id, want), ...declared), ...scripts))
 }
 
+/** Exports `archive_sum` for an archive of the host. */
+export const findSum = (id: string, { file, owner, sha256 }: ArchiveWant): string =>
+  file === undefined ? '' : onHost.call('find_archive_sum', file, owner, sha256, recordOf(id))
+
+const NO_FILE = 'no file\n'
+
 export const probeArchive = (id: string, want: ArchiveWant): string =>
   sequence(
     sh.call('refuse_non_directory', want.path),
+    want.file === undefined ? '' : `[ -f ${quote(want.file)} ] || printf ${quote(NO_FILE)}`,
+    findSum(id, want),
     `[ -d ${quote(want.path)} ] || exit 0`,
     withRecords(id, want, sh.call('probe_archive', headerOf(want), want.sha256, ...want.declaredByOthers)),
   )
 
 export const parseArchive = (output: string): ArchiveHave => {
+  if (output.startsWith(NO_FILE)) return { ...parseArchive(output.slice(NO_FILE.length)), lacksFile: true }
   const [unpacked = '', missing = '', edited = ''] = output.split('\n')
   return { unpacked, missing: decodeNames(missing), edited: decodeNames(edited) }
 }

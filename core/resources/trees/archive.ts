@@ -12,6 +12,8 @@ import { count } from '../../text/layout.ts'
 import { checkUrl } from '../artifact/declared.ts'
 import { checkPath, declarationError, nameOf } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
+import { needPath } from '../common/need.ts'
+import { writesAny } from '../common/writes-any.ts'
 import { applyArchive } from './archive-apply.ts'
 import { type ArchiveHave, type ArchiveWant, headerOf, parseArchive, probeArchive } from './archive-records.ts'
 import { pathIn, rowsLost, summaryOf } from './names.ts'
@@ -20,11 +22,13 @@ import { OWNER, type OwnerOptions, ownedOf, writesInto } from './staging.ts'
 
 const ARCHIVE_OPTIONS = {
   ...OWNER,
-  /** A tarball or zip file in the project. Set either this or `url`. */
+  /** A tarball or zip file in the project. Set one of `source`, `url` and `path`. */
   source: optional('text'),
   /** The host downloads it, up to 4 GiB and within 30 minutes. */
   url: optional('text'),
-  /** The hex checksum of the archive, required with `url`. Default: that of `source`. */
+  /** A file on the host. It needs `sha256` if a user other than root and `owner` can change it. */
+  path: optional('text'),
+  /** The hex checksum of the archive, required with `url`. Default: that of `source`, or each probe hashes `path`. */
   sha256: optional('text'),
   /**
    * The number of leading directories to leave out, up to 9. It requires a single directory at the top, and ignores a
@@ -64,32 +68,44 @@ const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): 
 export const archiveType: ResourceType<ArchiveWant, ArchiveHave> = {
   name: 'archive',
   ...eachProbe<ArchiveWant, ArchiveHave>('archive', probeArchive, parseArchive),
-  diff,
+  diff: (want, have, plan) => {
+    const changes = diff(want, have)
+    if (want.file !== undefined && changes.length > 0)
+      needPath(plan, want.file, !have.lacksFile, `there is no file ${want.file}`)
+    return changes
+  },
   apply: applyArchive,
   paths: { writes: (_, want) => writesInto(want.path, want), among },
   restarts: { nonDisruptive: () => true, inputs: stamped },
+  order: {
+    outdatedBy: ({ file = '', sha256 }, earlier) =>
+      sha256 === '' && (earlier.type.name === 'command' || writesAny(earlier, [file])),
+  },
 }
 
 /** Unpacks a tarball or zip file into a directory, with its modes and links. @throws DeclarationError */
 export const archive = (path: string, options: ArchiveOptions): Resource<ArchiveWant> => {
   const resource = `archive ${path}`
   checkOptions(resource, options, ARCHIVE_OPTIONS)
-  const { url, strip = 0 } = options ?? {}
+  const { url, path: file, strip = 0 } = options ?? {}
   if (checkPath('archive', path) === '/') throw declarationError(resource, 'it needs a directory below /')
-  if ((url === undefined) === (options?.source === undefined))
-    throw declarationError(resource, 'exactly one of source and url must be given')
+  if ([url, file, options?.source].filter((origin) => origin !== undefined).length !== 1)
+    throw declarationError(resource, 'exactly one of source, url and path must be given')
   if (!Number.isInteger(strip) || strip < 0 || strip > 9) throw declarationError(resource, 'strip must be 0 to 9')
   if (url !== undefined) checkUrl(resource, url)
   const source = options.source === undefined ? undefined : checkSource(resource, options.source)
   const sha256 = options.sha256?.toLowerCase() ?? (source === undefined ? '' : sumOf(resource, source))
   if (source !== undefined) refuseVaultAt(resource, source)
-  if (!/^[0-9a-f]{64}$/.test(sha256)) throw declarationError(resource, 'it needs a sha256 of 64 hexadecimal digits')
+  const isUnpinned = file !== undefined && options.sha256 === undefined
+  if (!isUnpinned && !/^[0-9a-f]{64}$/.test(sha256))
+    throw declarationError(resource, 'it needs a sha256 of 64 hexadecimal digits')
   // several archives may share a directory
-  const name = nameOf(source ?? new URL(url ?? '').pathname)
-  const origin = source === undefined ? { url: url as string } : { source }
+  const name = nameOf(source ?? file ?? new URL(url ?? '').pathname)
   const want = {
     ...ownedOf(resource, options),
-    ...origin,
+    ...(source !== undefined && { source }),
+    ...(url !== undefined && { url }),
+    ...(file !== undefined && { file: checkPath('archive', file) }),
     path,
     sha256,
     strip,

@@ -1,4 +1,4 @@
-import { mariadbDatabase, mariadbUser, postgresDatabase, postgresUser, Secret } from '../../../index.ts'
+import { mariadbDatabase, mariadbUser, postgresDatabase, postgresGrant, postgresUser, Secret } from '../../../index.ts'
 import { all, fails, works } from '../effects.ts'
 import { NEIGHBOURS, type Subject } from '../subject.ts'
 
@@ -31,6 +31,50 @@ const psql = (word: string, sql: string) => `PGPASSWORD='${word}' psql -XAtq -h 
 const mariadb = (word: string, sql: string) => `MYSQL_PWD='${word}' mariadb -BN -u shop shop -e "${sql}"`
 
 const CREATE_TABLE = 'BEGIN; CREATE TABLE orders (name citext); ROLLBACK'
+
+const asReader = (sql: string) =>
+  `PGPASSWORD=word psql -XAtq -h 127.0.0.1 -U reader -d theirs -c 'BEGIN; ${sql}; ROLLBACK'`
+const inTheirs = (sql: string) => `${inPostgres(sql)} -d theirs`
+const SALES = { database: 'theirs', schema: 'Sales' }
+const ORDER = 'INSERT INTO "Sales".orders DEFAULT VALUES'
+const READS_NEW_TABLE = inTheirs(
+  `BEGIN; SET ROLE theirs; CREATE TABLE later (); SELECT has_table_privilege('reader', 'later', 'SELECT'); ROLLBACK`,
+)
+
+const granted = (isWriter: boolean) => [
+  postgresGrant('PUBLIC', { on: 'database', database: 'theirs', privileges: ['ALL'], absent: true }),
+  postgresGrant('reader', { on: 'database', database: 'theirs', privileges: ['connect'] }),
+  postgresGrant('reader', { ...SALES, on: 'schema', privileges: ['USAGE'] }),
+  postgresGrant('reader', {
+    ...SALES,
+    on: 'tables',
+    privileges: [isWriter ? 'ALL' : 'SELECT'],
+    grantOption: isWriter,
+    exclusive: true,
+  }),
+  postgresGrant('reader', {
+    ...SALES,
+    on: 'sequences',
+    names: ['orders_id_seq'],
+    privileges: ['USAGE'],
+    absent: !isWriter,
+  }),
+  postgresGrant('PUBLIC', {
+    ...SALES,
+    on: 'functions',
+    names: ['total(int)'],
+    privileges: ['EXECUTE'],
+    absent: !isWriter,
+  }),
+  postgresGrant('reader', {
+    on: 'tables',
+    database: 'theirs',
+    createdBy: 'theirs',
+    privileges: ['SELECT'],
+    absent: !isWriter,
+  }),
+  postgresGrant('reader', { on: 'roles', names: ['pg_monitor'], absent: !isWriter }),
+]
 
 export const DATABASES: Readonly<Record<string, Subject>> = {
   PostgreSQL: {
@@ -67,6 +111,31 @@ export const DATABASES: Readonly<Record<string, Subject>> = {
       list: `${inPostgres("SELECT 'role ' || rolname, (rolsuper, rolcreatedb, rolcanlogin) FROM pg_roles")}
 ${inPostgres("SELECT 'database ' || datname, datdba::regrole FROM pg_database")}
 printf 'login shop\\t'; ${opens('PGPASSWORD=$word psql -h 127.0.0.1 -U shop -d postgres -c SELECT')}`,
+    }),
+  },
+  postgresGrant: {
+    exports: ['postgresGrant'],
+    programs: ['pg_createcluster'],
+    trial: () => ({
+      foreign: `${POSTGRES}
+${inTheirs(`CREATE USER reader PASSWORD 'word'; CREATE SCHEMA \\"Sales\\"; SET search_path = 'Sales'; CREATE TABLE orders (id serial);
+CREATE FUNCTION total(int) RETURNS int LANGUAGE sql AS 'SELECT 1'`)}`,
+      declarations: { writer: granted(true), reader: granted(false) },
+      effects: {
+        writer: all(works(asReader(`${ORDER}; SELECT "Sales".total(1); SHOW data_directory`)), {
+          [READS_NEW_TABLE]: 't',
+        }),
+        reader: all(
+          works(asReader('TABLE "Sales".orders')),
+          ...[ORDER, 'SELECT "Sales".total(1)', 'CREATE TEMP TABLE mine ()'].map((sql) =>
+            fails(asReader(sql), 'permission denied'),
+          ),
+          fails(asReader('SHOW data_directory'), 'pg_read_all_settings'),
+          { [READS_NEW_TABLE]: 'f' },
+        ),
+      },
+      stories: [['writer', 'reader']],
+      list: inTheirs("SELECT 'grants reader', relacl FROM pg_class WHERE relname = 'orders'"),
     }),
   },
   MariaDB: {

@@ -5,6 +5,7 @@ import { COMMANDS } from './commands.ts'
 import { DATABASES } from './databases.ts'
 import { FILES } from './files.ts'
 import { SYSTEM } from './system.ts'
+import { TAKEOVER } from './takeover.ts'
 import { TREES } from './trees.ts'
 
 /** The trials that need only a private machine. */
@@ -16,4 +17,5 @@ export const ON_PRIVATE_MACHINE: Readonly<Record<string, Subject>> = {
   ...APIS,
   ...DATABASES,
   ...APPLICATIONS,
+  ...TAKEOVER,
 }

@@ -228,17 +228,22 @@ echo 'deb [trusted=yes] file:/var/repository ./' >/etc/apt/sources.list`,
       declarations: {
         held: packages([{ name: 'app', version: '1', hold: true }]),
         newer: packages([{ name: 'app', version: '2', hold: false }]),
+        latest: packages([{ name: 'app', latest: true, hold: false }]),
         'a file': packages([{ name: 'app', path: '/var/repository/app_2.deb', hold: false }]),
         absent: packages.absent(['app']),
       },
       effects: {
         held: installed(1, 'hold'),
         newer: installed(2, 'install'),
+        latest: installed(2, 'install'),
         'a file': installed(2, 'install'),
         absent: all(missing('/opt/app/version'), bytes('/opt/theirs/version', '1\n')),
       },
-      stories: [['held', '(released)', 'held', 'newer', '(removed)', 'a file', 'absent']],
+      stories: [
+        ['held', '(old lists)', 'latest', 'held', '(released)', 'held', 'newer', '(removed)', 'a file', 'absent'],
+      ],
       edits: {
+        'old lists': 'rm /var/lib/apt/lists/*Packages*',
         removed: 'dpkg -r --force-hold app',
         released: 'dpkg -s app && echo app install | dpkg --set-selections',
       },
@@ -256,11 +261,11 @@ echo 'deb [trusted=yes] file:/var/repository ./' >/etc/apt/sources.list`,
         `export GNUPGHOME=$PWD/keys; mkdir -m 700 keys${PACKAGES}
 printf 'Date: %s\\nSHA256:\\n %s %s Packages\\n' "$(LC_ALL=C date -Ru)" $(sha256sum <Packages | cut -c -64) $(stat -c %s Packages) >Release
 gpg -q --batch --passphrase '' --quick-generate-key a@example.com ed25519 sign never 2>/dev/null
-gpg -q --batch --clearsign -o InRelease Release; gpg -q --export >key; gpgconf --kill all`,
+gpg -q --batch --clearsign -o InRelease Release; gpg -q --export >key.gpg; gpgconf --kill all`,
       )
-      const content = readFileSync(`${at}/key`)
+      const content = readFileSync(`${at}/key.gpg`)
       const key = { content, fingerprint: fingerprintsOf(keyringOf(content)) }
-      const packed = execFileSync('tar', ['-cz', 'Packages', 'InRelease'], { cwd: at }).toString('base64')
+      const packed = execFileSync('tar', ['-cz', 'Packages', 'InRelease', 'key.gpg'], { cwd: at }).toString('base64')
       const from = (name: string) => [aptRepository('shop', { uris: [`file:/var/${name}`], suites: ['./'], key })]
       const offers = (name: string) => ({
         "apt-get -qq update --error-on=any; apt-get --print-uris download app | cut -d ' ' -f 1": `'file:/var/${name}/./app_2.deb'`,
@@ -269,9 +274,16 @@ gpg -q --batch --clearsign -o InRelease Release; gpg -q --export >key; gpgconf -
         foreign: `${NEIGHBOURS}${SMALL_APT}
 for name in stable testing; do mkdir /var/$name; echo ${packed} | base64 -d | tar -xzC /var/$name; done
 mkdir -p /etc/apt/keyrings; echo '# theirs' >/etc/apt/sources.list.d/theirs.list`,
-        declarations: { stable: from('stable'), testing: from('testing') },
-        effects: { stable: offers('stable'), testing: offers('testing') },
-        stories: [['stable', 'testing', '(no key)', 'testing']],
+        declarations: {
+          stable: from('stable'),
+          testing: from('testing'),
+          'key of the host': [
+            aptRepository('shop', { uris: ['file:/var/stable'], suites: ['./'], key: { path: '/var/stable/key.gpg' } }),
+          ],
+        },
+        effects: { stable: offers('stable'), testing: offers('testing'), 'key of the host': offers('stable') },
+        stories: [['stable', 'testing', '(no key)', 'testing', 'key of the host']],
+        leftovers: /^\/etc\/apt\/keyrings\/shop\.gpg: exists/,
         edits: { 'no key': 'rm /etc/apt/keyrings/shop*' },
         implied: /^\/etc\/apt\/(sources\.list\.d|keyrings)\/shop\.\w+: /,
         // apt-key leaves its own directory behind when its rm fails

@@ -1,0 +1,32 @@
+# shellcheck shell=dash
+# Finds the newest versions. A request is NAME or NAME/RELEASE. Source: apt-cache(8), apt.conf(5)
+. ./apt.sh
+
+# print_candidates REQUEST…
+# It runs as nobody, because apt would write its cache.
+print_candidates() {
+  LC_ALL=C timeout 60 setpriv --reuid 65534 --regid 65534 --clear-groups \
+    apt-cache -o APT::Cmd::Pattern-Only=true show --no-all-versions "$@" 2>/dev/null |
+    awk -v requests="$*" -f candidates.awk
+}
+
+# print_latest REQUEST…
+print_latest() {
+  if ! lists_are_fresh; then
+    if timeout 100 unshare -m sh -ec "$(script_of print_from_new_lists)" sh "$@" 2>/dev/null; then return; fi
+    echo "stale|${1%/*}|"
+  fi
+  print_candidates "$@"
+}
+
+# print_from_new_lists REQUEST…
+# A probe writes nothing, so the new lists are in memory and end with its mount namespace. apt's hooks do not run.
+print_from_new_lists() {
+  local room=/var/cache/apt lists=/var/lib/apt/lists
+  mount -t tmpfs -o mode=755 tmpfs $room
+  mkdir $room/new $room/work
+  mount -t overlay -o lowerdir=$lists,upperdir=$room/new,workdir=$room/work overlay $lists
+  printf '#clear APT::Update;\n' >$room/without-hooks
+  apt-get -qq -c $room/without-hooks -o APT::Update::Error-Mode=any -o Acquire::Languages=none update >&2
+  print_candidates "$@"
+}
