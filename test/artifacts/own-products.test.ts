@@ -49,3 +49,7 @@ test('names the line of a mistake in products.yaml, and a product that no file h
   t.regex(await lock(t, PRODUCTS.replace('exporter:', 'exportr:')), /no product "restic-exporter" \(did you mean/)
   t.notRegex(await lock(t, '[: {'), /\n {4}at /)
 })
+
+test('accepts an own product with a name that Caravan got later', async (t) => {
+  t.regex(await lock(t, PRODUCTS + PRODUCTS.replace('restic-exporter', 'docker-compose')), /^restic-exporter:/m)
+})

@@ -1,5 +1,5 @@
 import type { Resource } from '../../core/declare/resource.ts'
-import { ini, line, swap } from '../../core/index.ts'
+import { cron, ini, line, swap } from '../../core/index.ts'
 import { aptRepository } from '../../core/resources/apt/apt-repository.ts'
 import { artifact } from '../../core/resources/artifact/artifact.ts'
 import { certificate } from '../../core/resources/certificate/certificate.ts'
@@ -56,6 +56,7 @@ const key = {
 /** Those that write at paths of their own, with the directories of these. */
 export const FIXED: readonly (readonly [resource: Resource, directories: string])[] = [
   [sysctl('net.ipv4.ip_forward', 1), '/etc/sysctl.d'],
+  [cron('x', { at: '@daily', run: 'x', file: 'x' }), '/etc/cron.d'],
   [kernelModule('printk'), '/etc/modules-load.d'],
   [netplan('eth0', { nameservers: [] }), '/etc/netplan'],
   [
@@ -68,8 +69,8 @@ export const FIXED: readonly (readonly [resource: Resource, directories: string]
   [artifact('x', { url: 'https://example.com/x.zip', sha256: sha256(DOWNLOAD), to: '/opt/x/bin/' }), '/opt/x/bin'],
 ]
 
-/** Types with tests of their own about links, in files/theirs.test.ts and trees/. */
-export const ELSEWHERE = ['archive', 'git', 'permissions', 'tree']
+/** Types with tests of their own about links, in files/theirs.test.ts, trees/ and owners.test.ts. */
+export const ELSEWHERE = ['archive', 'compose', 'git', 'permissions', 'tree', 'venv']
 
 /** Types that run programs which know where they write, and are given no path. */
 export const NOWHERE = [

@@ -145,3 +145,8 @@ test('docker restarts when its package or configuration changes, and tries a rel
   t.deepEqual(names(service?.want.restartOn), ['package docker.io', 'json /etc/docker/daemon.json'])
   t.truthy(service?.want.reloadBeforeRestart)
 })
+
+test('downloads Compose only with the var compose', (t) => {
+  const products = [{}, { compose: true }].map((vars) => Object.keys(docker.products(DockerVars.parse(vars))))
+  t.deepEqual(products, [[], ['docker-compose']])
+})

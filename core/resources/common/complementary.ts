@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
+import type { Placed } from '../../declare/resource.ts'
+import { withoutRepeats, withWant } from '../../declare/steps.ts'
 
 /**
  * Merges two wants. A property that is undefined in one takes the value of the other, and the lists of `united` are
@@ -27,3 +29,17 @@ export const complementaryIn =
     const agree = keys.every((key) => optional.includes(key) || isDeepStrictEqual(first[key], second[key]))
     return agree ? complementary(first, second) : undefined
   }
+
+/** Each declaration, merged with those before it. */
+export const accumulated = <Want>(declarations: readonly Placed<Want>[]): readonly Placed<Want>[] => {
+  let soFar: Want | undefined
+  return declarations.map((placed) => {
+    const { type, want } = placed.resource
+    soFar = (soFar && type.owners?.merge?.(soFar, want)) ?? want
+    return withWant(placed, soFar)
+  })
+}
+
+/** `owners.steps` for wants whose later parts may need their own role, such as the package of an extension. */
+export const growingSteps = <Want>(declarations: readonly Placed<Want>[]): readonly Placed<Want>[] | undefined =>
+  declarations.length === 1 ? undefined : withoutRepeats(accumulated(declarations), isDeepStrictEqual)

@@ -38,8 +38,8 @@ export const namedServices = ({ jobs, restartsOf }: ComposeWant): readonly strin
   [...jobs, ...restartsOf.map(([service]) => service)].filter((service) => service !== ALL_SERVICES)
 
 /** An empty file with the time of the last build. */
-const buildStamp = ({ directory, name = '' }: ComposeWant): string =>
-  `/var/lib/caravan/compose/${hash('sha256', `${name} ${directory}`).slice(0, 32)}.built`
+const buildStamp = ({ directory, name = '', buildOn }: ComposeWant): string =>
+  `/var/lib/caravan/compose/${hash('sha256', [name, directory, ...pathsOf(buildOn)].join('\n')).slice(0, 32)}.built`
 
 const choosing = ({ directory, name, owner, files, envFiles, profiles }: ComposeWant, seconds: number): string => {
   const options = [
@@ -70,28 +70,28 @@ const definingDrift = (want: ComposeWant): string => {
 }
 
 export const probeProject = (want: ComposeWant): string =>
-  want.state === 'running'
+  want.state !== 'absent'
     ? sequence(choosing(want, PROBING), definingDrift(want), up.call('probe_project', want.jobs.join(' ')))
     : sequence(choosing(want, PROBING), down.call('probe_remains', want.directory, want.name ?? ''))
 
-export const startProject = (want: ComposeWant): string => {
-  const { directory, owner, name, keepOrphans, within } = want
+export const convergeProject = (want: ComposeWant): string => {
+  const { name, keepOrphans, within } = want
   const jobs = want.jobs.join(' ')
   return sequence(
     choosing(want, within),
     definingDrift(want),
-    up.call('require_project', directory, owner, name !== undefined, jobs, ...namedServices(want)),
-    up.call('start_project', jobs, keepOrphans, buildStamp(want), within, NOT_NEEDED),
+    up.call('require_project', name !== undefined, jobs, ...namedServices(want)),
+    up.call('prepare_project', want.state, keepOrphans, buildStamp(want), NOT_NEEDED),
+    want.state === 'running' ? up.call('start_project', jobs, within) : up.call('stop_project'),
   )
 }
 
 /** @param volumes those that the plan has listed as losses */
 export const endProject = (want: ComposeWant, volumes: readonly string[]): string => {
-  const { directory, name, state, within } = want
-  const action = state === 'stopped' ? ['stop'] : ['down', '--remove-orphans']
+  const { directory, name, within } = want
   return sequence(
     choosing(want, within),
-    down.call('end_project', directory, name ?? '', name !== undefined, ...action),
+    down.call('end_project', directory, name ?? '', name !== undefined),
     volumes.length > 0 ? down.call('run_docker', 'volume', 'rm', '--force', ...volumes) : '',
   )
 }

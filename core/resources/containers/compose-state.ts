@@ -11,6 +11,7 @@ import { type ComposeWant, namedServices } from './compose-script.ts'
 const REASONS = {
   missing: (service: string) => `${service} has no container`,
   stopped: (container: string) => `${container} is stopped`,
+  active: (container: string) => `${container} runs`,
   paused: (container: string) => `${container} is paused`,
   outdated: (container: string) => `${container} differs in configuration, image or replicas`,
   stale: (container: string) => `${container} started before its files changed`,
@@ -31,7 +32,6 @@ const FACTS = [
   'container',
   'orphan',
   'elsewhere',
-  'active',
   'network',
   'volume',
 ] as const
@@ -64,22 +64,21 @@ export const projectChanges = (want: ComposeWant, have: ComposeHave, plan: PlanS
     throw new ForeignError(`a project of the same name in another directory has ${have.elsewhere.join(', ')}`, {
       hint: 'set name: a new one for a project of its own, or the same one to take those containers and volumes over',
     })
-  if (want.state === 'stopped') return listed('containers', have.active, 'stopped')
   if (want.state === 'absent') return removals(want, have)
   if (plan.nothingBefore) requireValid(want, have)
+  const harmless = want.state === 'running' ? ['active'] : ['stopped', 'paused', 'stale']
+  const to = `${want.state} as declared`
   const reasons = [
-    ...Object.entries(REASONS).flatMap(([kind, reasonOf]) => have[kind as Kind].map(reasonOf)),
+    ...Object.entries(REASONS)
+      .filter(([kind]) => !harmless.includes(kind))
+      .flatMap(([kind, reasonOf]) => have[kind as Kind].map(reasonOf)),
     ...(want.keepOrphans ? [] : have.orphan.map((container) => `${container} has no service, and is removed`)),
     ...([...want.restartOn, ...want.buildOn].some(plan.triggersRestart) ? ['its inputs change'] : []),
   ]
   if (reasons.length === 0) return []
-  if (have.container.length + have.orphan.length + have.rejected.length === 0) return [creation(UP, 'containers')]
-  return [
-    { property: 'containers', from: [...reasons, ...(isRewritten ? ['its files change'] : [])].join('; '), to: UP },
-  ]
+  if (have.container.length + have.orphan.length + have.rejected.length === 0) return [creation(to, 'containers')]
+  return [{ property: 'containers', from: [...reasons, ...(isRewritten ? ['its files change'] : [])].join('; '), to }]
 }
-
-const UP = 'running as declared'
 
 const requireValid = (want: ComposeWant, { rejected: [why], service: services }: ComposeHave): void => {
   if (why !== undefined)

@@ -2,12 +2,15 @@ import { resolve } from 'node:path/posix'
 import { isDeepStrictEqual } from 'node:util'
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, describe, type Resource, type ResourceType, stamped, Unknown } from '../../declare/resource.ts'
+import { directoriesOf, writesIn } from '../../declare/stamps.ts'
+import { withWant } from '../../declare/steps.ts'
 import { ConflictError } from '../../errors.ts'
 import { isPlainObject } from '../../secrets/secret.ts'
+import { accumulated } from '../common/complementary.ts'
 import { checkAccount, checkInputs, checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { checkSeconds } from '../common/seconds.ts'
-import { ALL_SERVICES, type ComposeWant, endProject, probeProject, startProject } from './compose-script.ts'
+import { ALL_SERVICES, type ComposeWant, convergeProject, endProject, probeProject } from './compose-script.ts'
 import {
   type ComposeHave,
   doomedVolumes,
@@ -40,7 +43,7 @@ const COMPOSE_OPTIONS = {
   owner: optional('text'),
   /** The timeout of each of pulling, building, starting and becoming healthy. Default: `'600s'`. */
   within: optional('seconds'),
-  /** With `false`, the containers are stopped and kept. Default: `true`. */
+  /** With `false`, the containers are created and do not run. Default: `true`. */
   running: optional('flag'),
   /** Removes the containers and networks. Volumes, images and files stay. Default: `false`. */
   absent: optional('flag'),
@@ -55,12 +58,19 @@ export const composeType: ResourceType<ComposeWant, ComposeHave> = {
   ...eachProbe<ComposeWant, ComposeHave>('compose', (_, want) => probeProject(want), parseProject),
   diff: projectChanges,
   apply: ({ want, have }) =>
-    want.state === 'running'
-      ? startProject(want)
+    want.state !== 'absent'
+      ? convergeProject(want)
       : endProject(want, Unknown.is(have) ? [] : doomedVolumes(want, have).map(({ name }) => name)),
-  health: (_id, _want, have) => projectHealth(have),
+  health: (_, { state }, have) => (state === 'running' ? projectHealth(have) : []),
   prominent: true,
-  owners: { merge: (first, second) => merged(first, second) },
+  owners: {
+    merge: (first, second) => merged(first, second),
+    // the containers of a later role's profile are not orphans
+    steps: (declarations) =>
+      accumulated(declarations).map((step, index) =>
+        index === declarations.length - 1 ? step : withWant(step, { ...step.resource.want, keepOrphans: true }),
+      ),
+  },
   paths: {
     writes: (_, { directory, owner }) => [{ path: `${directory}/`, becomes: 'as it is', user: owner }],
     among: (resource, resources) => requireOwnName(resource, resources),
@@ -68,8 +78,10 @@ export const composeType: ResourceType<ComposeWant, ComposeHave> = {
   restarts: { inputs: stamped, reasons: ['containers'] },
   order: {
     asksProgram: true,
-    rechecks: ({ state }) => state === 'running',
-    outdatedBy: (want, earlier) => want.state === 'running' && writesProject(want, earlier),
+    rechecks: ({ state }) => state !== 'absent',
+    outdatedBy: (want, earlier) =>
+      want.state !== 'absent' &&
+      (writesProject(want, earlier) || writesIn(directoriesOf([...want.restartOn, ...want.buildOn]), earlier)),
   },
 }
 

@@ -3,6 +3,7 @@
 #
 #   container NAME SERVICE STATE EXIT_CODE RESTARTS START_TIME
 #   stopped NAME    it must be started
+#   active NAME     it must be stopped
 #   paused NAME
 #   stale NAME      it mounts a file of the directory that was replaced since
 #   orphan NAME     its service is not in the project any more
@@ -55,6 +56,7 @@ $11 != ENVIRON["directory"] && $11 != ENVIRON["real_directory"] { print "elsewhe
   print "container", name, service, state, $5, $7, $8
   if (state == "paused") print "paused", name
   if (state ~ /^(created|exited|dead|removing)$/) print "stopped", name
+  else if (state != "done") print "active", name
   for (field = 12; field <= NF; field++) if (is_in_project($field) && mounts_deleted($9, $field)) print "stale", name
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=dash
-# Stops or removes a project by its labels, so its files may be gone or broken.
+# Removes a project by its labels, so its files may be gone or broken.
 . ./project.sh
 
 # find_project DIRECTORY NAME
@@ -23,18 +23,16 @@ probe_remains() {
   find_project "$1" "$2"
   label=label=com.docker.compose.project=$project
   describe_containers "$project" '' '' || exit
-  run_docker ps --filter "$label" --filter label=com.docker.compose.oneoff=False --format 'active {{.Names}}' || exit
   run_docker network ls --filter "$label" --format 'network {{.Name}}' || exit
   run_docker volume ls --filter "$label" --format 'volume {{.Name}} {{.Mountpoint}}'
 }
 
-# end_project DIRECTORY NAME IS_NAMED ARGUMENT_OF_COMPOSE…
+# end_project DIRECTORY NAME IS_NAMED
 end_project() {
   local project containers
   require_docker
   find_project "$1" "$2"
   containers=$(describe_containers "$project" '' '')
   require_own_containers "$3" "$containers"
-  shift 3
-  run_docker compose --ansi never --project-name "$project" "$@"
+  run_docker compose --ansi never --project-name "$project" down --remove-orphans
 }

@@ -6,7 +6,12 @@
 
 # choose_project DIRECTORY OWNER SECONDS
 # Chooses the project for the functions below. SECONDS is the timeout of each call of Docker.
-choose_project() { project_directory=$1 project_owner=$2 docker_seconds=$3; }
+# A Compose file can run anything as root, so only the owner may be able to change it.
+choose_project() {
+  project_directory=$1 project_owner=$2 docker_seconds=$3
+  actor_in "$1"
+  require_actor "$2"
+}
 
 # docker_in DIRECTORY ARGUMENT…
 # Docker has the owner's logins to registries, and Compose sees the same variables in each run.

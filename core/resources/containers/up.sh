@@ -2,13 +2,11 @@
 # Starts and stops a project. The state is read again, because earlier changes of the run may have written its files.
 . ./observe.sh
 
-# require_project DIRECTORY OWNER IS_NAMED JOBS SERVICE…
+# require_project IS_NAMED JOBS SERVICE…
 # Sets `outline`, `project` and `containers`. The services are those that the options name.
 require_project() {
-  local is_named="$3" jobs="$4" why selected service
-  actor_in "$1"
-  require_actor "$2"
-  shift 4
+  local is_named="$1" jobs="$2" why selected service
+  shift 2
   require_docker
   if ! read_project; then
     why=$(print_rejection)
@@ -34,16 +32,18 @@ has_lines() {
   return 1
 }
 
-# start_project JOBS KEEPS_ORPHANS BUILD_STAMP SECONDS NOT_NEEDED
-# It follows `require_project`. Compose gets no answer when it asks whether to recreate a volume, so the volume stays.
-# shellcheck disable=SC2086 # lists of names
-start_project() {
-  local jobs="$1" keeps_orphans="$2" stamp="$3" seconds="$4" drift selected orphans=''
+# prepare_project running|stopped KEEPS_ORPHANS BUILD_STAMP NOT_NEEDED
+# Follows `require_project`. It sets `drift` and `has_orphans`, and ends the script if nothing differs.
+# shellcheck disable=SC2086 # lists of words
+prepare_project() {
+  local keeps_orphans="$2" stamp="$3" selected wrong='stopped paused stale'
+  [ "$1" = running ] || wrong=active
   drift=$(printf '%s\n' "$containers" && print_drift "$outline" "$containers")
-  if ! "$keeps_orphans" && has_lines "$drift" orphan; then orphans=$selected; fi
-  if [ -z "$orphans" ] && ! has_lines "$drift" missing stopped outdated blocked superseded unbuilt paused stale; then
-    echo "$5"
-    return
+  has_orphans=false
+  if ! "$keeps_orphans" && has_lines "$drift" orphan; then has_orphans=true; fi
+  if ! $has_orphans && ! has_lines "$drift" missing outdated blocked superseded unbuilt $wrong; then
+    echo "$4"
+    exit 0
   fi
   if has_lines "$drift" superseded; then run_compose pull --quiet --policy always $selected; fi
   if has_lines "$drift" unbuilt; then
@@ -51,13 +51,43 @@ start_project() {
     renew_stamp "$stamp"
   fi
   if has_lines "$drift" paused; then run_docker unpause $selected; fi
-  [ -z "$orphans" ] || remove_orphans
+  if $has_orphans; then remove_orphans; fi
+}
+
+# start_project JOBS SECONDS
+# Follows `prepare_project`. Compose gets no answer when it asks whether to recreate a volume, so the volume stays.
+# shellcheck disable=SC2086 # a list of names
+start_project() {
+  local selected output
   # a new container may wait for the health of a stale one
   if has_lines "$drift" stale; then restart_unless_outdated "$drift" $selected; fi
-  if [ -n "$orphans" ] || has_lines "$drift" missing stopped outdated blocked superseded unbuilt; then
-    run_compose up --detach --quiet-pull
+  if $has_orphans || has_lines "$drift" missing stopped outdated blocked superseded unbuilt; then
+    output=$(run_compose up --detach --quiet-pull 2>&1) || fail_to_start "$1" "$output"
   fi
-  await_containers "$jobs" "$seconds"
+  await_containers "$@"
+}
+
+# fail_to_start JOBS OUTPUT
+# Compose only names a dependency that has failed, and the reason is in that container's log.
+fail_to_start() {
+  local now kind name service state
+  now=$(describe_containers "$project" "$outline" "$1")
+  while read -r kind name service state _; do
+    [ "$kind" = container ] || continue
+    case $2 in
+      *"dependency failed to start: container $name "* | *"service \"$service\" didn't complete"*)
+        fail_with_log "$name" "has failed ($state), and another service depends on it"
+        ;;
+    esac
+  done <<CARAVAN_LINES
+$now
+CARAVAN_LINES
+  fail_with "$2"
+}
+
+stop_project() {
+  run_compose stop
+  run_compose up --no-start --quiet-pull
 }
 
 # Orphans go once all images are there, and before a successor needs their ports. Compose itself leaves the containers
@@ -127,6 +157,6 @@ CARAVAN_LINES
 # fail_with_log CONTAINER PROBLEM
 fail_with_log() {
   run_docker logs --tail 20 "$1" || :
-  run_docker container inspect -f '{{with .State.Health}}{{range .Log}}{{.Output}}{{end}}{{end}}' "$1" | uniq
+  run_docker container inspect -f '{{with index .State "Health"}}{{range .Log}}{{.Output}}{{end}}{{end}}' "$1" | uniq
   fail_with "the container $1 $2"
 }

@@ -20,6 +20,8 @@ const sh = hostFunctions('resources/cron/cron.sh')
 export type CronWant = Readonly<{
   kind: 'job' | 'variable'
   name: string
+  /** Where a new variable goes, such as `after PATH`. */
+  place?: string
   user: string
   /** Undefined: the user's crontab. */
   file: string | undefined
@@ -36,7 +38,8 @@ type Entries = readonly Resource<CronWant>[]
 export const AFTER_TABLE = ' // '
 
 const tableOf = ({ file, user }: CronWant): string => file ?? user
-const entryOf = ({ kind, name, line = '' }: CronWant): string => `${kind}\n${name}\n${revealed(line)}`
+const entryOf = ({ kind, place = '', name, line = '' }: CronWant): string =>
+  `${kind} ${place}\n${name}\n${revealed(line)}`
 
 /** Each table is read once, so it stands for its entries in the probe. */
 const tablesOf = (entries: Entries): readonly Resource[] =>

@@ -30,6 +30,10 @@ const CRON_OPTIONS = {
 const CRON_VARIABLE = {
   /** Required unless `absent`. cron expands no `$`. A secret closes `file` to other users. */
   value: optional('content'),
+  /** A new variable goes after this variable. Default: into the first line, so that all jobs have it. */
+  after: optional('text'),
+  /** A new variable goes before this variable. */
+  before: optional('text'),
   ...CRON_TABLE,
 }
 
@@ -50,16 +54,19 @@ export const cron = (name: string, options: CronOptions): Resource<CronWant> => 
   return declare(cronType, `${file ?? user}${AFTER_TABLE}${want.name}`, want)
 }
 
-/** A variable such as `MAILTO` in a table of cron. A new one goes first, so all jobs have it. @throws DeclarationError */
+/** A variable such as `MAILTO` in a table of cron. @throws DeclarationError */
 cron.variable = (name: string, options: CronVariableOptions): Resource<CronWant> => {
   const resource = `cron ${name}`
   checkOptions(resource, options, CRON_VARIABLE)
-  if (!/^[A-Za-z_]\w*$/.test(name)) throw declarationError(resource, 'this is not the name of a variable')
-  const { value, absent } = options ?? {}
+  const { value, after, before, absent } = options ?? {}
+  const wrong = [name, after, before].find((word) => word !== undefined && !/^[A-Za-z_]\w*$/.test(word))
+  if (wrong !== undefined) throw declarationError(resource, `"${wrong}" is not the name of a variable`)
+  if (after && before) throw declarationError(resource, 'it takes "after" or "before", not both')
+  const place = after ? `after ${after}` : before ? `before ${before}` : ''
   if (value === undefined && !absent) throw declarationError(resource, 'the option "value" is missing')
   const { user, file } = tableIn(resource, options)
   const line = absent ? undefined : keptSecret(resource, assignment(resource, name, String(revealed(value))), [value])
-  const want = { kind: 'variable', name, user: file ? 'root' : user, file, line } as const
+  const want = { kind: 'variable', name, place, user: file ? 'root' : user, file, line } as const
   return declare(cronType, `${file ?? user}${AFTER_TABLE}${name}=`, want)
 }
 

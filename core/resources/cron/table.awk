@@ -1,5 +1,6 @@
-# Reads three lines and then a table of cron. The lines are `job` or `variable`, the name, and the wanted line, which
-# is empty for none. With the variable `report`, it prints `differs` and each `old LINE`. Otherwise it prints the new table.
+# Reads three lines and then a table of cron. The lines are `job` or `variable [after|before OTHER]`, the name, and
+# the wanted line, which is empty for none.
+# With the variable `report`, it prints `differs` and each `old LINE`. Otherwise it prints the new table.
 # A job follows a comment with its name. Source: crontab(5), and Ansible's module cron for the comment
 function is_marker(text) { return index(text, "#Ansible: ") == 1 }
 
@@ -8,7 +9,7 @@ function is_job(text) {
   return text ~ /^[ \t]*#?[ \t]*(@[a-z]+[ \t]|[0-9*][^ \t]*[ \t]+[0-9*][^ \t]*[ \t]+[0-9*])/
 }
 
-function assigns(text) { return text ~ ("^[ \t]*" name "[ \t]*=") }
+function assigns(text, variable) { return text ~ ("^[ \t]*" variable "[ \t]*=") }
 
 # The line without the spacing and the quotes that cron ignores.
 function meaning(text,   fields, result) {
@@ -36,11 +37,18 @@ function replace(at, text) {
 
 function set_variable(   at, found) {
   for (at = 1; at <= count; at++) {
-    if (!assigns(lines[at])) continue
+    if (!assigns(lines[at], name)) continue
     found = 1
     if (!is_wanted(lines[at])) replace(at, wanted)
   }
-  if (!found && wanted != "") replace(0, wanted)
+  if (found || wanted == "") return
+  differs = 1
+  for (at = 1; side != "" && at <= count; at++) {
+    if (!assigns(lines[at], neighbour)) continue
+    replaced[at] = side == "after" ? lines[at] "\n" wanted : wanted "\n" lines[at]
+    return
+  }
+  replace(0, wanted)
 }
 
 function set_job(   marker, at, text, is_done) {
@@ -61,7 +69,7 @@ function set_job(   marker, at, text, is_done) {
   replace(at, marker "\n" wanted)
 }
 
-NR == 1 { kind = $0 }
+NR == 1 { kind = $1; side = $2; neighbour = $3 }
 NR == 2 { name = $0 }
 NR == 3 { wanted = $0 }
 NR > 3 { lines[++count] = $0 }

@@ -1,7 +1,7 @@
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { creation, declare, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { complementary } from '../common/complementary.ts'
+import { complementary, growingSteps } from '../common/complementary.ts'
 import { failWith } from '../common/replace.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { CREATED, changeOf, checkName } from './declared.ts'
@@ -103,7 +103,7 @@ ${checkLocale(want)}
 
 const postgresDatabaseType: ResourceType<Want, Have> = {
   ...scripted,
-  owners: { merge: (first, second) => complementary(first, second, ['extensions']) },
+  owners: { merge: (first, second) => complementary(first, second, ['extensions']), steps: growingSteps },
   diff: (want, have, plan) => {
     if (have === NO_LOCALE && plan.nothingBefore) throw new ProbeError(lacksLocale(want), { hint: LOCALE_HINT })
     return scripted.diff(want, have, plan)

@@ -2,6 +2,7 @@ import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts
 import { ANY_USER, creation, declare, pathIdentity, type Resource, type ResourceType } from '../../declare/resource.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { asActor, give, ownerAndMode } from '../common/actor.ts'
+import { growingSteps } from '../common/complementary.ts'
 import { checkPath, parentOf } from '../common/declared.ts'
 import { NO_CONTENT, type PathState } from '../common/observe.ts'
 import { OWNER_AND_GROUP, type OwnerAndGroup, ownershipChanges, ownershipOf } from '../common/ownership.ts'
@@ -68,6 +69,8 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
     ),
   owners: {
     identity: pathIdentity,
+    // a later role may first create the owner
+    steps: (declarations) => (declarations[0]?.resource.want.kept ? growingSteps(declarations) : undefined),
     merge: (first, second) => {
       const [one, other] = [completedBy(first, second), completedBy(second, first)]
       const same = one.owner === other.owner && one.group === other.group && one.mode === other.mode

@@ -23,6 +23,7 @@ export type IniWant = Validation &
     separator: string | undefined
     ignoreCase: boolean
     keepOthers: boolean
+    exclusive: boolean
     absent: boolean
     /** The mode of a new file. Undefined: the file must exist. */
     create: string | undefined
@@ -34,7 +35,8 @@ export type IniHave = 'absent' | (SharedFile & Readonly<{ lines: readonly string
 const wishesOf = (want: IniWant): string =>
   [
     ...(['section', 'separator'] as const).flatMap((name) => (want[name] === undefined ? [] : `${name} ${want[name]}`)),
-    ...(['ignoreCase', 'keepOthers', 'absent'] as const).filter((name) => want[name]),
+    ...(['ignoreCase', 'keepOthers', 'exclusive', 'absent'] as const).filter((name) => want[name]),
+    ...(isOnlyHeader(want) ? ['header'] : []),
     ...(want.where ? ['chosen', ...Object.entries(want.where).map(([key, value]) => `where ${key}=${value}`)] : []),
     ...want.settings.flatMap(([key, values]) => [
       `key ${key}`,
@@ -42,7 +44,10 @@ const wishesOf = (want: IniWant): string =>
     ]),
   ].join('\n')
 
-const onlyRemoves = ({ settings }: IniWant): boolean => settings.every(([, values]) => values.length === 0)
+const isOnlyHeader = ({ settings, absent }: IniWant): boolean => settings.length === 0 && !absent
+
+export const onlyRemoves = (want: IniWant): boolean =>
+  !isOnlyHeader(want) && want.settings.every(([, values]) => values.length === 0)
 
 export const probeIni = (want: IniWant): string => sh.call('probe_ini', want.path, wishesOf(want))
 
@@ -62,14 +67,8 @@ export const iniChanges = (want: IniWant, have: IniHave, plan: PlanSoFar): reado
   if (have === 'absent') {
     if (onlyRemoves(want)) return []
     needPath(plan, want.path, want.create !== undefined, 'there is no such file')
-    return [
-      creation(
-        want.settings
-          .filter(([, values]) => values.length > 0)
-          .map(shown)
-          .join(' ⏎ '),
-      ),
-    ]
+    const lines = want.settings.filter(([, values]) => values.length > 0).map(shown)
+    return [creation(lines.join(' ⏎ ') || 'present')]
   }
   requireFile(have)
   if (have.lines.includes('encoded'))
@@ -78,7 +77,7 @@ export const iniChanges = (want: IniWant, have: IniHave, plan: PlanSoFar): reado
     throw new ProbeError('the file has this section several times', {
       hint: "choose one by its settings, as in where: { Name: 'a' }, or all with where: {}",
     })
-  const wholeSection: Setting = ['section', []]
+  const wholeSection: Setting = [want.absent ? 'section' : 'other keys', []]
   return [wholeSection, ...want.settings].flatMap((setting, number) => {
     if (!have.lines.includes(`differs ${number}`)) return []
     const [key, values] = setting
@@ -86,6 +85,7 @@ export const iniChanges = (want: IniWant, have: IniHave, plan: PlanSoFar): reado
     const old = have.lines.flatMap((line) => (line.startsWith(prefix) ? line.slice(prefix.length) : [])).join(' ⏎ ')
     const isHidden = values.some(isSecret) || !isPublic(have.mode, plan)
     const from = old === '' ? 'absent' : isHidden ? hidden(old) : old
+    if (number === 0 && old === '') return creation(`[${want.section}]`, propertyIn('section', have))
     // the engine reads properties such as `mode` and `state`, which are common keys too
     return { property: propertyIn(number === 0 ? key : `key ${key}`, have), from, to: shown(setting) }
   })

@@ -1,7 +1,7 @@
 # Reads the wishes and then an INI file. With the variable `report`, it prints the differences, and otherwise the new file.
 #
 #   wishes   section NAME, where KEY=VALUE, key KEY and then its `value TEXT` or `flag`, separator TEXT,
-#            and the switches ignoreCase, keepOthers, chosen and absent
+#            and the switches ignoreCase, keepOthers, exclusive, header, chosen and absent
 #   report   `differs N` and each `old N LINE` for the N-th key, or 0 for the section; `repeated`; `encoded`
 function trim(text) {
   sub(/^[ \t]+/, "", text)
@@ -45,28 +45,38 @@ function read_wish(   text) {
   } else wish[$1] = text
 }
 
-# Part 0 precedes the first header. `setting_end` has the last line of each setting, by its first.
-function read_line(text,   name) {
+function read_line(text) {
   if (++count == 1 && sub(/^\357\273\277/, "", text)) mark = "\357\273\277"
   if (count == 1 && text ~ /^(\377\376|\376\377)/) refusal = "encoded"
   ending[count] = sub(/\r$/, "", text) ? "\r" : ""
   lines[count] = text
-  if (text ~ /^[ \t]*([#;!]|$)/) is_remark[count]
-  else if (setting && continues(text, lines[setting], lines[setting_end[setting]])) setting_end[setting] = count
+}
+
+# The line that closes a quoted value, as in PHP, or the first line itself.
+function closing_line(first,   at) {
+  if (lines[first] !~ /^[^="]*=[ \t]*("|""")[^"]*$/) return first
+  for (at = first + 1; at <= count && !index(lines[at], "\""); at++) continue
+  return lines[at] ~ /^[^"]*("|""")[ \t]*$/ && lines[at] !~ /=[ \t]*"[ \t]*$/ ? at : first
+}
+
+# Part 0 precedes the first header. `setting_end` has the last line of each setting, by its first.
+function classify(at,   text, name) {
+  text = lines[at]
+  if (setting && at <= setting_end[setting]) return
+  if (text ~ /^[ \t]*([#;!]|$)/) is_remark[at]
+  else if (setting && continues(text, lines[setting], lines[setting_end[setting]])) setting_end[setting] = at
   else if (text ~ /^[ \t]*\[.*\][ \t]*([#;].*)?$/) {
     name = trim(text)
     sub(/\][ \t]*([#;].*)?$/, "", name)
     names[++parts] = trim(substr(name, 2))
-    part_start[parts] = count
+    part_start[parts] = at
     setting = 0
   } else {
-    setting = count
-    setting_end[count] = count
+    setting = at
+    setting_end[at] = closing_line(at)
     indent[parts] = indent_of(text)
     if (separator == "" && match(text, /[ \t]?=[ \t]?[^ \t]/)) separator = RLENGTH > 2 ? " = " : "="
   }
-  part_of[count] = parts
-  if (!(count in is_remark)) part_end[parts] = count
 }
 
 function has_setting(part, key, value,   at) {
@@ -129,7 +139,6 @@ function set_key(part, number,   key, at, found, starts, old, is_there, is_equal
   }
 }
 
-# A repeated header either continues its section, or begins another thing, such as a peer of WireGuard.
 function set_in_parts(number,   at, holders) {
   for (at = 1; at <= meant_count; at++) {
     if (!("chosen" in wish) && !has_setting(meant[at], keys[number], ANY)) continue
@@ -137,12 +146,21 @@ function set_in_parts(number,   at, holders) {
     set_key(meant[at], number)
   }
   if (!holders) set_key(meant[meant_count], number)
-  if (meant_count > 1 && (number in differs) && !("chosen" in wish)) refusal = "repeated"
 }
 
-function add_section(   number, at) {
-  for (number = 1; number <= key_count; number++) if (value_count[number]) { differs[number]; at = 1 }
-  if (!at) return
+function drop_undeclared(part,   at, number, is_declared) {
+  for (at = part_start[part] + 1; at <= part_end[part]; at++) {
+    is_declared = 0
+    for (number = 1; number <= key_count; number++) if (sets(lines[at], keys[number])) is_declared = 1
+    for (number = 1; number <= where_count; number++) if (sets(lines[at], where_key[number])) is_declared = 1
+    if ((at in setting_end) && !is_declared) drop(0, at, setting_end[at])
+  }
+}
+
+function add_section(   number, at, is_needed) {
+  if ("header" in wish) { differs[0]; is_needed = 1 }
+  for (number = 1; number <= key_count; number++) if (value_count[number]) { differs[number]; is_needed = 1 }
+  if (!is_needed) return
   if (trim(lines[count]) != "") add_after(count, "")
   add_after(count, "[" wish["section"] "]")
   for (at = 1; at <= where_count; at++) add_after(count, line_for(where_key[at], where_value[at]))
@@ -155,16 +173,23 @@ NR == FNR { read_wish(); next }
 { read_line($0) }
 
 END {
+  for (at = 1; at <= count; at++) {
+    classify(at)
+    part_of[at] = parts
+    if (!(at in is_remark)) part_end[parts] = at
+  }
   if ("separator" in wish) separator = wish["separator"]
   if (separator == "") separator = " = "
   if (count > ended) ending[count] = ending[1]
   for (part = 0; part <= parts; part++) if (is_meant(part)) meant[++meant_count] = part
   if ("absent" in wish) {
     for (at = 1; at <= meant_count; at++) drop(0, part_start[meant[at]], part_end[meant[at]])
-    if (meant_count > 1 && !("chosen" in wish)) refusal = "repeated"
   } else if (meant_count) {
     for (number = 1; number <= key_count; number++) set_in_parts(number)
+    if ("exclusive" in wish) for (at = 1; at <= meant_count; at++) drop_undeclared(meant[at])
   } else add_section()
+  # a repeated header either continues its section, or begins another thing, such as a peer of WireGuard
+  if (meant_count > 1 && !("chosen" in wish)) for (number in differs) refusal = "repeated"
 
   if (report) {
     for (number in differs) print "differs", number

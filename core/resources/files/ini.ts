@@ -9,7 +9,16 @@ import { eachProbe } from '../common/each.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { editedAt } from './edit.ts'
-import { editIni, type IniHave, type IniWant, iniChanges, parseIni, probeIni, type Setting } from './ini-script.ts'
+import {
+  editIni,
+  type IniHave,
+  type IniWant,
+  iniChanges,
+  onlyRemoves,
+  parseIni,
+  probeIni,
+  type Setting,
+} from './ini-script.ts'
 
 type IniValue = string | number | boolean | Secret
 
@@ -25,6 +34,8 @@ const INI_OPTIONS = {
   where: optional<Readonly<Record<string, string>>>('any'),
   /** Adds missing values, and keeps the other lines of their keys, as for PHP's `extension`. Default: `false`. */
   keepOthers: optional('flag'),
+  /** Removes all other keys of the section. Comments stay. Default: `false`. */
+  exclusive: optional('flag'),
   /** Finds the section and the keys in any case. Default: `false`. */
   ignoreCase: optional('flag'),
   /** Such as `'='` or `': '`, for lines that are written. Default: that of the old line or of the file, or `' = '`. */
@@ -59,8 +70,8 @@ export const iniType: ResourceType<IniWant, IniHave> = {
   },
   restarts: { nonDisruptive: () => true, inputs: (_, { path }) => [path] },
   order: {
-    ifInstalled: ({ settings }, have) =>
-      have === 'absent' && settings.every(([, values]) => values.length === 0)
+    ifInstalled: (want, have) =>
+      have === 'absent' && onlyRemoves(want)
         ? [{ property: 'state', from: '(a package may bring it)', to: 'absent' }]
         : [],
   },
@@ -72,7 +83,9 @@ const undoes = (first: IniWant, second: IniWant): boolean => {
   if (first.path !== second.path || fold(first.section) !== fold(second.section)) return false
   if (!isDeepStrictEqual(first.where ?? {}, second.where ?? {})) return false
   return second.settings.some(([key, values]) => {
-    const kept = first.absent ? [] : first.settings.find(([other]) => fold(other) === fold(key))?.[1]
+    const kept =
+      first.settings.find(([other]) => fold(other) === fold(key))?.[1] ??
+      (first.absent || first.exclusive ? [] : undefined)
     if (kept === undefined || (first.keepOthers && kept.length > 0)) return false
     return values.some((value) => !kept.some((other) => isDeepStrictEqual(other, value)))
   })
@@ -97,14 +110,23 @@ export const ini = (path: string, options: IniOptions): Resource<IniWant> => {
   checkFilePath('ini', path)
   const problem = problemOf(options ?? {})
   if (problem !== undefined) throw declarationError(resource, problem)
-  const { section, where, separator, flags = [], ignoreCase = false, keepOthers = false, absent = false } = options
+  const {
+    section,
+    where,
+    separator,
+    flags = [],
+    ignoreCase = false,
+    keepOthers = false,
+    exclusive = false,
+    absent = false,
+  } = options
   const textOf = (value: IniValue) => (isSecret(value) ? value : String(value))
   const settings = [
     ...Object.entries(options.settings ?? {}).map(([key, value]): Setting => [key, [value ?? []].flat().map(textOf)]),
     ...flags.map((key): Setting => [key, [true]]),
   ]
   const create = options.create ? (secretsIn(settings).length > 0 ? '0600' : '0644') : undefined
-  const want = { path, section, where, settings, separator, ignoreCase, keepOthers, absent, create }
+  const want = { path, section, where, settings, separator, ignoreCase, keepOthers, exclusive, absent, create }
   return declare(iniType, idOf(want), { ...checkValidation(resource, path, options), ...want })
 }
 
@@ -136,7 +158,8 @@ const problemOf = ({
   if (!isPlainObject(settings) || !isPlainObject(where ?? {})) return '"settings" and "where" must be objects'
   const count = Object.keys(settings).length + flags.length
   if (absent && count > 0) return '"absent" removes the whole section: to remove a key, set it to null'
-  if (!absent && count === 0) return 'it needs "settings", "flags" or "absent"'
+  if (section === undefined && count === 0) return 'it needs "section", "settings" or "flags"'
+  if (section?.startsWith('[')) return 'write the section without its brackets'
   if (section === undefined && (absent || where)) return '"absent" and "where" require "section"'
   if (section !== undefined && (!isLine(section) || /^$|\]\s*[#;]/.test(section)))
     return `${JSON.stringify(section)} is not the name of a section`

@@ -12,7 +12,7 @@ import { ProbeError } from '../../errors.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { keepsFirstRelease } from '../../local/project.ts'
 import { onlyGive } from '../common/actor.ts'
-import { complementary } from '../common/complementary.ts'
+import { complementary, growingSteps } from '../common/complementary.ts'
 import { checkAccount, checkMode, checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { needPath } from '../common/need.ts'
@@ -88,7 +88,7 @@ export const permissionsType: ResourceType<Want, Have> = {
           },
         ]
       : [],
-  owners: { partOf: pathIdentity, merge: complementary },
+  owners: { partOf: pathIdentity, merge: complementary, steps: growingSteps },
   paths: {
     createsNothingElse: true,
     writes: (id, { recursive, entersMounts, path, ...ownership }) => [

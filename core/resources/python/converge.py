@@ -36,7 +36,7 @@ def pip(arguments, lines=()):
 
 def pip_install(want, lines, *arguments):
     # Without PEP 517, an older pip does not record where a package came from.
-    return pip(["install", "--use-pep517", *want["pipArguments"], *arguments, "-r", "/dev/stdin"], lines)
+    return pip(["install", "--use-pep517", "--exists-action=s", *want["pipArguments"], *arguments, "-r", "/dev/stdin"], lines)
 
 
 def upgrades(want, requirements):

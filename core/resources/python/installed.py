@@ -4,6 +4,7 @@ import csv
 import hashlib
 import json
 import os
+import subprocess
 import sys
 from importlib import metadata
 from pip._vendor.packaging.requirements import Requirement
@@ -15,11 +16,25 @@ def origin_of(package):
     return json.loads(package.read_text("direct_url.json") or "{}")
 
 
+def is_checkout_of(directory, place):
+    # pip records only the directory of an editable checkout.
+    def git(*arguments):
+        return subprocess.run(["git", "-C", directory, *arguments], capture_output=True, text=True).stdout.strip()
+
+    repository, _, revision = place.partition("#")[0].partition("@")
+    if place_of("git+" + git("config", "remote.origin.url")) != repository:
+        return False
+    commits = [git("rev-parse", "-q", "--verify", name + "^{commit}") for name in ("HEAD", revision or "HEAD", "origin/" + revision)]
+    return commits[0] in commits[1:]
+
+
 def comes_from(package, direct):
     origin = origin_of(package)
     if not origin:
         return False
     url, vcs = origin["url"], origin.get("vcs_info")
+    if direct.editable and "git+" in direct.line:
+        return "dir_info" in origin and is_checkout_of(place_of(url), direct.place)
     if vcs:
         url = vcs["vcs"] + "+" + url + ("@" + vcs["requested_revision"] if "requested_revision" in vcs else "")
     if "subdirectory" in origin:

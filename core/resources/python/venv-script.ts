@@ -45,7 +45,8 @@ const python = (entry: 'probe' | 'apply', want: VenvWant, reinstalls = false): s
 const asOwner = ({ path, owner, env }: VenvWant, ...scripts: readonly string[]): string =>
   asUser(owner, sequence('set -e; umask 022', ...setupOf(`venv ${path}`, { cwd: '/', env }), ...scripts))
 
-const installStamp = ({ path }: VenvWant): string => `${stampOf(path)}.installed`
+const installStamp = ({ path, reinstallOn }: VenvWant): string =>
+  `${stampOf([path, ...pathsOf(reinstallOn)].join('\n'))}.installed`
 
 export const probeVenv = (want: VenvWant): string =>
   sequence(

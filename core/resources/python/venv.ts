@@ -9,9 +9,10 @@ import {
   stamped,
   Unknown,
 } from '../../declare/resource.ts'
+import { directoriesOf, writesIn } from '../../declare/stamps.ts'
 import { checkEnvironment } from '../../remote/as-user.ts'
 import { type Secret, secretsIn } from '../../secrets/secret.ts'
-import { complementary } from '../common/complementary.ts'
+import { complementary, growingSteps } from '../common/complementary.ts'
 import { checkAccount, checkInputs, checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { need, needPath } from '../common/need.ts'
@@ -74,14 +75,18 @@ const diff = (want: VenvWant, have: VenvHave, plan: PlanSoFar): readonly Change[
   // only the probe finds the files that a requirements file includes
   const isRewritten = plan.follows?.((earlier) => writesAny(earlier, have.reads) && !writesSources(want, earlier))
   const reasons = [...have.due, ...(isRewritten || have.unreadable.length > 0 ? ['its requirements change'] : [])]
-  const [system = ''] = have.system
-  const wanted = `${want.systemPackages ?? system}`
   return [
-    ...(wanted === system ? [] : [{ property: 'systemPackages', from: system, to: wanted }]),
+    ...systemChange(want, have.system[0]),
     ...(reasons.length > 0 ? [{ property: 'packages', from: reasons.join('; '), to: 'as declared' }] : []),
-    ...(have.stale.length > 0 || want.reinstallOn.some(plan.triggersRestart) ? [REINSTALL] : []),
+    ...(have.stale.length > 0 || changesInputs(want, plan) ? [REINSTALL] : []),
   ]
 }
+
+const systemChange = ({ systemPackages }: VenvWant, from = ''): readonly Change[] =>
+  `${systemPackages ?? from}` === from ? [] : [{ property: 'systemPackages', from, to: `${systemPackages}` }]
+
+const changesInputs = ({ reinstallOn }: VenvWant, { triggersRestart, follows }: PlanSoFar) =>
+  reinstallOn.some(triggersRestart) || follows?.((earlier) => writesIn(directoriesOf(reinstallOn), earlier))
 
 const writesSources = ({ requirements, packages }: VenvWant, earlier: Resource): boolean =>
   writesAny(earlier, [...requirements, ...packages.filter((line) => /^\/.*\.(whl|zip|gz)$/.test(line))])
@@ -119,7 +124,7 @@ export const venvType: ResourceType<VenvWant, VenvHave> = {
       Unknown.is(have) ? want.reinstallOn.length > 0 : changes.some(({ property }) => property === REINSTALL.property),
     ),
   sensitive: ({ env }) => secretsIn(env).length > 0,
-  owners: { merge },
+  owners: { merge, steps: growingSteps },
   paths: { writes: (_, want) => writesInto(want.path, want) },
   restarts: { nonDisruptive: () => true, inputs: stamped, reasons: ['packages'] },
   order: { outdatedBy: writesSources },

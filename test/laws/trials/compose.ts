@@ -1,7 +1,7 @@
 /** The trial of `compose`, for a machine of the lab with Docker. test/lab/compose.test.ts runs it. */
 import { compose, file } from '../../../index.ts'
 import { REGISTRY } from '../../../lab/mirror/registry.ts'
-import { all, fails } from '../effects.ts'
+import { all, fails, works } from '../effects.ts'
 import type { Subject } from '../subject.ts'
 
 export const IMAGE = `${REGISTRY}/busybox:lab`
@@ -38,14 +38,14 @@ export const COMPOSE: Subject = {
     declarations: {
       plain: [...project('old'), compose('/srv/shop')],
       more: [...project('new'), compose('/srv/shop', { profiles: ['more'], files: ['compose.yaml'], within: '120s' })],
-      stopped: [compose('/srv/shop', { running: false })],
+      stopped: [...project('old'), compose('/srv/shop', { running: false })],
       absent: [compose('/srv/shop', { absent: true })],
       purged: [compose('/srv/shop', { name: 'shop', absent: true, removeVolumes: true })],
     },
     effects: {
       plain: all(running('shop-web-1 theirs'), serves('old')),
       more: all(running('shop-sidecar-1 shop-web-1 theirs'), serves('new')),
-      stopped: running('theirs'),
+      stopped: all(running('theirs'), works('docker container inspect shop-web-1')),
       absent: all(running('theirs'), fails('docker container inspect shop-web-1', 'No such')),
       purged: { 'docker volume ls -q': 'theirs' },
     },

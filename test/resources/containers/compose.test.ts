@@ -1,0 +1,50 @@
+// test/lab/compose.test.ts has the real Docker.
+import test from 'ava'
+import { compose, composeType } from '../../../core/resources/containers/compose.ts'
+import { parseProject } from '../../../core/resources/containers/compose-state.ts'
+import { diffTable, garbageTable, wrongTable } from '../tables.ts'
+
+const want = (options = {}) => compose('/opt/shop', options).want
+const web = (state: string, ...more: readonly string[]) =>
+  parseProject(
+    ['project shop', 'service web', `container shop-web-1 web ${state} 0 0 2026-01-01T00:00:00Z`, ...more].join('\n'),
+  )
+const volume = parseProject('volume shop_data /data')
+
+diffTable(composeType, [
+  ['a running container', want(), web('healthy', 'active shop-web-1'), []],
+  [
+    'a deleted container',
+    want(),
+    web('running', 'missing db'),
+    ['containers: db has no container → running as declared'],
+  ],
+  ['a kept orphan', want({ keepOrphans: true }), web('running', 'orphan old'), []],
+  ['a container that must not run', want({ running: false }), web('exited', 'stopped shop-web-1'), []],
+  ['a volume stays', want({ absent: true }), volume, []],
+  ['a volume goes on request', want({ absent: true, removeVolumes: true }), volume, ['volume: shop_data → deleted']],
+])
+
+test('reports only a running container or a finished job as well', (t) => {
+  const states = ['running', 'healthy', 'done', 'exited', 'paused', 'restarting', 'unhealthy']
+  t.deepEqual(
+    states.filter((state) => composeType.health?.('', want(), web(state))[0]?.well),
+    states.slice(0, 3),
+  )
+})
+
+test('rejects a misspelt service in the plan', (t) => {
+  const plan = { triggersRestart: () => false, nothingBefore: true }
+  t.throws(() => composeType.diff(want({ jobs: ['webb'] }), web('running'), plan), {
+    message: /no active service webb.*"web"/,
+  })
+})
+
+wrongTable([
+  [() => compose('/opt/shop/compose.yaml'), /takes the directory/],
+  [() => compose('/opt/shop', { name: 'Shop' }), /lower-case/],
+  [() => compose('/opt/shop', { removeVolumes: true }), /requires "absent"/],
+  [() => compose('/opt/shop', { jobs: ['a b'] }), /not the name of a service/],
+])
+
+garbageTable('compose', parseProject, ['welcome home', 'container web'])
