@@ -18,7 +18,17 @@ const WITHOUT_CLUSTER = [
   'users-links',
   'setup',
 ]
-const LEAVING_OTHER_MACHINES = ['hetzner', 'lived-in', 'example', 'lab', 'day-two', 'sshd', 'compose', 'laws', 'netplan']
+const LEAVING_OTHER_MACHINES = [
+  'hetzner',
+  'lived-in',
+  'example',
+  'lab',
+  'day-two',
+  'sshd',
+  'compose',
+  'laws',
+  'netplan',
+]
 // `site` sets up the cluster for the files that are not listed
 const ORDER = [...WITHOUT_CLUSTER, 'site', '*', ...LEAVING_OTHER_MACHINES]
 

@@ -27,11 +27,11 @@ export const completedBy = <Want extends Keeping>(want: Want, other: Keeping): W
   const { kept = [], ...rest } = want
   const stillKept = kept.filter((key) => other.kept?.includes(key))
   return {
-    ...rest,
+    ...(rest as Want),
     ...declaredOf(other),
     ...declaredOf(want),
     ...(stillKept.length > 0 && { kept: stillKept }),
-  } as Want
+  }
 }
 
 /**

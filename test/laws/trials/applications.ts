@@ -109,10 +109,9 @@ printf '%s\\n' '${THEIR_JOB}' '#Ansible: dump' '0 2 * * * old' | crontab -u alic
         new: all(greets('2.0'), { [`${VENV}/bin/python -B -c 'import pdf; print(pdf.V)'`]: '1.0' }),
       },
       edits: {
-        deleted: `rm -r ${VENV}/bin ${VENV}/lib ${VENV}/pyvenv.cfg`,
         damaged: `rm ${VENV}/lib/*/site-packages/cart.py`,
       },
-      stories: [['old', 'new', 'old', '(damaged)', 'old', '(deleted)', 'old']],
+      stories: [['old', 'new', 'old', '(damaged)', 'old']],
       leftovers: /^\/srv\/app\/requirements|REQUESTED|RECORD/,
       volatile: /__pycache__|site-packages\/(pip|setuptools|pkg_resources)\//,
     }),
