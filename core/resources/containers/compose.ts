@@ -21,7 +21,7 @@ import {
 } from './compose-state.ts'
 
 const COMPOSE_OPTIONS = {
-  /** The prefix of its containers and volumes. Default: `name` of the Compose file, or the name of the directory. */
+  /** The prefix of its containers and volumes. Default: the name in the Compose file, or that of the directory. */
   name: optional('text'),
   /** Compose files on the host, relative to the directory. Default: those that Compose finds, such as compose.yaml. */
   files: optional('list'),
