@@ -69,7 +69,7 @@ export const consulHealth = ({
     ...keepsOthersOut(host, cluster),
     certificateLasts(CERTIFICATE),
     seesMembers(hosts, secrets),
-    ...(isServer(host) ? [refusesPlainRpc(host), hasVoters(servers, secrets)] : []),
+    ...(isServer(host) ? [refusesPlainRpc(host), hasVoters(servers, secrets), notInMaintenance(secrets)] : []),
   ]
 }
 
@@ -158,6 +158,18 @@ const hasVoters = (servers: readonly Host[], secrets: Secrets): HealthCheck => {
     judge: (answer) => answer === good.toSorted().join(', '),
   }
 }
+
+/** Maintenance hides a server from DNS, which the checks of all hosts notice. */
+const notInMaintenance = (secrets: Secrets): HealthCheck => ({
+  name: 'is not in maintenance',
+  ...askingApi(managed(secrets), '/v1/agent/checks?filter=ServiceID%3D%3D%22%22', 'the checks of a node of consul'),
+  read: (text) => (text.includes('"_node_maintenance"') ? 'on' : 'off'),
+  expect: 'off',
+  problem: 'Consul hides the services of this host, because its maintenance mode is on',
+  remedy: ['exec', '--limit', 'HOSTS', 'consul maint -disable'],
+  rootCause: true,
+  judge: (answer) => answer === 'off',
+})
 
 /** A member or a server, as Consul reports it. */
 type Reported = Readonly<{ Name: string; Status?: number; Voter?: boolean; Healthy?: boolean }>

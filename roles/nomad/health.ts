@@ -63,7 +63,7 @@ export const nomadHealth = (input: Input): readonly HealthCheck[] => [
   ...clusterChecks(input),
   certificateLasts(CERTIFICATE),
   ...(isServer(input.host) ? [voters(input), scheduler(input), pendingAllocations(input)] : []),
-  ...(input.vars.client ? [node(input), ...networkChecks(input.host)] : []),
+  ...(input.vars.client ? [eligibility(input), node(input), ...networkChecks(input.host)] : []),
   ...dnsInContainers(input),
 ]
 
@@ -133,11 +133,32 @@ const scheduler = ({ secrets }: Input): HealthCheck => ({
   judge: (answer) => answer === 'not paused',
 })
 
+const askNode = () => withApi('the node of nomad', asOwnNode, ASK_NODE)
+
+/** A node stays ineligible after its drain. Only servers have a token that can change that. */
+const eligibility = ({ host, hosts }: Input): HealthCheck => {
+  const id = `$(nomad node status | grep " ${host.name} .* ready$" | cut -c -8)`
+  return {
+    name: 'takes jobs',
+    ask: askNode(),
+    read: (text) => (text.includes('"SchedulingEligibility":"ineligible"') ? 'ineligible' : 'not excluded'),
+    expect: 'not excluded',
+    problem: `Nomad places no jobs on ${host.name}, because it was drained or made ineligible`,
+    remedy: [
+      'exec',
+      '--limit',
+      (isServer(host) ? host : (serversOf(hosts)[0] ?? host)).name,
+      `nomad node drain -disable -yes ${id}`,
+    ],
+    judge: (answer) => answer === 'not excluded',
+  }
+}
+
 const node = ({ host }: Input): HealthCheck => {
   const good = `ready, eligible, docker healthy, ports on ${host.privateIp}`
   return {
     name: 'node',
-    ask: withApi('the node of nomad', asOwnNode, ASK_NODE),
+    ask: askNode(),
     read: (text) => {
       const { Status, SchedulingEligibility, Drivers, Attributes } = JSON.parse(text)
       const docker = Drivers?.docker?.Healthy === true ? 'healthy' : 'unhealthy'

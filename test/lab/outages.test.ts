@@ -124,6 +124,16 @@ const OUTAGES: readonly (readonly [title: string, harm: () => Promise<unknown>, 
     () => on('node-1', 'nomad operator scheduler set-config -pause-eval-broker=true'),
     /^node-1, node-2, node-3: Nomad starts no new jobs, because PauseEvalBroker is on$/,
   ],
+  [
+    'a node was left ineligible',
+    () => on('node-2', 'nomad node eligibility -self -disable'),
+    /^node-2: Nomad places no jobs on node-2, because it was drained or made ineligible$/,
+  ],
+  [
+    'a server was left in maintenance',
+    () => on('node-3', 'consul maint -enable'),
+    /^node-3: Consul hides the services of this host, because its maintenance mode is on$/,
+  ],
 ]
 
 for (const [title, harm, cause] of OUTAGES)
