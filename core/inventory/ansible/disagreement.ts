@@ -1,9 +1,7 @@
 /** Finds a var for which a role's code and its templates would get different values. */
 import { isDeepStrictEqual } from 'node:util'
 import { ifAvailable } from '../../declare/private-network.ts'
-import { DeclarationError } from '../../errors.ts'
 import { revealed } from '../../secrets/secret.ts'
-import { callSite } from '../../text/call-site.ts'
 import { warnOnce } from '../../text/warn-once.ts'
 import type { Given } from './given.ts'
 import type { Additions } from './scope.ts'
@@ -15,7 +13,7 @@ const origins = new WeakMap<object, Origin>()
 
 export const noteOrigin = (origin: Origin): void => void origins.set(origin.vars, origin)
 
-/** A default of the schema may differ on purpose, so that is a warning. @throws DeclarationError */
+/** Only a warning, because the difference may be on purpose. */
 export const reportDisagreement = (vars: unknown, ofTemplates: Additions): void => {
   const ofCode = origins.get(Object(vars))
   if (ofCode === undefined) return
@@ -24,7 +22,6 @@ export const reportDisagreement = (vars: unknown, ofTemplates: Additions): void 
   for (const [key, { name, at }] of complete.given) {
     if (ifAvailable(() => isDeepStrictEqual(revealed(ofCode.vars[key]), revealed(complete.vars[key]))) ?? true) continue
     const message = `vars.${key} of the role ${ofCode.role} differs from ${name} in its templates (${at})`
-    if (ofCode.given.get(key)?.at === at) throw new DeclarationError(message, { at: callSite(), hint })
     warnOnce(`${message}: ${hint}`)
   }
 }

@@ -258,12 +258,12 @@ test('gives the code of a role the vars of its templates, whatever their ending'
   t.is(template(`${ansible.roles[0]}/templates/shop.conf`, { ...vars, item: 'x' }), 'port=8080 tls=True x')
 })
 
-test('rejects a var of the inventory that a role and its templates would resolve differently', (t) => {
+test.serial('warns of a var of the inventory that a role and its templates resolve differently', async (t) => {
   const shop = defineRole('shop', shopVars().omit({ tls: true }), () => [])
   const { host, hosts } = read(t, SHOP_PORT, { roles: [shop] })
-  t.throws(() => ansibleVars({ host, hosts, vars: ownVarsOf(shop, host) }, { roles: [directoryWith(t, SHOP)] }), {
-    message: /^vars\.port of the role shop differs from shop_port in its templates/,
-  })
+  ansibleVars({ host, hosts, vars: ownVarsOf(shop, host) }, { roles: [directoryWith(t, SHOP)] })
+  const [{ message }] = await once(process, 'warning')
+  t.regex(message, /^vars\.port of the role shop differs from shop_port in its templates/)
 })
 
 test('converts values inside lists and maps, except a number whose text would change', (t) => {
