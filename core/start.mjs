@@ -26,6 +26,9 @@ if (problem !== undefined) {
 // Caching stripped and compiled code halves the time to the first line of output.
 module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'caravan', 'node'))
 
+// zod would compile a parser for each schema, and most are used once for each host. Source: zod, "globalConfig"
+if (!('__zod_globalConfig' in globalThis)) Object.assign(globalThis, { __zod_globalConfig: { jitless: true } })
+
 // For each import, Node looks up the real path and the nearest package.json. That takes a quarter of the start-up time.
 // Relative imports in these folders need neither. The package is bundled and has few imports.
 const root = new URL('../', import.meta.url).href

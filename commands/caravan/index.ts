@@ -16,6 +16,7 @@ import { init } from './init.ts'
 import { report } from './report.ts'
 import { template } from './template.ts'
 import { vars } from './vars.ts'
+import { provideZxGlobals } from './zx-globals.ts'
 
 /** Commands that need no playbook. */
 const OWN: Readonly<Record<string, Readonly<{ summary: string; run: () => Promise<void> }>>> = {
@@ -44,8 +45,7 @@ export const caravan = async (): Promise<void> => {
   }
   if (known.includes(name)) {
     process.argv = [program, join(projectRoot, 'playbooks', `${name}.mjs`), ...rest]
-    // the globals that zx scripts expect
-    await import('zx/globals')
+    provideZxGlobals()
     return import(pathToFileURL(playbook).href).catch(reportUnloadable)
   }
   printError(unknown(name, known), { json: false, verbose: false })

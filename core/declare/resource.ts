@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { DeclarationError } from '../errors.ts'
 import { callSiteLater } from '../text/call-site.ts'
 import { amended } from './amended.ts'
+import type { ApiRequest } from './api-request.ts'
 import type { DeadMan } from './dead-man.ts'
 import type { Finding } from './health.ts'
 
@@ -167,9 +168,6 @@ export type Earlier = Readonly<{
   all: readonly Resource[]
   others: readonly Readonly<{ resource: Resource; kind: string; changes: readonly Change[] }>[]
 }>
-
-/** A GET request to an API on the host. `config` has the lines of curl's configuration that authenticate it. */
-export type ApiRequest = Readonly<{ url: string; path: string; config: string }>
 
 /** The controller's access to the run's hosts, for changes that could cut it off. */
 export type Reach = Readonly<{

@@ -1,5 +1,5 @@
 /** The API requests of a whole probe, sent with one curl. Starting curl costs more than a request on the loopback. */
-import type { ApiRequest } from '../declare/resource.ts'
+import type { ApiRequest } from '../declare/api-request.ts'
 import { quote } from './shell.ts'
 
 /** The settings of every request. Source: curl(1), "--config" */

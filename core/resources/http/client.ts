@@ -1,4 +1,4 @@
-import type { ApiRequest } from '../../declare/resource.ts'
+import type { ApiRequest } from '../../declare/api-request.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { escaped, FETCHED, sending } from '../../remote/requests.ts'
 import { quote } from '../../remote/shell.ts'
