@@ -77,6 +77,8 @@ export const wipe = async (t: ExecutionContext, names: readonly string[]): Promi
 /** Three servers with a key, a variable, and a job that serves a file of each host's volume, which has a backup. */
 export const clusterWithData = async (t: ExecutionContext): Promise<void> => {
   await provideKey(t)
+  // a cluster with the lab's own inventory has too many nodes of CrateDB
+  if (!process.env.CARAVAN_LAB_KEEP) await labReset({ nodes: NODES.length, log: t.log })
   await Promise.all(NODES.map((host) => on(host, HOLD_TIMERS)))
   let image = ''
   inventory = await ownInventory(({ vars }) => {
