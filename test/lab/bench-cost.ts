@@ -1,0 +1,81 @@
+/** npm run bench:cost CHECKOUT: the CPU time and the processes of this checkout beside another. See docs/benchmarks.md. */
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { labDir } from '../../lab/index.ts'
+import { labInventory, NODES, on } from './machines.ts'
+import { median } from './meter.ts'
+
+const [other, inventory = labInventory()] = process.argv.slice(2)
+const [TURNS, ROUNDS] = [2, 3]
+
+type Cost = Readonly<{ seconds: number; cpu: number; processes: number }>
+
+/** The counters of the whole computer, so the daemons that answer count too. Source: proc_stat(5) */
+const counters = (): Cost => {
+  const stat = readFileSync('/proc/stat', 'utf8')
+  const [user = 0, nice = 0, system = 0] = stat.split(/\s+/).slice(1, 4).map(Number)
+  const processes = Number(/^processes (\d+)$/m.exec(stat)?.[1])
+  return { seconds: performance.now() / 1000, cpu: (user + nice + system) / 100, processes }
+}
+
+/** Leaves out what the `idle` cluster uses in the same time. */
+const costOf = async (work: () => unknown, idle: Cost = { seconds: 1, cpu: 0, processes: 0 }): Promise<Cost> => {
+  const before = counters()
+  await work()
+  const after = counters()
+  const seconds = after.seconds - before.seconds
+  const own = (key: keyof Cost) => after[key] - before[key] - (idle[key] * seconds) / idle.seconds
+  return { seconds, cpu: own('cpu'), processes: own('processes') }
+}
+
+const run = (cwd: string, playbook: string, ...flags: readonly string[]) =>
+  execFileSync(process.execPath, ['commands/caravan.mjs', playbook, '--inventory', inventory, ...flags], {
+    cwd,
+    encoding: 'utf8',
+    stdio: 'pipe',
+    env: { ...process.env, CARAVAN_AGE_IDENTITY: join(labDir(), 'age-identity.txt') },
+  })
+
+const converge = (checkout: string) => run(checkout, 'site', '--yes')
+const editFile = () => Promise.all(NODES.map((host) => on(host, ': >/etc/modules-load.d/caravan-overlay.conf')))
+
+const CASES = [
+  { title: 'no change', work: converge },
+  { title: 'one file changed', work: converge, before: editFile },
+  { title: '`status`', work: (checkout: string) => run(checkout, 'status') },
+]
+
+const measure = async (checkout: string) => {
+  // two releases declare different files
+  converge(checkout)
+  run(checkout, 'status')
+  const idle = await costOf(() => sleep(10_000))
+  const costs = []
+  for (let round = 0; round < ROUNDS; round++)
+    for (const { title, work, before } of CASES) {
+      await before?.()
+      costs.push({ checkout, title, ...(await costOf(() => work(checkout), idle)) })
+    }
+  return costs
+}
+
+const compare = async (checkouts: readonly string[]): Promise<void> => {
+  const all = []
+  for (let turn = 0; turn < TURNS; turn++) for (const checkout of checkouts) all.push(...(await measure(checkout)))
+  console.log('| case | seconds | seconds of CPU | processes and threads |\n|---|---|---|---|')
+  for (const [title, costs] of Map.groupBy(all, (one) => one.title)) {
+    const cell = (key: keyof Cost, digits: number) => {
+      const of = (checkout: string) => median(costs.filter((one) => one.checkout === checkout).map((one) => one[key]))
+      const [theirs = 0, ours = 0] = checkouts.map(of)
+      return `${ours.toFixed(digits)} of ${theirs.toFixed(digits)} (${(ours / theirs).toFixed(2)} ×)`
+    }
+    console.log(`| ${title} | ${cell('seconds', 1)} | ${cell('cpu', 1)} | ${cell('processes', 0)} |`)
+  }
+}
+
+if (other === undefined) {
+  console.error('usage: npm run bench:cost CHECKOUT [INVENTORY]')
+  process.exitCode = 1
+} else await compare([other, '.'])
