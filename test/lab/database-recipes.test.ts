@@ -29,11 +29,11 @@ const MARIADB = '-e MYSQL_ROOT_PASSWORD=sesame -e MARIADB_DATABASE=shop -e MARIA
 
 const host = (script: string) => on('node-1', script)
 
-const declare = async (volumes: object) => {
+const declare = async (volumes: object, plainVolumes?: object) => {
   await ownInventory((inventory) => {
     inventory.hosts = { 'node-1': inventory.hosts['node-1'] }
     inventory.groups = { servers: ['node-1'] }
-    inventory.vars = { backup: { directory: '/mnt/backups' }, storage: { volumes } }
+    inventory.vars = { backup: { directory: '/mnt/backups', volumes: plainVolumes }, storage: { volumes } }
   })
   await caravan('site', '--yes')
 }
@@ -111,6 +111,28 @@ for (const [recipe, image, destination, flags, change] of [
     t.is(await db.asSecondUser(), SECOND_USER[recipe])
     await status(0)
   })
+
+slow('restores a plain volume of MariaDB that a named volume binds, and one whose container has stopped', async (t) => {
+  await beginWith({})
+  const run = (source: string) =>
+    host(`docker rm -f db 2>/dev/null; docker run -d --pull never --network none --name db -v ${source}:/var/lib/mysql ${MARIADB} mariadb:10`)
+  await host('rm -rf /srv/db /var/lib/caravan-volumes; mkdir /srv/db; docker volume create -o type=none -o o=bind -o device=/srv/db bound')
+  await run('bound')
+  await t.throwsAsync(declare({}, { db: { recipe: 'mariadb', path: '/var/lib/docker/volumes/bound/_data' } }), { message: /Docker\s+mounts\s+\/srv\/db/ })
+  await declare({}, { db: { recipe: 'mariadb', path: '/srv/db' } })
+  const db = database('mariadb', 'node-1', 'db')
+  await db.answers()
+  await db.fill()
+  const saved = await db.dump()
+  await host(`${PROGRAM} now db first`)
+  const restored = () => caravan('restore', '--volume', 'db', '--over', 'lab').then(db.answers).then(db.dump)
+
+  await db.sql('TRUNCATE shop.orders')
+  t.is(await restored(), saved)
+  await run('/srv/db')
+  await host('docker kill db; rm -r /srv/db/mysql')
+  t.is(await restored(), saved)
+})
 
 slow('restores a backup of pg_dump that names other roles, with the old commands and with the recipe', async (t) => {
   await beginWith({ db: { backup: OLD_RECIPE } })

@@ -31,6 +31,15 @@ only_root_writes() {
 
 refuse_links() { [ "$(realpath -m "$path")" = "$path" ] || fail "$path leads through a link to $(realpath -m "$path")"; }
 
+# Docker mounts a volume with driver_opts only while a container runs, so a restore would fill the directory below that mount.
+# Source of opts.json: moby/moby, volume/local/local.go
+refuse_docker_mount() {
+  local device
+  [[ $path == */_data && -f ${path%/*}/opts.json ]] || return 0
+  device=$(jq -r '.MountDevice // empty' "${path%/*}/opts.json")
+  [ -z "$device" ] || fail "Docker mounts $device at $path: set path to the directory on the host that has those files"
+}
+
 literal_pattern() { printf %s "$1" | sed 's/[][*?\\]/\\&/g'; }
 
 # Prints restic's options that keep backups out of a backup, one a line.

@@ -2,7 +2,18 @@
 
 # inspect_containers [--all]: prints the running containers, or all, as a JSON list. A request to its socket would start Docker.
 inspect_containers() {
-  { [ ! -e /run/docker.pid ] || docker ps -q "$@"; } | { xargs -r docker inspect 2>/dev/null || :; } | jq -s 'add // []'
+  { [ ! -e /run/docker.pid ] || docker ps -q "$@"; } | { xargs -r docker inspect 2>/dev/null || :; } | jq -s 'add // []' | without_aliases
+}
+
+# Filters the output of `docker inspect`. A container may reach a plain volume through a link, or through a named volume that binds it.
+without_aliases() {
+  local inspected source aliases=()
+  is_plain || { cat && return; }
+  inspected=$(cat)
+  while IFS= read -r source; do
+    [ ! "$source" -ef "$path" ] || aliases+=("$source")
+  done < <(echo "$inspected" | jq -r '.[].Mounts[].Source')
+  echo "$inspected" | jq --arg path "$path" '(.[].Mounts[].Source | select(IN($ARGS.positional[]))) = $path' --args "${aliases[@]}"
 }
 
 # containers [--all]: those that mount the volume.
@@ -82,7 +93,7 @@ files_outside() {
     return
   fi
   [ -z "$recipe" ] || directories=$(inside "$1" directories </dev/null) || command_failed directories $?
-  outside=$(docker inspect "$1" | jq -r --arg source "$2" --arg directories "$directories" '.[0].Mounts as $mounts
+  outside=$(docker inspect "$1" | without_aliases | jq -r --arg source "$2" --arg directories "$directories" '.[0].Mounts as $mounts
     | $directories | split("\n") | map(. as $directory | select(
       $mounts | map(select((.Destination | rtrimstr("/") + "/") as $top | $directory + "/" | startswith($top)))
       | max_by(.Destination | length).Source != $source)) | first // empty')

@@ -5,6 +5,7 @@ take_lock() {
   if is_plain; then
     mkdir -p "$beside"
     refuse_links
+    refuse_docker_mount
   fi
   exec 9>"$beside/lock"
   flock -w 900 9 || fail 'another backup or restore of it is running'
