@@ -9,6 +9,7 @@ import { quote } from '../../core/remote/shell.ts'
 import { acmeOfLab, ISSUER } from '../../lab/authority.ts'
 import { PUBLIC, STORE_PORT } from '../../lab/config.ts'
 import { labReset, labUp, nodeNamed } from '../../lab/index.ts'
+import { brought } from '../../lab/mirror/brought.ts'
 import { REGISTRY } from '../../lab/mirror/registry.ts'
 import { startBucket } from '../crate/bucket.ts'
 import { exampleImages } from './compose-app/images.ts'
@@ -20,7 +21,7 @@ import { inventoryText, on, treeOf } from './machines.ts'
 saySkipped('the page on a Compose application')
 
 const INVENTORY = blockOf('Begin the project', 'yaml')
-const CURL = `curl -qfsS --noproxy '*' --cacert ${ISSUER} --resolve shop.lab:443:${nodeNamed('node-1').address}`
+const CURL = `curl -qfsS --noproxy '*' --cacert ${ISSUER} --resolve node-1.lab:443:${nodeNamed('node-1').address}`
 
 let room: string
 let bucket: Awaited<ReturnType<typeof startBucket>> | undefined
@@ -30,7 +31,7 @@ const writeInventory = (system: string): void => {
   const { vars } = parse(INVENTORY)
   const { hosts, downloads, versions } = parse(inventoryText())
   const { privateIp: _, slot: __, ...web1 } = hosts['node-1']
-  vars.caddy = { domain: 'shop.lab', acme: acmeOfLab().directory }
+  vars.caddy = { domain: 'node-1.lab', acme: acmeOfLab().directory }
   vars.docker.settings = { 'registry-mirrors': [`http://${REGISTRY}`], 'insecure-registries': [REGISTRY] }
   vars.backup.s3 = { url: `http://${PUBLIC.controller}:${STORE_PORT}/backups/${system}`, accessKey: 'CARAVAN' }
   writeFileSync(join(room, 'project/inventory.yaml'), stringify({ hosts: { web1 }, vars, downloads, versions }))
@@ -65,7 +66,7 @@ if (FULL) {
   test.before('installs the package', async (t) => {
     room = process.env.CARAVAN_ROOM ?? mkdtempSync(join(tmpdir(), 'caravan-compose-app-'))
     await labUp({ nodes: 1, log: t.log })
-    await labUp({ nodes: 1, programs: await exampleImages(), log: t.log })
+    if (!brought().images.includes('library/postgres:17')) await labUp({ nodes: 1, programs: await exampleImages(), log: t.log })
     bucket = await startBucket()
     if (!existsSync(join(room, 'project'))) await beginProject(room)
   })
@@ -80,7 +81,7 @@ if (FULL) {
 test("the page shows the example's inventory, and the example has no command", (t) => {
   t.is(readFileSync('examples/compose-app/inventory.yaml', 'utf8'), INVENTORY)
   for (const role of ['caddy', 'gallery'])
-    t.notRegex(readFileSync(`examples/compose-app/roles/${role}.ts`, 'utf8'), /\bcommand\b/)
+    t.notRegex(readFileSync(`examples/compose-app/roles/${role}/index.ts`, 'utf8'), /\bcommand\b/)
 })
 
 for (const system of ['bookworm', 'trixie'])
@@ -91,7 +92,7 @@ for (const system of ['bookworm', 'trixie'])
     writeInventory(system)
     await follow(room, 'Set up the server')
     await changesNothing(t)
-    const upload = `head -c 200000 /dev/urandom >../photo; ${CURL} --data-binary @../photo https://shop.lab/`
+    const upload = `head -c 200000 /dev/urandom >../photo; ${CURL} --data-binary @../photo https://node-1.lab/`
     const names = (await inProject(room, `${upload}; ${upload}; ${upload}`)).trim().split('\n')
     t.regex(await follow(room, 'Back up'), /db on web1 can be restored.*uploads on web1 can be restored/s)
     const saved = await liveData()
@@ -101,7 +102,7 @@ for (const system of ['bookworm', 'trixie'])
     t.log((await follow(room, 'Restore on a new server')).slice(-2500))
     t.deepEqual(await liveData(), saved)
     t.is(
-      await inProject(room, `${CURL} https://shop.lab/${names.at(-1)} | cmp - ../photo; ${CURL} https://shop.lab/`),
+      await inProject(room, `${CURL} https://node-1.lab/${names.at(-1)} | cmp - ../photo; ${CURL} https://node-1.lab/`),
       '3 pictures\n',
     )
     await changesNothing(t)

@@ -14,6 +14,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'docs/web-and-database',
     'docs/server-backups',
     'docs/write-a-role',
+    'docs/share-roles',
     'docs/playbooks',
     'docs/facts',
     'docs/ansible',

@@ -2,7 +2,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { aptSources, sourceLines } from '../../../lab/apt-sources.ts'
-import { PUBLIC } from '../../../lab/config.ts'
 import { digestOf } from '../../../lab/mirror/image.ts'
 import { once } from '../../../lab/mirror/once.ts'
 import { ARCH, mirrorPath } from '../../../lab/mirror/paths.ts'
@@ -28,19 +27,21 @@ const CONFIGS = {
 const CUSTOMIZE = `install test/lab/databases/postgres-entry.sh "$1/usr/bin/docker-entrypoint.sh"; cd "$1"
 echo "listen_addresses = '*'" >>usr/share/postgresql/17/postgresql.conf.sample
 rm -rf var/lib/postgresql/17 usr/share/locale/* usr/share/i18n usr/share/doc/* usr/lib/*/libLLVM* usr/lib/*/libz3* usr/lib/postgresql/17/lib/llvmjit* usr/lib/postgresql/17/lib/bitcode
-sed -i '/-updates\\|-security/d' etc/apt/sources.list`
+chroot . install -d -o postgres -g postgres -m 3777 /run/postgresql
+# it has the packages that the example's Dockerfile installs
+: >etc/apt/sources.list`
 
 const buildLayer = async (layer: string): Promise<void> => {
   const system = systemNamed('trixie')
   const options = debstrap(system, layer).filter((word) => word.startsWith('--aptopt='))
-  const contents = ['--variant=apt', '--include=postgresql-17,python3-psycopg2', `--customize-hook=${CUSTOMIZE}`]
+  const contents = ['--variant=apt', '--skip=cleanup/run', '--include=postgresql-17,python3-psycopg2', `--customize-hook=${CUSTOMIZE}`]
   const command = ['unshare', '--mount', 'mmdebstrap', '--mode=root', ...options, ...contents, system.suite, layer, '-']
   await run(command, sourceLines(await aptSources(system)), BUILD_MINUTES)
 }
 
-/** A directory for the lab's `programs`, with both images as `docker save` writes them. They use this lab's apt proxy. */
+/** A directory for the lab's `programs`, with both images as `docker save` writes them. */
 export const exampleImages = (): Promise<string> =>
-  once(mirrorPath(`compose-app-${PUBLIC.controller}`), async (directory) => {
+  once(mirrorPath('compose-app'), async (directory) => {
     mkdirSync(directory, { recursive: true })
     const layer = join(directory, 'layer.tar')
     await buildLayer(layer)
