@@ -173,7 +173,9 @@ export const withInventory = async <Given extends InventoryOptions>(
   plays?: readonly Play[],
 ): Promise<number> => {
   const known = { roles, roleNames: [...roleNames(), ...roles.map(({ name }) => name)], overrides: given.vars }
-  const { inventory, warnings } = await openInventory(paths, known, given)
+  // A command without the site's roles, such as exec, cannot tell a misspelt name from a role that a playbook declares.
+  const acceptsAnyRole = plays === undefined && roles.every(({ yieldsName }) => yieldsName)
+  const { inventory, warnings } = await openInventory(paths, { ...known, acceptsAnyRole }, given)
   const options = { ...given, ...(given.roles && { roles: selectRoles(roles, given) }) }
   const limited = selectHosts(inventory, options.limit)
   const chosen = plays?.filter(({ role }) => !options.roles?.length || options.roles.includes(role.name))

@@ -41,6 +41,8 @@ export type InventoryOptions = Readonly<{
   roles: readonly Role[]
   /** Every role name that may have vars, including roles outside this playbook. */
   roleNames: readonly string[]
+  /** True: the file may have vars of other roles too. */
+  acceptsAnyRole?: boolean
   /** `--vars role.key=value`. These override all other vars. */
   overrides?: readonly VarOverride[]
   /** Discovered hosts, which the file need not list. */
@@ -78,7 +80,9 @@ export const parseInventory = (text: string, file: string, options: InventoryOpt
   const meaning = [
     ...crossProblems(data, yaml),
     ...overrideProblems(options),
-    ...[...new Set(layers.flat())].flatMap((layer) => unknownRoles(layer, yaml, options.roleNames)),
+    ...(options.acceptsAnyRole ? [] : [...new Set(layers.flat())]).flatMap((layer) =>
+      unknownRoles(layer, yaml, options.roleNames),
+    ),
     ...checked.flatMap(({ problems }) => problems),
   ]
   if (meaning.length > 0) throw refused([...new Set(meaning)])

@@ -66,7 +66,8 @@ if (FULL) {
   test.before('installs the package', async (t) => {
     room = process.env.CARAVAN_ROOM ?? mkdtempSync(join(tmpdir(), 'caravan-compose-app-'))
     await labUp({ nodes: 1, log: t.log })
-    if (!brought().images.includes('library/postgres:17')) await labUp({ nodes: 1, programs: await exampleImages(), log: t.log })
+    if (!brought().images.includes('library/postgres:17'))
+      await labUp({ nodes: 1, programs: await exampleImages(), log: t.log })
     bucket = await startBucket()
     if (!existsSync(join(room, 'project'))) await beginProject(room)
   })

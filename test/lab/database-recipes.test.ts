@@ -115,10 +115,16 @@ for (const [recipe, image, destination, flags, change] of [
 slow('restores a plain volume of MariaDB that a named volume binds, and one whose container has stopped', async (t) => {
   await beginWith({})
   const run = (source: string) =>
-    host(`docker rm -f db 2>/dev/null; docker run -d --pull never --network none --name db -v ${source}:/var/lib/mysql ${MARIADB} mariadb:10`)
-  await host('rm -rf /srv/db /var/lib/caravan-volumes; mkdir /srv/db; docker volume create -o type=none -o o=bind -o device=/srv/db bound')
+    host(
+      `docker rm -f db 2>/dev/null; docker run -d --pull never --network none --name db -v ${source}:/var/lib/mysql ${MARIADB} mariadb:10`,
+    )
+  await host(
+    'rm -rf /srv/db /var/lib/caravan-volumes; mkdir /srv/db; docker volume create -o type=none -o o=bind -o device=/srv/db bound',
+  )
   await run('bound')
-  await t.throwsAsync(declare({}, { db: { recipe: 'mariadb', path: '/var/lib/docker/volumes/bound/_data' } }), { message: /Docker\s+mounts\s+\/srv\/db/ })
+  await t.throwsAsync(declare({}, { db: { recipe: 'mariadb', path: '/var/lib/docker/volumes/bound/_data' } }), {
+    message: /Docker\s+mounts\s+\/srv\/db/,
+  })
   await declare({}, { db: { recipe: 'mariadb', path: '/srv/db' } })
   const db = database('mariadb', 'node-1', 'db')
   await db.answers()

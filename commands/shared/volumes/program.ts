@@ -49,7 +49,9 @@ const declared = z.object({
 
 /** An Ansible inventory gives a host only the vars of a command's roles. These ask for the volumes, and check nothing. */
 export const volumeReaders = (): readonly Role[] =>
-  ['backup', 'storage'].map((name) => defineRole(name, z.looseObject({ volumes: z.unknown().optional() }), () => []))
+  ['backup', 'storage'].map((name) =>
+    defineRole(name, z.looseObject({ volumes: z.unknown().optional() }), () => [], { yieldsName: true }),
+  )
 
 const storedOn = (host: Host) =>
   host.slot === undefined ? [] : Object.entries(declared.parse(host.vars).storage.volumes)

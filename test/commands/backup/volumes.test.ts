@@ -60,6 +60,12 @@ for (const [line, where, content, message] of [
   ['backup now', 'without volumes', { hosts: plainHosts }, /these hosts back up nothing/],
   ['backup now --accept', 'without the cluster', { vars: { backup }, hosts: plainHosts }, /--accept requires --volume/],
   ['restore --tables', 'without the cluster', { vars: { backup }, hosts: plainHosts }, /for the cluster's CrateDB/],
+  [
+    'restore',
+    'for two hosts, but not the vars of a role without a folder',
+    { vars: { backup, shop: {} }, hosts: plainHosts },
+    /several hosts/,
+  ],
   ['restore', 'for two hosts', { vars: { backup }, hosts: plainHosts }, /several hosts have volumes: a, b/],
   ['restore', "with Ansible's nested vars", ofAnsible({ backup }), /several hosts have volumes: a, b/],
   [

@@ -34,7 +34,12 @@ chroot . install -d -o postgres -g postgres -m 3777 /run/postgresql
 const buildLayer = async (layer: string): Promise<void> => {
   const system = systemNamed('trixie')
   const options = debstrap(system, layer).filter((word) => word.startsWith('--aptopt='))
-  const contents = ['--variant=apt', '--skip=cleanup/run', '--include=postgresql-17,python3-psycopg2', `--customize-hook=${CUSTOMIZE}`]
+  const contents = [
+    '--variant=apt',
+    '--skip=cleanup/run',
+    '--include=postgresql-17,python3-psycopg2',
+    `--customize-hook=${CUSTOMIZE}`,
+  ]
   const command = ['unshare', '--mount', 'mmdebstrap', '--mode=root', ...options, ...contents, system.suite, layer, '-']
   await run(command, sourceLines(await aptSources(system)), BUILD_MINUTES)
 }
