@@ -100,7 +100,7 @@ for (const system of ['bookworm', 'trixie'])
     t.true(names.every((name) => saved.dump.includes(name) && saved.uploads.has(`/srv/gallery/uploads/${name}`)))
 
     await wipe(t, system)
-    t.log((await follow(room, 'Restore on a new server')).slice(-2500))
+    await follow(room, 'Restore on a new server')
     t.deepEqual(await liveData(), saved)
     t.is(
       await inProject(room, `${CURL} https://node-1.lab/${names.at(-1)} | cmp - ../photo; ${CURL} https://node-1.lab/`),
