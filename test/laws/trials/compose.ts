@@ -74,11 +74,11 @@ export const COMPOSE: Subject = {
         'purged',
       ],
     ],
-    list: `docker ps -aq | xargs docker inspect -f '{{$name := print (index .Config.Labels "com.docker.compose.project.working_dir") .Name}}container {{$name}}{{"\\t"}}{{.State.Status}}
+    list: `docker ps -aq | xargs docker inspect -f '{{$name := print (index .Config.Labels "com.docker.compose.project.working_dir") .Name}}container {{$name}}{{"\\t"}}{{.State.Running}}
 start {{$name}}{{"\\t"}}{{.State.StartedAt}}'
 docker volume ls --format 'volume {{.Name}}\\tthere'`,
     implied: /^container \/srv\/shop\/|^volume shop_data/,
     leftovers: /^\/srv\/shop\/|^(volume shop_data|container \/srv\/shop\/.*): exists/,
-    volatile: /^start \/srv\/shop\/|^unit |^\/tmp\/|^\/root\/\.docker/,
+    volatile: /^start |^unit |^\/tmp\/|^\/root\/\.docker/,
   }),
 }
