@@ -53,7 +53,8 @@ export const firstCauses = (seen: Seen): readonly Found[] => {
   const isReplaced = ({ host, role }: Found) =>
     roots.some((root) => root.host === host && (root.reach === 'all' || root.role === role))
   // requests to a broken agent make every probe slow
-  const isSlowness = ({ reach }: Found) => reach === 'none' && roots.length > 0
+  const isSlowness = ({ reach, host }: Found) =>
+    reach === 'none' && (roots.length > 0 || hasOnlyKnownFaults(seen, host))
   // a guard that asks a broken cluster looks like drift
   const isEffect = ({ host, role = '' }: Found) =>
     explaining(roots, host, needsOf(seen, role)) !== undefined ||
@@ -66,6 +67,12 @@ export const firstCauses = (seen: Seen): readonly Found[] => {
     ),
     ...drifted(seen).filter((one) => !isEffect(one)),
   ]
+}
+
+/** Whether each failed check of a host has a definite answer and a remedy, so that its load has hidden nothing. */
+const hasOnlyKnownFaults = ({ found }: Seen, host: string): boolean => {
+  const failed = found.filter((one) => one.host === host && !one.well)
+  return failed.length > 0 && failed.every((one) => remedyOf(one) !== undefined && !one.check.ofOthers)
 }
 
 const rootCauses = (seen: Seen, host: string): readonly Found[] => {
