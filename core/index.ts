@@ -63,6 +63,8 @@ export { permissions } from './resources/files/permissions.ts'
 export { symlink } from './resources/files/symlink.ts'
 export type { HttpRequest } from './resources/http/access.ts'
 export { withApi } from './resources/http/client.ts'
+/** @internal */
+export { askingApi } from './resources/http/health.ts'
 export { type HttpHave, http } from './resources/http/http.ts'
 export { hostname } from './resources/kernel/hostname.ts'
 export { kernelModule } from './resources/kernel/kernel-module.ts'

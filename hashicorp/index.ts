@@ -1,6 +1,4 @@
 // The resource types of Nomad and Consul, for roles. Projects import them from `caravan` (index.ts).
-/** @internal */
-export { askingApi } from '../core/resources/http/health.ts'
 export { agent } from './agent/agent.ts'
 /** @internal */
 export { setAsideIn } from './agent/agents.ts'

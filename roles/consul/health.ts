@@ -1,4 +1,5 @@
 import {
+  askingApi,
   certificateLasts,
   type HealthCheck,
   type HealthInput,
@@ -8,7 +9,7 @@ import {
   serversOf,
   withApi,
 } from '../../core/index.ts'
-import { agentChecks, askingApi, consulApi } from '../../hashicorp/index.ts'
+import { agentChecks, consulApi } from '../../hashicorp/index.ts'
 import { managed } from './cluster.ts'
 import { CERTIFICATE } from './files.ts'
 import { type ConsulVars, httpsPort } from './vars.ts'

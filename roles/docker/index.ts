@@ -1,4 +1,5 @@
 import { defineRole, directory, play, ready, service, withApi } from '../../core/index.ts'
+import { containerFunctions } from '../../hashicorp/index.ts'
 import base from '../base/index.ts'
 import { downloadFindings } from '../shared/downloads.ts'
 import { API, LEADER } from '../shared/nomad-api.ts'
@@ -56,9 +57,9 @@ const docker = defineRole(
           needless: '[ -z "$(docker ps -q)" ]',
         },
       }),
-      // without is-active, a request would start a stopped Docker through its socket
+      // without is-active, a request would start a stopped Docker through its socket. curl is quicker, but may be missing
       ready('docker answers', {
-        check: 'systemctl -q is-active docker.service && docker ps -q',
+        check: `${containerFunctions('list_containers')}systemctl -q is-active docker.service && { list_containers '{}' >/dev/null || docker ps -q; }`,
         within: '30s',
         unit: 'docker.service',
       }),

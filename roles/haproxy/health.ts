@@ -1,4 +1,5 @@
 import {
+  askingApi,
   type HealthCheck,
   type HealthInput,
   onlyIfActive,
@@ -7,7 +8,6 @@ import {
   varsOf,
   withApi,
 } from '../../core/index.ts'
-import { askingApi } from '../../hashicorp/index.ts'
 import { CrateVars } from '../crate/index.ts'
 import { CONFIG, configText, PASSWORD, runsConfig, VALIDATE } from './config.ts'
 import { httpsLasts } from './https.ts'

@@ -1,4 +1,5 @@
 import {
+  askingApi,
   certificateLasts,
   type Finding,
   type HealthCheck,
@@ -9,7 +10,7 @@ import {
   serversOf,
   withApi,
 } from '../../core/index.ts'
-import { agentChecks, askingApi, networkChecks } from '../../hashicorp/index.ts'
+import { agentChecks, networkChecks } from '../../hashicorp/index.ts'
 import { API, LEADER } from '../shared/nomad-api.ts'
 import { ASK_NODE, asManager, asOwnNode } from './api.ts'
 import { dnsInContainers } from './dns-check.ts'
