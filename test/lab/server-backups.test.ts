@@ -72,6 +72,18 @@ slow('restores a directory only once its unit is in stop, and starts the unit af
   await caravan('status')
 })
 
+slow('replaces no volume while a hardened unit has a mount in one of them', async (t) => {
+  await useSystem('trixie', t.log)
+  const write = (text: string) => host(`mkdir -p /srv/a '/srv/b c'; echo ${text} | tee /srv/a/file '/srv/b c/file'`)
+  await write('saved')
+  await startUnit('hardened', '[Service]\nProtectSystem=strict\nReadWritePaths="/srv/b c"')
+  await declare({ a: { path: '/srv/a' }, b: { path: '/srv/b c' } })
+  await caravan('backup', 'now')
+  await write('later')
+  t.regex(await exiting(1, 'restore', ...OVER), /these units still use it: hardened\.service\./)
+  t.is(await host('cat /srv/*/file'), 'later\nlater')
+})
+
 const serversOf = (release: number) => [
   {
     volume: { recipe: 'postgres', service: `postgresql@${release}-main`, path: `/var/lib/postgresql/${release}/main` },

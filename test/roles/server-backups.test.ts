@@ -80,6 +80,14 @@ withRestic('restores a mount point, keeps its previous files, and reports anothe
   t.is(await run('volumes state app | jq .awaitsRestore'), 'false')
 })
 
+withRestic('does not replace a directory that holds the backups', async (t) => {
+  const { run } = await saving(t, '/mnt')
+  t.regex(
+    await run(`echo 1 >/mnt/file; volumes now app first >/dev/null; ${RESTORE}`),
+    /backups in \/mnt\/backups are inside it/,
+  )
+})
+
 withRestic('saves /etc without the keys of the backups, and restores only parts of it', async (t) => {
   const { run } = await saving(t, '/etc')
   t.regex(await run('echo saved >/etc/mine; volumes now app first'), /^\d+$/)

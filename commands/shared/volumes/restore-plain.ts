@@ -35,7 +35,9 @@ export const restorePlain = async (
     stopped.set(restore, names)
     if (names !== '') print(`${restore.id}: stops ${names}`)
   })
-  const paused = staged.filter((restore) => stopped.has(restore))
+  // a database must not go back without its files, when only a running program stands in their way
+  const paused = staged.every((restore) => stopped.has(restore)) ? staged : []
+  if (paused.length < stopped.size) print('nothing is replaced, because a volume is still in use')
   const changed = await despiteFailures(paused, failures, (restore) => replaceDirectory(restore, 'swap', print))
   await despiteFailures(staged, errors, (restore) => {
     if (stopped.get(restore)) print(`${restore.id}: starts ${stopped.get(restore)}`)

@@ -44,11 +44,20 @@ stop_containers() {
   done
 }
 
+# Prints a path below /proc/PID for each process with a writable mount in the volume, as ReadWritePaths= makes one.
+# A mount point of the host keeps its directory in a restore. Source: proc_pid_mountinfo(5)
+own_mounts() {
+  local escaped=${path// /\\040}
+  ! mountpoint -q "$path" || return 0
+  grep -HsF -e " $escaped" /proc/[0-9]*/mountinfo |
+    top=$escaped/ awk 'index($5 "/", ENVIRON["top"]) == 1 && $6 ~ /^rw/ { print $1 }' || :
+}
+
 # A service with an open file would continue on the previous data. Logins may belong to sshd's unit.
 refuse_open_files() {
   local pattern units
   pattern=$(literal_pattern "$path")
-  units=$(find /proc/[0-9]*/{fd,cwd} -maxdepth 1 \( -lname "$pattern" -o -lname "$pattern/*" \) 2>/dev/null |
+  units=$({ own_mounts; find /proc/[0-9]*/{fd,cwd} -maxdepth 1 \( -lname "$pattern" -o -lname "$pattern/*" \) 2>/dev/null; } |
     cut -d / -f -3 | sort -u | sed 's|$|/cgroup|' | xargs -r grep -hs /system.slice/ | grep -o '[^/]*\.service$' |
     grep -v '^ssh[.@]' | sort -u | paste -sd ' ') || :
   [ -z "$units" ] || fail "these units still use it: $units. List them in backup.volumes.$volume.stop, and run the site"

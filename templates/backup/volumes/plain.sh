@@ -54,6 +54,9 @@ refuse_irreplaceable() {
   case $path in
     /boot | /etc | /usr | /usr/local | /var | /var/lib) fail "the system runs from $path, so restore its parts with --path" ;;
   esac
+  below=$(setting '.directory // empty')
+  [[ -z $below || $(realpath -m "$below")/ != "$path"/* ]] ||
+    fail "the backups in $below are inside it: move them and backup.directory, or restore parts with --path"
   below=$(findmnt -Jl -o TARGET | jq -r --arg top "$path/" '[.filesystems[].target | select(startswith($top))] | first // empty')
   [ -z "$below" ] || fail "$below is a mount point inside it: unmount that, or restore parts with --path"
 }
