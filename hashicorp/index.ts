@@ -17,5 +17,7 @@ export { insideTask } from './nomad/container.ts'
 /** @internal */
 export { containerFunctions } from './nomad/containers.ts'
 /** @internal */
+export { daemonChecks } from './nomad/daemon.ts'
+/** @internal */
 export { networkChecks, packetRules } from './nomad/network.ts'
 export { nomadJob, type SubmittedJob } from './nomad/nomad-job.ts'

@@ -95,6 +95,8 @@ export const driftOf = ({ planned }: Seen, host: string, role: string): readonly
 const drifted = (seen: Seen): readonly Found[] =>
   seen.hosts.flatMap((host) =>
     seen.roles.flatMap(({ name: role }) => {
+      // the run that would fix the drift is refused
+      if (errorsOf(seen, host).some((error) => error.role === role && error.type === 'precondition')) return []
       const drift = driftOf(seen, host, role)
       const isStopped = drift.some(startsService)
       const [first, ...more] = drift
@@ -131,7 +133,8 @@ const refusals = (seen: Seen, host: string): readonly Found[] => {
     const { role, resource, type, hint } = error
     if (error.overloaded) return [{ host, role, problem: error.message, reach: 'none', hint }]
     if (resource !== undefined && type !== 'precondition' && !seen.unprobed?.includes(host)) return []
-    const check = own.find((one) => one.role === role && !one.well && remedyOf(one) !== undefined)
+    // a check may word the same problem, such as a full disk. A missing leader is only its effect
+    const check = own.find((one) => one.role === role && !one.well && !one.check.same && remedyOf(one) !== undefined)
     const problem = check === undefined ? aboutResource(error) : problemOf(check)
     return [{ host, role, problem, reach: 'host', remedy: check?.check.remedy, hint }]
   })

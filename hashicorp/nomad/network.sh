@@ -5,17 +5,8 @@
 print_lost_rules() {
   set -- /sys/class/net/nomad/brif/*
   [ -e "$1" ] || return 0
-  { iptables -w 5 -t nat -S && iptables -w 5 -S FORWARD; } 2>/dev/null | awk -v allocations=$# '
-    /^-A POSTROUTING .*name: ."nomad."/ { masqueraded++ }
-    /^-A CNI-DN-/ { has_ports = 1 }
-    /^-A PREROUTING .*CNI-HOSTPORT-DNAT/ { is_entered = 1 }
-    /^-P FORWARD/ { policy = $3 }
-    /^-A FORWARD .*CNI-FORWARD/ { is_forwarded = 1 }
-    END {
-      if (policy == "") exit
-      if (masqueraded < allocations || (has_ports && !is_entered)) print "lost NAT"
-      else if (policy == "DROP" && !is_forwarded) print "lost forwarding"
-    }'
+  grep -q '^nomad[[:blank:]]' /proc/net/route || { echo 'lost bridge'; return; }
+  { iptables -w 5 -t nat -S && iptables -w 5 -S FORWARD; } 2>/dev/null | awk -v allocations=$# -f lost-rules.awk
 }
 
 # Copies its input, but replaces each line `pid N` with `no route` if that process has none. A restart of the container

@@ -2,9 +2,9 @@
 import type { HealthCheck } from '../../core/declare/health.ts'
 import type { Host } from '../../core/declare/host.ts'
 import { declare, type Resource, type ResourceType } from '../../core/declare/resource.ts'
-import { hostScript } from '../../core/local/host-script.ts'
+import { hostFunctions } from '../../core/local/host-script.ts'
 
-const LOST_RULES = `${hostScript('nomad/network.sh', 'hashicorp')}\nprint_lost_rules`
+const sh = hostFunctions('nomad/network.sh', 'hashicorp')
 
 /**
  * Prints the forwarded ports. portmap uses an nftables table if it does not use iptables.
@@ -18,7 +18,7 @@ const FORWARDED = `iptables -w -t nat -S || exit
  * rules. The rest of the environment never leaves the host.
  * Source: hashicorp/nomad, client/taskenv/env.go
  */
-const PORTS = `${LOST_RULES}
+const askPorts = (): string => `${sh.define('mark_routeless')}${sh.call('print_lost_rules')}
 ids=$(docker ps -q --filter label=com.hashicorp.nomad.alloc_id) || exit
 [ -z "$ids" ] || docker inspect -f '{{println "network" .HostConfig.NetworkMode}}{{println "pid" .State.Pid}}{{range .Config.Env}}{{println .}}{{end}}' $ids |
   grep -E '^(network |pid [0-9]+$|NOMAD_ALLOC_NAME=|NOMAD_HOST_ADDR_)' | mark_routeless
@@ -46,7 +46,7 @@ const INTERFACE = 'interface'
 const hasLostInterface = (container: string): boolean =>
   /^container:.*\nno route$/m.test(container) && /^NOMAD_HOST_ADDR_/m.test(container)
 
-/** `NAT`, `forwarding` or `interface`. Undefined: nothing is missing. */
+/** `NAT`, `forwarding`, or a key of `REASONS`. Undefined: nothing is missing. */
 const lostIn = (text: string): string | undefined => {
   if (text.split(/^network /m).some(hasLostInterface)) return INTERFACE
   // A task need not publish each port of its group, but Docker's chain always has this entry.
@@ -55,26 +55,32 @@ const lostIn = (text: string): string | undefined => {
   return /^lost (\w+)$/m.exec(text)?.[1] ?? (hasDockerLost ? 'NAT' : undefined)
 }
 
+const REASONS: Readonly<Record<string, string>> = {
+  [INTERFACE]: 'their network interface is gone',
+  bridge: 'their bridge is down or has lost its address',
+  port: 'the rules of a former allocation take their port',
+}
+
 const problemOf = (lost: string): string =>
-  `containers are cut off, because their ${lost === INTERFACE ? 'network interface is gone' : `${lost} rules were flushed`}`
+  `containers are cut off, because ${REASONS[lost] ?? `their ${lost} rules were flushed`}`
 
 const COMPLETE = 'complete'
 
-export const hasPacketRules: HealthCheck = {
+export const hasPacketRules = (): HealthCheck => ({
   name: 'packet rules of containers',
-  ask: PORTS,
+  ask: askPorts(),
   read: (text) => lostIn(text) ?? COMPLETE,
   expect: COMPLETE,
   problem: problemOf,
   remedy: ['repair', 'HOSTS'],
   rootCause: true,
   judge: (answer) => answer === COMPLETE,
-}
+})
 
 const ports = (host: Host): HealthCheck => ({
   name: 'ports of allocations',
   problem: 'ports of containers are not forwarded',
-  ask: PORTS,
+  ask: askPorts(),
   read: (text) => [...new Set(portsIn(text))].join('\n'),
   expect: `each on ${host.privateIp}, and forwarded`,
   judge: (answer, status) =>
@@ -99,11 +105,11 @@ printf '%s\\n' "$rules" | grep -E '^-A CNI-DN-.* -j DNAT| dport .* dnat ' |
   judge: (answer, status) => status === 0 && answer === '',
 })
 
-export const networkChecks = (host: Host): readonly HealthCheck[] => [hasPacketRules, ports(host), privatePorts(host)]
+export const networkChecks = (host: Host): readonly HealthCheck[] => [hasPacketRules(), ports(host), privatePorts(host)]
 
 const rulesType: ResourceType<Readonly<{ host: string }>, string> = {
   name: 'packet rules',
-  probe: () => LOST_RULES,
+  probe: () => sh.call('print_lost_rules'),
   parse: (output, all) => all.map(() => lostIn(output) ?? COMPLETE),
   diff: () => [],
   apply: () => ':',

@@ -1,5 +1,5 @@
 import { defineRole, directory, play, ready, service, withApi } from '../../core/index.ts'
-import { containerFunctions } from '../../hashicorp/index.ts'
+import { containerFunctions, daemonChecks } from '../../hashicorp/index.ts'
 import base from '../base/index.ts'
 import { downloadFindings } from '../shared/downloads.ts'
 import { API, LEADER } from '../shared/nomad-api.ts'
@@ -72,7 +72,7 @@ const docker = defineRole(
     ]
   },
   {
-    health: () => dockerHealth,
+    health: ({ vars }) => [...dockerHealth, ...daemonChecks(vars.settings['data-root'])],
     uses: ({ vars }) => ({ directories: [vars.settings['data-root']] }),
     preflight: (input) => (input.vars.compose ? downloadFindings(input, 'docker-compose') : []),
     products: ({ compose }) => (compose ? { 'docker-compose': undefined } : {}),

@@ -134,6 +134,22 @@ const OUTAGES: readonly (readonly [title: string, harm: () => Promise<unknown>, 
     () => on('node-3', 'consul maint -enable'),
     /^node-3: Consul hides the services of this host, because its maintenance mode is on$/,
   ],
+  [
+    'the bridge has lost its address (moby 15630)',
+    () => on('node-3', 'ip address flush dev nomad'),
+    /^node-3: containers are cut off, because their bridge is down or has lost its address$/,
+  ],
+  [
+    'Docker hangs (nomad 2847)',
+    () => on('node-2', 'systemctl kill --kill-who=main -s STOP docker'),
+    /^node-2: Docker runs, and does not respond$/,
+  ],
+  [
+    "Docker's database of networks is corrupt (moby 42099)",
+    () =>
+      damage('node-3', 'docker.socket docker', zeroed('/var/lib/docker/network/files/local-kv.db', 'seek=2 count=30')),
+    /^node-3: Docker crashes on its database of networks.*$/,
+  ],
 ]
 
 for (const [title, harm, cause] of OUTAGES)

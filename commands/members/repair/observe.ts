@@ -31,7 +31,7 @@ export const observe = async (
     expect: 'any',
     judge: (answer: string) => parseState(answer) !== undefined,
   }))
-  const questions = [...checks, ...(isNamed ? [hasPacketRules] : [])].map((check) => ({ role: 'repair', check }))
+  const questions = [...checks, ...(isNamed ? [hasPacketRules()] : [])].map((check) => ({ role: 'repair', check }))
   const answers = await examine(host.name, fleet.transport(host), questions)
   const hasLostRules = answers[agents.length]?.well === false
   return agents.map((agent, index) => {

@@ -1,0 +1,15 @@
+# shellcheck shell=dash
+
+# Prints `hangs` or `damaged networks` if a start of Docker would not help. Source: moby/moby, issue 42099
+print_docker_fault() {
+  local began ended
+  IFS=. read -r began _ </proc/uptime
+  if systemctl -q is-active docker.service; then
+    IFS=. read -r ended _ </proc/uptime
+    # a timeout is an answer here, on a host where systemd is quick
+    command curl -q -s --noproxy '*' -m $((8 * ${CARAVAN_SLOW:-1})) -o /dev/null --unix-socket /run/docker.sock http://localhost/_ping
+    [ $? != 28 ] || [ $((ended - began)) -ge 2 ] || echo hangs
+  elif timeout 10 journalctl -q -o cat -n 3000 _SYSTEMD_UNIT=docker.service | awk -f damaged-networks.awk; then
+    echo 'damaged networks'
+  fi
+}

@@ -1,0 +1,40 @@
+/** The faults of Docker's daemon that a run does not fix. */
+import type { HealthCheck } from '../../core/declare/health.ts'
+import { hostFunctions } from '../../core/local/host-script.ts'
+import { quote } from '../../core/remote/shell.ts'
+
+const sh = hostFunctions('nomad/daemon.sh', 'hashicorp')
+
+const RESTART = 'systemctl reset-failed docker.service docker.socket; systemctl restart docker'
+
+const without = (
+  fault: string,
+  { name, problem, command }: Record<'name' | 'problem' | 'command', string>,
+): HealthCheck => ({
+  name,
+  ask: sh.call('print_docker_fault'),
+  within: 20,
+  read: (text) => (text === fault ? text : 'no fault'),
+  expect: 'no fault',
+  problem,
+  remedy: ['exec', '--limit', 'HOSTS', `${command}; ${RESTART}`],
+  rootCause: true,
+  judge: (answer) => answer !== fault,
+})
+
+/** `dataRoot` is Docker's setting `data-root`. */
+export const daemonChecks = (dataRoot: unknown = '/var/lib/docker'): readonly HealthCheck[] => {
+  const database = quote(`${dataRoot}/network/files/local-kv.db`)
+  return [
+    without('hangs', {
+      name: 'state of the daemon',
+      problem: 'Docker runs, and does not respond',
+      command: 'systemctl kill --kill-who=main -s KILL docker',
+    }),
+    without('damaged networks', {
+      name: 'database of networks',
+      problem: 'Docker crashes on its database of networks. Without it, networks of your own must be created again',
+      command: `mv --backup=numbered ${database} ${database}.damaged`,
+    }),
+  ]
+}
