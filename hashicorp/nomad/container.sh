@@ -1,12 +1,13 @@
-# shellcheck shell=dash
+# shellcheck shell=sh
 # Finds containers through Docker's socket, because its CLI takes three times as long to start as curl.
+# Scripts of roles embed them, so they keep to POSIX.
 # A key is found by its quotes, which are escaped within any value. Source: Docker Engine API, "Containers"
 
 # ask_docker PATH [OPTION…]
 ask_docker() {
-  local path="$1" socket="${DOCKER_HOST:-/var/run/docker.sock}"
+  docker_path=$1 docker_socket=${DOCKER_HOST:-/var/run/docker.sock}
   shift
-  curl -q -sSfG --noproxy '*' --max-time 10 --unix-socket "${socket#unix://}" "$@" "http://localhost$path"
+  curl -q -sSfG --noproxy '*' --max-time 10 --unix-socket "${docker_socket#unix://}" "$@" "http://localhost$docker_path"
 }
 
 # list_containers FILTERS
@@ -15,8 +16,7 @@ list_containers() { ask_docker /containers/json --data-urlencode "filters=$1"; }
 
 # container_ids FILTERS
 container_ids() {
-  local found
-  for found in $(list_containers "$1" | grep -oE '[[,][{]"Id":"[0-9a-f]+'); do echo "${found##*\"}"; done
+  for docker_id in $(list_containers "$1" | grep -oE '[[,][{]"Id":"[0-9a-f]+'); do echo "${docker_id##*\"}"; done
 }
 
 # container_pid ID
