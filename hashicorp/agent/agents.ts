@@ -42,7 +42,7 @@ export type Agent = Readonly<{
 /** Only the agent that fails to join logs this. Source: hashicorp/memberlist, Join; hashicorp/consul, issue 719 */
 const WRONG_KEY = '[Ff]ailed to join .*[Nn]o installed keys could decrypt'
 
-const RAFT = /raft|bolt|snapshot|log not found/i
+const RAFT = /failed to start raft|^(panic|fatal error): .*(raft|bolt|snapshot)|log not found/i
 
 /** Source: hashicorp/consul, agent/agent.go, agent/nodeid.go and agent/keyring.go; its issues 3489 and 19720 */
 export const CONSUL: Agent = {
@@ -90,7 +90,7 @@ export const NOMAD: Agent = {
 
 /** An error that new state would meet too. `timeout` is BoltDB's word for a file that another process has locked. */
 const NOT_OF_STATE =
-  /no space|input\/output|raft_protocol|permission denied|read-only|out of memory|too many open|address already|requested address|timeout|\/etc\//
+  /no space|input\/output|raft_[a-z]|is too (low|large)|permission denied|read-only|out of memory|too many open|address already|requested address|timeout|\/etc\//
 
 /** Such as after a start by hand as root. */
 const WRONG_OWNER: Damage = { error: /permission denied/, paths: [], hasWrongOwner: true }

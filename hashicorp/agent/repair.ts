@@ -44,7 +44,8 @@ const repairType: ResourceType<Want, boolean> = {
       ? all.map((_, index) => output.split('\n')[index] === 'done')
       : unexpectedOutput('repair', output),
   diff: (want, isDone) => (isDone ? [] : changesOf(want)),
-  apply: ({ want }) => untilFailure(...stepsOf(want), `: >${doneFileOf(want)}`),
+  apply: ({ want }) =>
+    `${untilFailure(...stepsOf(want), `: >${doneFileOf(want)}`)} || { systemctl start --no-block ${unitOf(want)}; false; }`,
 }
 
 export const repairOf = (repair: Repair, id: string): Resource<Want> =>

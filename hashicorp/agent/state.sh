@@ -38,7 +38,7 @@ start_error() {
 # print_answers URL REJECTED: fails unless the API answers. REJECTED matches log lines about a refused registration or join.
 print_answers() {
   if answers=$(ask_agent --fail-early "$1/v1/status/leader?stale" "$1/v1/status/peers?stale"); then
-    printf '%s\n' "$answers" | sed -n 's/^".*"$/leader &/p; s/^\[.*\]$/peers &/p'
+    printf '%s\n' "$answers" | sed -n 's/^".*"$/leader &/p; s/^null$/[]/; s/^\[.*\]$/peers &/p'
   else
     # a client forwards these requests, and may wait for a server
     ask_agent --output /dev/null "$1/" >/dev/null || return

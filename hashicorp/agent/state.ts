@@ -11,7 +11,7 @@ export type AgentState = Readonly<{
   error: string
   /** The address of its leader, or ''. */
   leader: string
-  /** The voters in its own Raft configuration. Undefined: the request timed out. */
+  /** The voters in its own Raft configuration. Undefined: the request failed. */
   peers: readonly string[] | undefined
   /** A server's id in Raft. Undefined: the host has no Raft directory. */
   id: string | undefined
@@ -41,7 +41,7 @@ export const parseState = (text: string): AgentState => {
   const addressesIn = (line = '') => [...line.matchAll(/"([^"]+):\d+"/g)].map(([, address = '']) => address)
   const [process] = all('process') as AgentState['process'][]
   if (process === undefined) throw new Error(text)
-  const [peers] = all('peers')
+  const [peers = 'unknown'] = all('peers')
   return {
     process,
     error: all('error')[0] ?? '',

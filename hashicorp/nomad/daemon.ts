@@ -5,7 +5,7 @@ import { quote } from '../../core/remote/shell.ts'
 
 const sh = hostFunctions('nomad/daemon.sh', 'hashicorp')
 
-const RESTART = 'systemctl reset-failed docker.service docker.socket; systemctl restart docker'
+const RESTART = 'systemctl reset-failed docker.service docker.socket; systemctl restart docker.socket docker'
 
 const without = (
   fault: string,
@@ -26,6 +26,11 @@ const without = (
 export const daemonChecks = (dataRoot: unknown = '/var/lib/docker'): readonly HealthCheck[] => {
   const database = quote(`${dataRoot}/network/files/local-kv.db`)
   return [
+    without('no socket', {
+      name: 'socket',
+      problem: 'Docker runs, and its socket is gone',
+      command: 'test ! -d /run/docker.sock || rmdir /run/docker.sock',
+    }),
     without('hangs', {
       name: 'state of the daemon',
       problem: 'Docker runs, and does not respond',

@@ -48,13 +48,11 @@ for id; do
 done
 echo $#`,
   expect: 'none that uses a deleted directory',
-  problem: (answer) =>
-    answer === 'deleted'
-      ? `a container still uses the deleted directory ${path}`
-      : 'Docker does not list its containers',
+  problem: `a container still uses the deleted directory ${path}`,
   // Nomad starts them again
   remedy: ['exec', '--limit', 'HOSTS', `docker stop $(docker ps -q -f volume=${path})`],
-  judge: (answer, status) => status === 0 && /^\d+$/.test(answer),
+  // the role docker reports a Docker that does not answer
+  judge: (answer) => !answer.endsWith('deleted'),
 })
 
 /**

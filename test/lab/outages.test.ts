@@ -140,6 +140,11 @@ const OUTAGES: readonly (readonly [title: string, harm: () => Promise<unknown>, 
     /^node-3: containers are cut off, because their bridge is down or has lost its address$/,
   ],
   [
+    "a directory has replaced Docker's socket (moby 19204)",
+    () => on('node-2', 'rm /run/docker.sock; mkdir /run/docker.sock'),
+    /^node-2: Docker runs, and its socket is gone$/,
+  ],
+  [
     'Docker hangs (nomad 2847)',
     () => on('node-2', 'systemctl kill --kill-who=main -s STOP docker'),
     /^node-2: Docker runs, and does not respond$/,

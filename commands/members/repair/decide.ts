@@ -85,7 +85,11 @@ const withLeader = (situation: Situation): Decision => {
 const withoutLeader = (situation: Situation, servers: readonly Observed[]): Decision => {
   const { observed, lost } = situation
   const starts = observed.flatMap((one) => (lost.includes(one.host) ? [] : (ownRepair(one) ?? [])))
-  const harmless = starts.filter(({ damage }) => !damage?.hasData && !damage?.isInCatalog)
+  // nothing can place stopped tasks again, so they stop only where that brings a vote back
+  const mayStopTasks = (host: string) => servers.some((one) => one.host === host && one.process !== 'answers')
+  const harmless = starts.filter(
+    ({ host, damage }) => !damage?.hasData && !damage?.isInCatalog && (!damage?.hasTasks || mayStopTasks(host)),
+  )
   if (harmless.length > 0) return { repairs: harmless, hasLeader: false }
 
   refuseSilent(situation)
@@ -145,4 +149,7 @@ const refuseOtherCauses = (one: Observed, peers: readonly Observed[], { agent, c
   const unreached = peers.filter(({ address }) => one.unreached.includes(address))
   if (unreached.length > 0)
     refuse(`it cannot connect to port ${agent.port} of ${namesOf(unreached)}`, `${command('status')} names the cause`)
+  const blocked = peers.filter((peer) => peer.unreached.includes(one.address))
+  if (blocked.length > 0)
+    refuse(`${namesOf(blocked)} cannot connect to its port ${agent.port}`, `${command('status')} names the cause`)
 }
