@@ -58,6 +58,7 @@ const choosing = ({ directory, name, owner, files, envFiles, profiles }: Compose
 const definingDrift = (want: ComposeWant): string => {
   const questions = sequence(
     `${up.call('print_outdated')} "$2"`,
+    `${up.call('print_edited')} "$1" "$2"`,
     ...want.restartsOf.map(
       ([service, inputs]) => `${up.call('print_stale')} "$2" ${words([service, ...pathsOf(inputs)])}`,
     ),

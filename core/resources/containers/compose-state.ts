@@ -21,7 +21,7 @@ const REASONS = {
   rejected: (why: string) => `Compose rejects the present files: ${why}`,
 }
 
-/** outline.awk, containers.awk and down.sh explain these. */
+/** outline.awk, containers.awk, copies.sh and down.sh explain these. */
 const FACTS = [
   'project',
   'service',
@@ -29,6 +29,8 @@ const FACTS = [
   'idle',
   'built',
   'image',
+  'copies',
+  'edited',
   'container',
   'orphan',
   'elsewhere',

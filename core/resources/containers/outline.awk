@@ -6,6 +6,7 @@
 #   idle NAME      it has no replicas
 #   built NAME     it has a `build`
 #   image NAME REFERENCE
+#   copies configs|secrets   one of them is not mounted from a file
 function bare(word) {
   gsub(/["']|:$/, "", word)
   return word
@@ -13,6 +14,7 @@ function bare(word) {
 
 /^name: / { print "project", bare($2) }
 /^[^ ]/ { section = $1 }
+section ~ /^(configs|secrets):$/ && /^    (content|environment): / { print "copies", bare(section) }
 section != "services:" { next }
 
 /^  [^ ]/ { print "service", service = bare($1) }

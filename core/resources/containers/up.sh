@@ -1,5 +1,6 @@
 # shellcheck shell=dash
 # Starts and stops a project. The state is read again, because earlier changes of the run may have written its files.
+. ./copies.sh
 . ./observe.sh
 
 # require_project IS_NAMED JOBS SERVICE…
@@ -52,6 +53,7 @@ prepare_project() {
   fi
   if has_lines "$drift" paused; then run_docker unpause $selected; fi
   if $has_orphans; then remove_orphans; fi
+  if has_lines "$drift" edited; then run_compose up --no-start --force-recreate --quiet-pull $selected; fi
 }
 
 # start_project JOBS SECONDS

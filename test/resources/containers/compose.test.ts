@@ -1,5 +1,7 @@
 // test/lab/compose.test.ts has the real Docker.
+import { execFileSync } from 'node:child_process'
 import test from 'ava'
+import { hostScript } from '../../../core/local/host-script.ts'
 import { compose, composeType } from '../../../core/resources/containers/compose.ts'
 import { parseProject } from '../../../core/resources/containers/compose-state.ts'
 import { diffTable, garbageTable, wrongTable } from '../tables.ts'
@@ -48,3 +50,21 @@ wrongTable([
 ])
 
 garbageTable('compose', parseProject, ['welcome home', 'container web'])
+
+const awk = (name: string, input: string) =>
+  execFileSync('awk', [hostScript(`resources/containers/${name}.awk`)], { input, encoding: 'utf8' })
+
+test('finds the configs and secrets that Compose copies, and their text', (t) => {
+  const config = {
+    configs: { inline: { content: 'a\nb' }, mounted: { file: '/a' } },
+    secrets: { token: { environment: 'TOKEN' } },
+    services: {
+      web: { configs: [{ source: 'inline' }, { source: 'mounted' }], secrets: [{ source: 'token', target: 'a b' }] },
+    },
+  }
+  t.is(
+    awk('copies', JSON.stringify(config, null, 2)),
+    'web\t/inline\tcontent\ta\\nb\nweb\t/run/secrets/a b\tenvironment\tTOKEN\n',
+  )
+  t.is(awk('unescape', String.raw`\u003c\"é\\n$$host %s\n`), '<"é\\n$host %s\n')
+})
