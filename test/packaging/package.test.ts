@@ -329,7 +329,10 @@ for (const { role } of (await import('./plays.mjs')).plays)
 test('a package can hold a role of Ansible, and name a template by its whole path', async (t) => {
   const ported = join(project, 'node_modules/ported')
   write(join(ported, 'package.json'), '{ "type": "module", "exports": "./index.ts" }')
-  write(join(ported, 'ansible/defaults/main.yml'), `port: "{{ (lookup('file', 'app.yml') | from_yaml).port }}"`)
+  write(
+    join(ported, 'ansible/defaults/main.yml'),
+    `port: "{{ (lookup('file', 'app.yml', public=true) | from_yaml).port }}"`,
+  )
   write(join(ported, 'ansible/files/app.yml'), 'port: 81')
   write(join(ported, 'ansible/templates/app.conf'), '{{ port }}')
   write(join(ported, 'port.ejs'), '<%= it.port %>')

@@ -161,7 +161,7 @@ export const exposed = (
       )
       return []
     }
-    const hint = `give ${key} the schema secretText in the role ${role}, or move the value out of the vault (docs/ansible.md)`
+    const hint = `give ${key} the schema secretText in the role ${role}, or move the value out of the vault (docs/ansible.md). A lookup counts as a vault unless it has public=true`
     return [
       [
         key,

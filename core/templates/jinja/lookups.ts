@@ -29,7 +29,9 @@ import {
 /** `role`: the directory of the role whose template is rendered. */
 type Caller = Readonly<{ scope: Scope; role: string | undefined; render: (source: Source, scope: Scope) => Value }>
 
-const SECRET_NAME = /PASS|SECRET|TOKEN|CREDENTIAL|IDENTITY|(?<!PUB(LIC)?_?)KEY$|_PWD?$/i
+const PUBLIC_VARIABLES = ['HOME', 'USER', 'LOGNAME', 'PWD']
+const PUBLIC_FILE = /\.(pub|crt)$/
+/** Such text stays a secret even with `public=true`. */
 const SECRET_TEXT = /PRIVATE KEY|AGE-SECRET-KEY-|:\/\/[^\s/:@]*:[^\s/@]+@/
 
 const asSecret = (name: string, value: Value): Value =>
@@ -47,7 +49,8 @@ const basesOf = ({ scope, role }: Caller): readonly string[] =>
   [role, scope('role_path'), projectRoot, join(projectRoot, 'playbooks')].filter((base) => typeof base === 'string')
 
 const pathOf = (term: Value, folder: string, caller: Caller): string => {
-  if (typeof term !== 'string') return fail('the name of a file must be plain text')
+  if (typeof term !== 'string')
+    return fail('the name of a file must be plain text, so a lookup in it needs public=true')
   const name = term.replace(/^~(?=\/)/, homedir)
   const path = basesOf(caller)
     .flatMap((base) => [resolve(base, folder, name), resolve(base, name)])
@@ -89,17 +92,19 @@ const rendered = (path: string, vars: Value, caller: Caller): Value => {
 }
 
 const pluginsFor = (caller: Caller): Table => ({
-  env: passing('term default?', (term, otherwise = '') => {
+  env: passing('term default? public?', (term, otherwise = '', isPublic = false) => {
     const [name = ''] = asText(term).trim().split(/\s/)
     if (!Object.hasOwn(process.env, name)) return otherwise
     const value = process.env[name] ?? ''
-    return SECRET_NAME.test(name) || SECRET_TEXT.test(value) ? asSecret('of the environment', value) : value
+    const isShown = isTrue(isPublic) || PUBLIC_VARIABLES.includes(name)
+    return !isShown || SECRET_TEXT.test(value) ? asSecret('of the environment', value) : value
   }),
-  file: passing('term lstrip? rstrip?', (term, isLeft = false, isRight = true) => {
+  file: passing('term lstrip? rstrip? public?', (term, isLeft = false, isRight = true, isPublic = false) => {
     const path = pathOf(term, 'files', caller)
     const { text, isEncrypted } = textAt(path)
     const content = stripped(text, isTrue(isLeft), isTrue(isRight))
-    return isEncrypted || SECRET_TEXT.test(text) ? asSecret(path, content) : content
+    const isShown = isTrue(isPublic) || PUBLIC_FILE.test(path)
+    return !isShown || isEncrypted || SECRET_TEXT.test(text) ? asSecret(path, content) : content
   }),
   // Ansible 2.19 ignores convert_data
   template: passing('term template_vars? convert_data?', (term, vars = new Map()) =>

@@ -278,22 +278,32 @@ test('converts values inside lists and maps, except a number whose text would ch
   t.throws(() => optionsOf('[{ value: 0644 }]'), { message: /must be text/ })
 })
 
-test('looks files up in the role, and keeps vaults, keys and tokens secret', (t) => {
+test('looks files up in the role, and keeps the results secret unless they are public', (t) => {
   useVaultPasswords({ vaultPassword: 'open' })
-  process.env.SHOP_TOKEN = 'hunter2'
+  process.env.SHOP_WEBHOOK = 'hunter2'
   const role = directoryWith(t, {
     'files/note': '{{ text }}\n',
     'files/vault': encrypted('hunter2'),
     'files/key': 'PRIVATE KEY',
     'templates/vault.j2': encrypted('{{ role_name | length > 0 }} hunter2'),
     'defaults/main.yml': `found:
-  - "{{ lookup('file', 'note') }}"
-  - "{{ lookup('file', 'vault') }}"
-  - "{{ lookup('file', 'key') }}"
+  - "{{ lookup('file', 'note', public=true) }}"
+  - "{{ lookup('file', 'vault', public=true) }}"
+  - "{{ lookup('file', 'key', public=true) }}"
   - "{{ lookup('template', 'vault.j2') }}"
-  - "{{ lookup('env', 'SHOP_TOKEN') }}"`,
+  - "{{ lookup('env', 'SHOP_WEBHOOK') }}"
+  - "{{ lookup('file', 'note') }}"
+  - "{{ lookup('env', 'SHOP_WEBHOOK', public=true) }}"`,
   })
   const found = ansibleVars(read(t, {}), { roles: [role] }).found as readonly unknown[]
-  t.deepEqual(revealed(found), ['{{ text }}', 'hunter2', 'PRIVATE KEY', 'True hunter2', 'hunter2'])
-  t.deepEqual(found.map(isSecret), [false, true, true, true, true])
+  t.deepEqual(revealed(found), [
+    '{{ text }}',
+    'hunter2',
+    'PRIVATE KEY',
+    'True hunter2',
+    'hunter2',
+    '{{ text }}',
+    'hunter2',
+  ])
+  t.deepEqual(found.map(isSecret), [false, true, true, true, true, true, false])
 })

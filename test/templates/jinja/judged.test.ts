@@ -3,6 +3,7 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DeclarationError } from '../../../core/errors.ts'
 import { ansibleVars } from '../../../core/inventory/ansible-vars.ts'
+import { revealed } from '../../../core/secrets/secret.ts'
 import { renderTemplate } from '../../../core/templates/jinja/index.ts'
 import { hosts } from '../../../testing/index.ts'
 import { directoryWith } from '../../inventory/ansible/files.ts'
@@ -37,7 +38,7 @@ test('renders each template as Ansible does, and rejects those that Ansible reje
   const data = ansibleVars({ host: hosts[0], hosts }, { files: [vars] })
   const ours = (path: string) => {
     try {
-      return renderTemplate(path, data)
+      return revealed(renderTemplate(path, data)) as string
     } catch (error) {
       if (error instanceof DeclarationError) return { refused: error.message }
       throw error
