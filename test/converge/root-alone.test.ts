@@ -5,6 +5,7 @@ import { pathUsers } from '../../core/converge/paths/path-users.ts'
 import { user } from '../../core/resources/accounts/user.ts'
 import { directory } from '../../core/resources/files/directory.ts'
 import { file } from '../../core/resources/files/file.ts'
+import { ini } from '../../core/resources/files/ini.ts'
 import { needs } from '../programs/needs.ts'
 import { me, myName, sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
@@ -98,4 +99,20 @@ test('rejects a file that only root can read in a directory that the same run gi
   }
   const others = [directory(home), directory(`${home}/own`, { owner: 'nobody' }), file(`${home}/x`, { content: 'x' })]
   t.is((await toyRun([host], { first: () => others }, { check: true })).exit, 2)
+})
+
+needs('root')('the plan refuses an edit of a new file that the user of its directory could not read', async (t) => {
+  const at = sandbox(t)
+  await sh(`chmod 755 '${at}'; install -d -o nobody '${at}/app'`)
+  const path = `${at}/app/conf`
+  const errorsWith = async (owner: string) => {
+    const app = () => [
+      file(path, { content: '', onlyCreate: true, mode: '0640', owner }),
+      ini(path, { settings: { a: 1 } }),
+    ]
+    return (await toyRun([toyHost(t)], { app })).errors.join()
+  }
+  t.regex(await errorsWith('root'), /belongs to nobody, who edits it in place of root/)
+  t.false(existsSync(path))
+  t.is(await errorsWith('nobody'), '')
 })

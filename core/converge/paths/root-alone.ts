@@ -136,8 +136,22 @@ export const parseDirectories = (output: string, resources: readonly Resource[])
   )
   return (resource: Resource): unknown => {
     const refusals = writtenBy(resource).map((written) => refusalOf(written, found.get(questionOf(written)) ?? ''))
-    return refusals.find((refusal) => refusal !== undefined) ?? theirs.get(resource)
+    const have = refusals.find((refusal) => refusal !== undefined) ?? theirs.get(resource)
+    const edited = have === 'absent' ? writtenBy(resource).find(({ follows }) => follows) : undefined
+    return (edited && unreadableOnceCreated(edited, found.get(questionOf(edited)) ?? '', resources)) ?? have
   }
+}
+
+/** Refuses a user's edit of a file that another resource creates for root alone. */
+const unreadableOnceCreated = ({ path }: Written, answer: string, resources: readonly Resource[]) => {
+  const declared = resources
+    .flatMap(writtenBy)
+    .filter((other) => other.path === path && (other.ownership || !other.edits))
+  const isForRoot = ({ ownership: { owner, group, mode = '' } = {} }: Written) =>
+    owner === 'root' && group === 'root' && /[0-3]$/.test(mode)
+  if (declared.length === 0 || !declared.every(isForRoot)) return undefined
+  const why = answer.slice(answer.indexOf(' ') + 1)
+  return new Unknown(`${why}, who edits it in place of root and cannot read it with the owner root`, componentOf(why))
 }
 
 const havesOf = ({ written, resources }: Group, answer: string, base64: string) => {

@@ -9,3 +9,10 @@ fail_with() {
 
 # require_directory PATH
 require_directory() { [ -d "$1" ] || fail_with "the directory $1 does not exist"; }
+
+# require_readable PATH
+# A missing file passes.
+require_readable() {
+  [ ! -f "$1" ] || [ -r "$1" ] ||
+    fail_with "$(id -un) works in its directory in place of root, and cannot read it: make that user its owner"
+}

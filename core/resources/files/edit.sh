@@ -10,7 +10,7 @@ print_text() { LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r$//' -- "$1"; }
 # Prints the mode of a file, and its real path if it is a link. Otherwise it prints the kind, and ends the script.
 describe_shared() {
   if [ -f "$1" ]; then
-    [ -r "$1" ] || fail_with 'it is not readable'
+    require_readable "$1"
     stat -L --printf %a -- "$1" || exit
     [ ! -L "$1" ] || printf ' %s' "$(realpath -- "$1" | tr '\n' ' ')"
     echo
@@ -41,6 +41,7 @@ begin_edit() {
   if [ -L "$edited" ] || { [ -e "$edited" ] && [ ! -f "$edited" ]; }; then
     fail_with 'it is not a regular file any more: run again'
   fi
+  require_readable "$edited"
   stage_beside "$edited"
 }
 

@@ -6,6 +6,7 @@
 require_unchanged_json() {
   local path="$1" now=absent
   if [ ! -L "$path" ] && [ -f "$path" ]; then
+    require_readable "$path"
     now=$(sha256sum <"$path")
     now=${now%% *}
   elif [ -L "$path" ] || [ -e "$path" ]; then
