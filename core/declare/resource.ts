@@ -58,6 +58,8 @@ export type Resource<Want = any> = Readonly<{
   deadMan?: DeadMan
   /** From 2, for the later steps of a thing that a run applies at several places. See steps.ts. */
   step?: number
+  /** The other roles that have a later step of it. See `withLaterRoles`. */
+  laterRoles?: readonly string[]
 }>
 
 /** A declaration at its place. `position` is its index among all declarations of its host. */

@@ -36,3 +36,30 @@ export const withoutRepeats = <Want>(
     .filter(({ resource }, index, selected) =>
       selected.slice(0, index).every((earlier) => !repeats(resource.want, earlier.resource.want)),
     )
+
+/** The place before each writer's next wait, or else at the end of its role, unless a declaration comes first. */
+export const placesAfter = (
+  writers: readonly Placed[],
+  declarations: readonly Placed[],
+  site: readonly Placed[],
+): readonly Placed[] => {
+  const places = writers.flatMap((writer) => {
+    const rest = site.filter(({ play, position }) => play === writer.play && position > writer.position)
+    const next = rest.find((placed) => placed.resource.type.waits || declarations.includes(placed))
+    if (next !== undefined && declarations.includes(next)) return []
+    return { ...writer, position: (next?.position ?? writer.position + rest.length + 1) - 0.5 }
+  })
+  return [...new Map(places.map((place) => [place.position, place])).values()]
+}
+
+/** For steps whose program also reads the files of later roles, which are still the old ones then. */
+export const withLaterRoles = <Want>(steps: readonly Placed<Want>[]): readonly Placed<Want>[] =>
+  steps.map((step, index) => {
+    const laterRoles = [...new Set(steps.slice(index).map(({ role }) => role))].slice(1)
+    return laterRoles.length === 0 ? step : { ...step, resource: amended(step.resource, { laterRoles }) }
+  })
+
+/** The hint for such a step when it fails. */
+export const detourFor = ({ laterRoles }: Resource): string | undefined =>
+  laterRoles &&
+  `if the cause is a file that a later role changes, run that role first: ${laterRoles.map((role) => `--roles ${role}`).join(' or ')}`

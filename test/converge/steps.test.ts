@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { command, directory, group, type Resource, ready, service, user } from '../../core/index.ts'
+import { command, directory, group, line, type Resource, ready, service, user } from '../../core/index.ts'
 import { engineOn } from '../../testing/laws/engine.ts'
 import { privateMachine } from '../../testing/laws/private-machine.ts'
 import { needs } from '../programs/needs.ts'
@@ -174,7 +174,7 @@ needs('private-host')('adds a user to a group that is created after its first de
   const { errors } = await engineOn(machine)([
     user('shop', { system: true, groups: ['adm'] }),
     group('uploads'),
-    user('shop', { groups: ['uploads'] }),
+    user('shop', { system: true, groups: ['uploads'] }),
   ])
   t.deepEqual(errors, [])
   t.is((await machine.run('id -Gn shop')).stdout.toString(), 'shop adm uploads\n')
@@ -191,3 +191,49 @@ test('reports the mistakes of all roles in one run, and accepts a mode as Ansibl
   t.deepEqual(`${error?.message}${error?.detail}`.match(/mode "\d+"/g), ['mode "9"', 'mode "12775"'])
   t.is(role('02775')()[0]?.want.mode, '2775')
 })
+
+needs('root')('reloads before a wait between two files of a later role', async (t) => {
+  const { at, converge, conf } = webHost(t)
+  const sites = directory(at('conf'))
+  const web = [sites, service('web', { running: true, reloadOn: [sites] })]
+  const answers = ready('blog answers', { check: `grep blog ${at('log')}`, within: '1s' })
+  t.deepEqual(await converge({ web, sites: [conf('blog'), answers, conf('wiki')] }), [
+    'restart',
+    'reload blog1',
+    'reload blog1 wiki1',
+  ])
+})
+
+needs('root')('names the later role that corrects a rejected file', async (t) => {
+  const { at, run, converge, conf } = webHost(t)
+  const sites = directory(at('conf'))
+  const web = [sites, service('web', { running: true, reloadOn: [sites], validate: `! grep -r blog0 ${at('conf')}` })]
+  const roles = { web, blog: [conf('blog')] }
+  writeFileSync(at('conf/blog'), 'blog0')
+  t.regex((await run(roles)).events.find((event) => event.event === 'error')?.error.hint ?? '', /--roles blog$/)
+  await converge(roles, ['blog'])
+  t.deepEqual(await converge(roles), ['restart blog1'])
+})
+
+for (const input of ['file', 'directory'])
+  for (const declaring of ['both roles', 'the first role'])
+    needs('root')(`a command of ${declaring} follows a ${input} that two roles write to`, async (t) => {
+      const { at, converge, conf } = webHost(t)
+      const sites = directory(at('conf'))
+      const role = (name: string, version: number, hasCommand: boolean) => {
+        const entry = line(at('conf/all'), { line: `${name}${version}`, match: new RegExp(name), create: true })
+        const run = `echo $(grep -h . ${at('conf')}/*) >>${at('log')}`
+        const index = command('index', { run, on: [input === 'file' ? entry : sites] })
+        const other = note(at(name), 'other')
+        return [sites, other, input === 'file' ? entry : conf(name, version), ...(hasCommand ? [index] : [])]
+      }
+      const roles = (blog: number, wiki: number) => ({
+        blog: role('blog', blog, true),
+        wiki: role('wiki', wiki, declaring === 'both roles'),
+      })
+      t.deepEqual(await converge(roles(1, 1)), ['blog1', 'blog1 wiki1'])
+      rmSync(at('wiki'))
+      t.deepEqual(await converge(roles(2, 1)), ['blog2 wiki1'])
+      t.deepEqual(await converge(roles(2, 2), ['wiki']), ['blog2 wiki2'])
+      t.deepEqual(await converge(roles(2, 2)), [])
+    })

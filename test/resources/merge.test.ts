@@ -10,6 +10,7 @@ import {
   packages,
   permissions,
   postgresDatabase,
+  postgresGrant,
   postgresUser,
   type Resource,
   venv,
@@ -102,4 +103,36 @@ test('two roles share a new directory and a section, unless they set one key dif
     (await toyRun([host], { first: role({}, { a: 1 }), second: role({}, { a: 2, b: 2 }) })).errors.join(),
     /contradict each other/,
   )
+})
+
+test('rejects a grant that another revokes, and no other', (t) => {
+  const grant = (options: object) =>
+    postgresGrant('report', { database: 'shop', on: 'tables', privileges: ['SELECT'], ...options })
+  const insert = grant({ names: ['orders'], privileges: ['INSERT'] })
+  const beside = (options: object) => () => insert.type.paths?.among?.(insert, [grant(options), insert])
+  t.throws(beside({ exclusive: true }), { message: /contradict each other/ })
+  t.throws(beside({ absent: true, privileges: ['ALL'] }), { message: /contradict each other/ })
+  t.notThrows(beside({ absent: true }))
+  for (const options of [{ names: ['users'] }, { privileges: ['ALL'] }, { createdBy: 'shop' }])
+    t.notThrows(beside({ exclusive: true, ...options }))
+})
+
+test('a venv is not upgraded before a later role limits its versions', (t) => {
+  const upgradesWith = (options: object) => {
+    const [first, later] = [venv('/opt/a', { packages: ['a'], latest: true }), venv('/opt/a', options)]
+    const site = [first, later].map((resource, play) => ({
+      resource,
+      play,
+      position: play,
+      role: '',
+      isSelected: true,
+    }))
+    const { merge, steps } = first.type.owners ?? {}
+    return steps?.(site, site, merge?.(first.want, later.want) ?? first.want)?.map(
+      ({ resource }) => resource.want.latest,
+    )
+  }
+  t.deepEqual(upgradesWith({ packages: ['a==1'] }), [false, true])
+  t.deepEqual(upgradesWith({ requirements: '/a.txt' }), [false, true])
+  t.deepEqual(upgradesWith({ packages: ['b'] }), [true, true])
 })

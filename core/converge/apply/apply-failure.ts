@@ -1,4 +1,5 @@
 import { describe } from '../../declare/resource.ts'
+import { detourFor } from '../../declare/steps.ts'
 import { ApplyError, type CaravanError, WaitError } from '../../errors.ts'
 import { orSlow } from '../../local/slow.ts'
 import { LOCKED } from '../paths/obstacles.ts'
@@ -45,7 +46,9 @@ export const failure = (works: readonly Planned[], code: number | undefined, out
   const last = causeIn(lines)
   const detail = lines.length > 1 ? lines.slice(-25).join('\n') : undefined
   const isLate = code === 124 || /(not ready|not deployed|did not end|not take effect) within \d+/.test(last ?? '')
-  const hint = remedies.find(([pattern]) => pattern.test(last ?? ''))?.[1] ?? (isLate ? orSlow() : undefined)
+  const hint =
+    remedies.find(([pattern]) => pattern.test(last ?? ''))?.[1] ??
+    (isLate ? orSlow() : works[0] && detourFor(works[0].resource))
   const details = { ...detailsOf(works), detail, hint }
   if (works[0]?.resource.type.waits) return new WaitError(last ?? 'did not become true in time', details)
   const ended = code === undefined ? 'did not end' : `exit ${code}`

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path/posix'
 import { creates, pathIdentity } from '../../declare/resource.ts'
+import { detourFor } from '../../declare/steps.ts'
 import { ProbeError } from '../../errors.ts'
 import { eachActive, type HostRun, leaveRun, type RunInput } from '../host-run.ts'
 import { originOf } from '../observe/compile.ts'
@@ -26,10 +27,11 @@ export const judgePlanned = async (hostRuns: readonly HostRun[], plan: Plan, inp
         const question = asked[Number(index)]
         if (question === undefined) continue
         const lines = Buffer.from(reason, 'base64').toString().trim().split('\n')
+        const detour = detourFor(question.planned.resource)
         const error = new ProbeError(lines.at(-1) ?? '', {
           ...originOf(question.planned),
           detail: lines.length > 1 ? lines.slice(-25).join('\n') : undefined,
-          hint: 'nothing was changed on this host: correct the role, its vars, or the file',
+          hint: `nothing was changed on this host: correct the role, its vars, or the file${detour ? `; ${detour}` : ''}`,
         })
         leaveRun(hostRun, error, input.emit)
       }

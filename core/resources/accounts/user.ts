@@ -13,7 +13,7 @@ import { sequence } from '../../local/host-script.ts'
 import { passwordHash } from '../../secrets/password-hash.ts'
 import { Secret } from '../../secrets/secret.ts'
 import { need } from '../common/need.ts'
-import { checkName, checkNumber, checkPasswdPath, contradictInKind, kindOf, refuseTaken } from './accounts.ts'
+import { checkName, checkNumber, checkPasswdPath, refuseTaken } from './accounts.ts'
 import { type ExistingUser, parseUsers, probeUsers, type UserHave, type UserWant } from './observe-users.ts'
 import { FIRST_UID, failIfBusy, isStoredForm, makeHome, putUser, removeUser, setPassword } from './user-script.ts'
 import { userSteps } from './user-steps.ts'
@@ -97,11 +97,10 @@ export const userType: ResourceType<UserWant, UserHave> = {
         (property) => one[property] !== undefined && other[property] !== undefined && one[property] !== other[property],
       )
       const passwords = new Set([one, other].flatMap(({ password }) => password?.mark ?? []))
-      if (contradicts || passwords.size > 1 || contradictInKind(one, other)) return undefined
+      if (contradicts || passwords.size > 1 || one.system !== other.system) return undefined
       return {
         ...one,
         ...other,
-        system: one.system || other.system,
         groups: [...new Set([...one.groups, ...other.groups])],
       }
     },
@@ -131,7 +130,7 @@ export const user = (name: string, options: UserOptions = {}): Resource<UserWant
   checkPasswdPath(resource, options.home)
   checkPasswdPath(resource, options.shell)
   if (options.absent) return declare(userType, name, { system: true, groups: [], absent: true })
-  return declare(userType, name, { ...options, ...kindOf(options), groups: options.groups ?? [] })
+  return declare(userType, name, { ...options, system: options.system ?? false, groups: options.groups ?? [] })
 }
 
 const joins = (groups: readonly string[], have: UserHave): readonly Change[] =>

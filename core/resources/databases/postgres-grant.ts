@@ -6,6 +6,7 @@ import { declarationError } from '../common/declared.ts'
 import { fromScripts } from '../run/own-type.ts'
 import { checkName } from './declared.ts'
 import { dueStatements, type GrantKind, type GrantWant, KINDS } from './postgres-acl.ts'
+import { refuseRivals } from './postgres-rivals.ts'
 import { connect, idOn, POSTGRES_SERVER, type PostgresServer, psql } from './psql.ts'
 
 const POSTGRES_GRANT_OPTIONS = {
@@ -55,6 +56,7 @@ const scripted = fromScripts<GrantWant, readonly string[]>({
 const postgresGrantType: ResourceType<GrantWant, readonly string[]> = {
   ...scripted,
   owners: { merge: (first, second) => complementary(first, second, ['privileges']) },
+  paths: { ...scripted.paths, among: refuseRivals },
   restarts: { ...scripted.restarts, reasons: ['privileges'] },
   // a migration may create tables
   order: {

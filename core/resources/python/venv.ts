@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from 'node:util'
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import {
   type Change,
   creation,
   declare,
+  type Placed,
   type PlanSoFar,
   type Resource,
   type ResourceType,
@@ -10,9 +12,10 @@ import {
   Unknown,
 } from '../../declare/resource.ts'
 import { directoriesOf, writesIn } from '../../declare/stamps.ts'
+import { withoutRepeats, withWant } from '../../declare/steps.ts'
 import { checkEnvironment } from '../../remote/as-user.ts'
 import { type Secret, secretsIn } from '../../secrets/secret.ts'
-import { complementary, growingSteps } from '../common/complementary.ts'
+import { accumulated, complementary } from '../common/complementary.ts'
 import { checkAccount, checkInputs, checkPath, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { need, needPath } from '../common/need.ts'
@@ -114,6 +117,22 @@ const merge = (first: VenvWant, second: VenvWant): VenvWant | undefined => {
   return both && contradictionIn(both) === undefined ? both : undefined
 }
 
+/** The files and lines that may limit a version, which are all but bare names. */
+const limitsOf = ({ requirements, packages }: VenvWant): readonly string[] => [
+  ...requirements,
+  ...packages.filter((line) => !/^\w[\w.-]*$/.test(line)),
+]
+
+/** A step upgrades only if it has the limits of all roles, because a later one would undo the upgrade. */
+const steps = (declarations: readonly Placed<VenvWant>[], _: unknown, merged: VenvWant) => {
+  const limited = accumulated(declarations).map((step) => {
+    const { want } = step.resource
+    const hasAllLimits = limitsOf(merged).every((limit) => limitsOf(want).includes(limit))
+    return withWant(step, { ...want, latest: want.latest && hasAllLimits })
+  })
+  return withoutRepeats(limited, isDeepStrictEqual)
+}
+
 export const venvType: ResourceType<VenvWant, VenvHave> = {
   name: 'venv',
   ...eachProbe<VenvWant, VenvHave>('venv', (_, want) => probeVenv(want), parse),
@@ -124,7 +143,7 @@ export const venvType: ResourceType<VenvWant, VenvHave> = {
       Unknown.is(have) ? want.reinstallOn.length > 0 : changes.some(({ property }) => property === REINSTALL.property),
     ),
   sensitive: ({ env }) => secretsIn(env).length > 0,
-  owners: { merge, steps: growingSteps },
+  owners: { merge, steps },
   paths: { writes: (_, want) => writesInto(want.path, want) },
   restarts: { nonDisruptive: () => true, inputs: stamped, reasons: ['packages'] },
   order: { outdatedBy: writesSources },

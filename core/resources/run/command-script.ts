@@ -5,14 +5,15 @@
  */
 
 import { hash } from 'node:crypto'
+import { dirname } from 'node:path/posix'
 import { NOT_NEEDED, type Resource } from '../../declare/resource.ts'
-import { isDirectoryInput } from '../../declare/stamps.ts'
+import { FIRST_CHANGE, isDirectoryInput } from '../../declare/stamps.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
 import type { Shell } from '../../local/project-shell.ts'
 import type { Surroundings } from '../../remote/as-user.ts'
 import { quote, unseenShell, words } from '../../remote/shell.ts'
 import { inShell, JOIN_REASON } from '../../remote/strict-shell.ts'
-import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
+import { isSecret, revealed, Secret } from '../../secrets/secret.ts'
 import { limited } from '../common/together.ts'
 import { pathsOf } from '../systemd/observe.ts'
 
@@ -35,6 +36,8 @@ export type CommandWant = Readonly<{
   loses?: readonly string[]
   after?: readonly Resource[]
   on?: readonly Resource[]
+  /** The resources that write to the paths of `on` between the previous step and this one. */
+  writers?: readonly Resource[]
 }>
 
 /** A secret script has no digest, because a weak secret could be guessed from it. */
@@ -47,12 +50,32 @@ export const printLastRun = ({ records, run }: CommandWant, index: number): stri
 export const LAST_RUNS = /^(unfinished|failed|edited) (\d+)$/gm
 
 /** A shell expansion of the state of these inputs. */
-export const stateOf = (on: readonly Resource[]): string => {
+const stateOf = (on: readonly Resource[]): string => {
   const files = pathsOf(on).filter((path) => !isDirectoryInput(path))
   const contents = pathsOf(on)
     .filter(isDirectoryInput)
     .map((path) => `$(sh -c ${quote(inputs.call('hash_input', path))})`)
   return `$(stat -c '%N %a %u %g %s %.9Y' -- ${words(files)} 2>/dev/null | sha256sum)${contents.join('')}`
+}
+
+/** A record on the host holds the state of the inputs at the last success, so a run that is cut off loses nothing. */
+export const following = (records: string, on: readonly Resource[], unless: string | Secret, alreadyDone = false) => {
+  const isRecorded = `[ "${stateOf(on)}" = "$(cat ${records}.ran 2>/dev/null)" ]`
+  const isTakenOver = `{ [ ! -e ${records}.ran ] && ${areUntouched(pathsOf(on))}; }`
+  const text = `${isRecorded} || ${alreadyDone ? isTakenOver : 'false'} || exit 1\n(\n${revealed(unless)}\n)`
+  return isSecret(unless) ? Secret.of(unless.name, text, [unless]) : text
+}
+
+/** A command that succeeds if all these paths were last changed before Caravan's first change of the host. */
+const areUntouched = (paths: readonly string[]): string => {
+  const timesOf = (all: readonly string[]) =>
+    `find ${words(all)} ${all.some(isDirectoryInput) ? '' : '-maxdepth 0 '}-printf '%C@ %p\\n' 2>/dev/null`
+  // a deleted path has no time, and a stamp is missing until its first change
+  const exist = paths.flatMap((path) =>
+    path.startsWith(`${dirname(FIRST_CHANGE)}/`) ? [] : `[ -e ${quote(path)} ] && `,
+  )
+  const newest = `$(${timesOf([FIRST_CHANGE, ...paths])} | sort -sn | tail -n 1)`
+  return `{ [ ! -e ${FIRST_CHANGE} ] || { ${exist.join('')}[ "${newest}" = "$(${timesOf([FIRST_CHANGE])})" ]; }; }`
 }
 
 /** The apply fragment. `isUnfinished`: the plan found that the last run did not succeed. */

@@ -1,11 +1,8 @@
-import { dirname } from 'node:path/posix'
 import { isDeepStrictEqual } from 'node:util'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import {
   type Change,
   declare,
-  identityOf,
-  type Placed,
   type Resource,
   type ResourceType,
   stamped,
@@ -13,23 +10,21 @@ import {
   Unknown,
   type Warning,
 } from '../../declare/resource.ts'
-import { directoriesOf, FIRST_CHANGE, isDirectoryInput, mayWriteIn } from '../../declare/stamps.ts'
-import { withoutRepeats, withWant } from '../../declare/steps.ts'
+import { directoriesOf, mayWriteIn } from '../../declare/stamps.ts'
 import { sequence } from '../../local/host-script.ts'
 import { checkEnvironment, NO_USER } from '../../remote/as-user.ts'
 import { needsBash } from '../../remote/bashisms.ts'
 import { requestsOf } from '../../remote/requests.ts'
-import { quote, words } from '../../remote/shell.ts'
 import { chooseShell, inShell, SCRIPT_OPTIONS, type ScriptOptions } from '../../remote/strict-shell.ts'
-import { isSecret, revealed, Secret, secretsIn } from '../../secrets/secret.ts'
+import { isSecret, revealed, type Secret, secretsIn } from '../../secrets/secret.ts'
 import { isInCaravan } from '../../text/call-site.ts'
 import { answersOf } from '../common/answers.ts'
 import { checkInputs, checkText, declarationError } from '../common/declared.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { RUN, together } from '../common/together.ts'
-import { pathsOf } from '../systemd/observe.ts'
-import { applyCommand, type CommandWant, LAST_RUNS, printLastRun, stateOf } from './command-script.ts'
+import { applyCommand, type CommandWant, following, LAST_RUNS, printLastRun } from './command-script.ts'
+import { commandSteps } from './command-steps.ts'
 import { REBOOT_WARNING, rebootsAtOnce } from './reboots.ts'
 
 const COMMAND_OPTIONS = {
@@ -91,10 +86,12 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
       return have !== true ? have : lastRun === 'failed' ? lastRun : 'edited'
     })
   },
-  diff: ({ run, after = [], on }, have, plan) => {
+  diff: ({ run, after = [], on, writers = [], records }, have, plan) => {
     const isDone = have === true || have === 'edited' || have === 'failed'
-    if (isDone && ![...after, ...(on ?? [])].some((input) => plan.triggersRestart(input))) return []
-    if (have === 'unfinished') return [{ property: 'state', from: 'its last run did not succeed', ...willRun(run) }]
+    if (isDone && ![...after, ...(on ?? []), ...writers].some((input) => plan.triggersRestart(input))) return []
+    const runsEarlier = plan.earlierSteps?.some(({ resource }) => resource.want.records === records)
+    if (have === 'unfinished' && !runsEarlier)
+      return [{ property: 'state', from: 'its last run did not succeed', ...willRun(run) }]
     return [
       on === undefined
         ? { property: 'guard', from: 'does not hold', ...willRun(run) }
@@ -115,7 +112,7 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
   owners: {
     merge: (first, second) =>
       first.on && isDeepStrictEqual(apartFromInputs(first), apartFromInputs(second)) ? first : undefined,
-    steps: (declarations) => (declarations.length > 1 ? commandSteps(declarations) : undefined),
+    steps: commandSteps,
   },
   order: {
     asksProgram: true,
@@ -126,25 +123,6 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
 }
 
 const apartFromInputs = ({ run, launch, declared }: CommandWant) => revealed([run, launch, declared?.guard])
-
-/** Roles that name one command with different inputs each run it after their own, and each have their own records. */
-const commandSteps = (declarations: readonly Placed<CommandWant>[]) => {
-  const inputsKey = ({ resource, role }: Placed<CommandWant>) => {
-    const { on } = resource.want
-    // each role may add its own files to a directory
-    return [...(on ?? []).map(identityOf).sort(), ...(directoriesOf(on).length > 0 ? [role] : [])].join('\0')
-  }
-  const keys = declarations.map(inputsKey)
-  if (new Set(keys).size === 1) return undefined
-  const steps = declarations.map((step, index) => {
-    const { want } = step.resource
-    if (keys[index] === keys[0] || want.declared === undefined) return step
-    const records = stampOf(`${want.name}\0${keys[index]}`)
-    const { guard, alreadyDone } = want.declared
-    return withWant(step, { ...want, records, unless: following(records, want.on ?? [], guard, alreadyDone) })
-  })
-  return withoutRepeats(steps, (later, earlier) => later.records === earlier.records)
-}
 
 const willRun = (run: string | Secret): Pick<Change, 'to' | 'diff'> => {
   if (isSecret(run)) return { to: 'will run: a secret script' }
@@ -208,26 +186,6 @@ const guardOf = (resource: string, unless: string | Secret, launch: CommandWant[
     kind: 'guard',
     ...((requestsOf(unless).length > 0 || !needsBash(unless)) && { shell: 'sh' }),
   })
-
-/** A record on the host holds the state of the inputs at the last success, so a run that is cut off loses nothing. */
-const following = (records: string, on: readonly Resource[], unless: string | Secret, alreadyDone = false) => {
-  const isRecorded = `[ "${stateOf(on)}" = "$(cat ${records}.ran 2>/dev/null)" ]`
-  const isTakenOver = `{ [ ! -e ${records}.ran ] && ${areUntouched(pathsOf(on))}; }`
-  const text = `${isRecorded} || ${alreadyDone ? isTakenOver : 'false'} || exit 1\n(\n${revealed(unless)}\n)`
-  return isSecret(unless) ? Secret.of(unless.name, text, [unless]) : text
-}
-
-/** A command that succeeds if all these paths were last changed before Caravan's first change of the host. */
-const areUntouched = (paths: readonly string[]): string => {
-  const timesOf = (all: readonly string[]) =>
-    `find ${words(all)} ${all.some(isDirectoryInput) ? '' : '-maxdepth 0 '}-printf '%C@ %p\\n' 2>/dev/null`
-  // a deleted path has no time, and a stamp is missing until its first change
-  const exist = paths.flatMap((path) =>
-    path.startsWith(`${dirname(FIRST_CHANGE)}/`) ? [] : `[ -e ${quote(path)} ] && `,
-  )
-  const newest = `$(${timesOf([FIRST_CHANGE, ...paths])} | sort -sn | tail -n 1)`
-  return `{ [ ! -e ${FIRST_CHANGE} ] || { ${exist.join('')}[ "${newest}" = "$(${timesOf([FIRST_CHANGE])})" ]; }; }`
-}
 
 const parseStatus = (line: string): readonly [number, number] => {
   const [, index, status] = /^(\d+) (\d{1,3})$/.exec(line) ?? unexpectedOutput('command', line)

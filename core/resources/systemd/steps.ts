@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path/posix'
 import { identityOf, type Placed, type Resource, writtenBy } from '../../declare/resource.ts'
 import { directoriesOf, inputsOf, isDirectoryInput, writesIn } from '../../declare/stamps.ts'
-import { withoutRepeats, withWant } from '../../declare/steps.ts'
+import { placesAfter, withLaterRoles, withoutRepeats, withWant } from '../../declare/steps.ts'
 import { isLink, pathsOf, watchedBy } from './observe.ts'
 import type { ServiceWant as Want } from './options.ts'
 
@@ -23,7 +23,7 @@ export const serviceSteps = (declarations: readonly Step[], site: readonly Place
     .sort((first, second) => first.position - second.position)
     .map((step) => withWant(step, { ...withUnitOptions(step, declarations, merged), ...inputsAt(step, wants, site) }))
   const watched = watchedBy([...wants, ...steps.map(({ resource }) => resource.want)])
-  return withoutRepeats(steps, addsNothing).map((step) =>
+  return withLaterRoles(withoutRepeats(steps, addsNothing)).map((step) =>
     withWant(step, { ...step.resource.want, watched, leftToLater: writtenLater(step, site) }),
   )
 }
@@ -46,7 +46,7 @@ const withUnitOptions = ({ resource, position }: Step, declarations: readonly St
 }
 
 /** The resources that declare a path in these directories, or the target of a link there. */
-const writersIn = (directories: readonly string[], site: readonly Placed[]): readonly Placed[] => {
+export const writersIn = (directories: readonly string[], site: readonly Placed[]): readonly Placed[] => {
   if (directories.length === 0) return []
   const targets = site.flatMap(({ resource }) =>
     isLink(resource) && writesIn(directories, resource) ? [resolve(dirname(resource.id), resource.want.target)] : [],
@@ -61,13 +61,7 @@ const impliedSteps = (declarations: readonly Step[], site: readonly Placed[]): r
   const [first] = declarations as readonly [Step]
   const directories = directoriesOf(declarations.flatMap(({ resource }) => inputsIn(resource.want)))
   const writers = writersIn(directories, site).filter(({ position }) => position > first.position)
-  const lastWriters = new Map(writers.map((writer) => [writer.play, writer]))
-  return [...lastWriters.values()].flatMap((writer) => {
-    const rest = site.filter(({ play, position }) => play === writer.play && position > writer.position)
-    if (rest.some((placed) => declarations.includes(placed))) return []
-    const next = rest.find(({ resource }) => resource.type.waits)?.position ?? writer.position + rest.length + 1
-    return [withWant({ ...writer, resource: first.resource, position: next - 0.5 }, {})]
-  })
+  return placesAfter(writers, declarations, site).map((place) => withWant({ ...place, resource: first.resource }, {}))
 }
 
 /** A step also follows what its role changes of the inputs of other declarations, such as a line of their file. */

@@ -77,7 +77,7 @@ test('merge: unites the groups and combines the other fields', (t) => {
   )
   t.is(userType.owners?.merge?.(want({ uid: 1 }), want({ uid: 2 })), undefined)
   t.is(userType.owners?.merge?.(want({ system: true }), want({ system: false })), undefined)
-  t.like(userType.owners?.merge?.(want({ system: true }), want()), { system: true })
+  t.is(userType.owners?.merge?.(want({ system: true }), want()), undefined)
 })
 
 test('probe: the real account database', async (t) => {
