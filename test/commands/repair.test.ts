@@ -79,6 +79,17 @@ const REFUSALS: readonly (readonly [string, readonly State[], RegExp, Partial<Si
   ['the servers have two leaders', [LED, LED, { leader: '10.33.0.4' }], /split: node-1, node-2 and node-3/],
   ['the host is cut off', [LED, LED, { unreached: ADDRESSES }], /cannot connect to port 4647 of node-1, node-2/],
   ['the survivors cannot reach each other', [LEADERLESS, NEW, { unreached: ADDRESSES.slice(0, 1) }], /of node-1$/],
+  [
+    'the others cannot reach the host',
+    [{ ...LED, unreached: ADDRESSES.slice(2) }, LED, LEADERLESS],
+    /^node-1 cannot connect to its port/,
+  ],
+  ['a setting of Raft is invalid', [LED, LED, failing('raft_multiplier cannot be 11')], /not because of its state/],
+  [
+    'no leader could place the tasks of a client',
+    [LEADERLESS, 'off', { ...failing('client setup failed: failed to open state database'), isServer: false }],
+    /node-2 may have newer data/,
+  ],
   ['a certificate has expired', [LEADERLESS, LEADERLESS, { isExpired: true }], /has expired/],
   [
     'a server with data has a full disk',

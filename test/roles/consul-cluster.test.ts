@@ -134,11 +134,19 @@ test('checks that servers refuse unencrypted RPC, and skips the check on clients
   ]
   t.deepEqual(
     checks(client).map(({ name }) => name),
-    ['state of the agent', ...all],
+    ['state of the agent', 'token of the agent', ...all],
   )
   t.deepEqual(
     checks(server).map(({ name }) => name),
-    ['state of the agent', 'data of the server', ...all, 'refuses RPC in the clear', 'has healthy voters'],
+    [
+      'state of the agent',
+      'data of the server',
+      'token of the agent',
+      ...all,
+      'refuses RPC in the clear',
+      'has healthy voters',
+      'is not in maintenance',
+    ],
   )
   t.deepEqual(
     checks(server)

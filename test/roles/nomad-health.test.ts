@@ -28,7 +28,7 @@ const checksOf = (own: Host, vars = {}): readonly HealthCheck[] =>
 
 test('checks voters on servers, and workloads on clients', (t) => {
   const titles = (own: Host, vars = {}) => checksOf(own, vars).map(({ name }) => name)
-  const runs = ['node', 'packet rules of containers', 'ports of allocations', 'ports are private']
+  const runs = ['takes jobs', 'node', 'packet rules of containers', 'ports of allocations', 'ports are private']
   const names = ['names in a container', 'names in a container of node-4']
   const ofAgent = ['leader', 'peers', 'agent', 'certificate lasts']
   const ofServer = ['state of the agent', 'data of the server', ...ofAgent, 'voters', 'scheduler', 'allocations start']
@@ -43,7 +43,15 @@ test('marks checks with a token as secret, and checks that start something as de
     checksOf(server).flatMap((check) => (which(check) ? [check.name] : []))
   t.deepEqual(
     those(({ ask }) => isSecret(ask)),
-    ['voters', 'scheduler', 'allocations start', 'node', 'names in a container', 'names in a container of node-4'],
+    [
+      'voters',
+      'scheduler',
+      'allocations start',
+      'takes jobs',
+      'node',
+      'names in a container',
+      'names in a container of node-4',
+    ],
   )
   t.deepEqual(
     those(({ deep }) => deep === true),

@@ -92,6 +92,7 @@ test('reports empty servers only while the others lack a leader', (t) => {
   t.deepEqual(verdictsOf(check, ['process absent', 'process absent']), [true, true])
 })
 
-test('does not take a server for empty when its list of peers times out', (t) => {
+test('does not take a server for empty when its list of peers times out or is refused', (t) => {
+  t.deepEqual(verdictsOf(keepsQuorum(CONSUL), [LEADERLESS, `${ID}\nprocess answers`]), [true, true])
   t.deepEqual(verdictsOf(keepsQuorum(CONSUL), [LEADERLESS, `${ID}\npeers unknown\nprocess answers`]), [true, true])
 })
