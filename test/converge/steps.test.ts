@@ -43,7 +43,15 @@ test('makes a unit current after each role, and needs one round trip for the rer
   t.deepEqual(await converge(roles), ['restart blog1', 'reload blog1 wiki1'])
   t.like((await run(roles)).summary.hosts['node-1'], { changed: 0, unchanged: 3, roundTrips: 1 })
   t.deepEqual(await converge({ ...roles, blog: site('blog', 'reloadOn', 2) }), ['reload blog2 wiki1'])
-  t.deepEqual(await converge({ wiki: roles.wiki }), [], 'a dropped role is not a reason')
+})
+
+test('reloads once after an input was dropped and its file removed', async (t) => {
+  const { at, converge, site } = webHost(t)
+  const kept = { wiki: site('wiki', 'reloadOn'), shop: site('shop', 'reloadOn') }
+  await converge({ blog: site('blog', 'reloadOn'), ...kept })
+  rmSync(at('conf/blog'))
+  t.deepEqual(await converge(kept), ['reload shop1 wiki1'])
+  t.deepEqual(await converge(kept), [])
 })
 
 test('reloads twice in one role, around a command that needs the first reload', async (t) => {

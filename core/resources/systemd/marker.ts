@@ -1,6 +1,7 @@
 /**
  * A unit's marker is one line on its host: the invocation, a digest of all restart inputs, one of all reload inputs, the
- * time, and a record `KEY=HASH` for each input as the unit last read it. An older Caravan uses only the digests.
+ * time, and a record `KEY=HASH` for each input as the unit last read it. The records `restart` and `reload` list the keys
+ * of the playbook that wrote it. An older Caravan uses only the digests.
  */
 import { hash } from 'node:crypto'
 import { dirname } from 'node:path/posix'
@@ -74,6 +75,8 @@ const outdatedPaths = (verb: Verb, watched: Watched, { marker, startedAt, files 
     const file = files.get(path)
     return file === undefined ? !path.startsWith(dirname(STAMPS)) : file.ctime >= readAt || watched.links.includes(path)
   }
+  // the file of a dropped input may be gone, and no probe knows its path
+  if (hasDroppedInput(marker, watched, verb)) return paths
   if (marker.records.size > 0)
     return paths.filter((path) => {
       const recorded = marker.records.get(recordKey(verb, path))
@@ -82,6 +85,16 @@ const outdatedPaths = (verb: Verb, watched: Watched, { marker, startedAt, files 
   const digested = [paths, ...watched[verb]].find((list) => digestOf(list, files) === marker[verb])
   if (digested === undefined && watched[verb].length === 1) return paths
   return paths.filter((path) => !digested?.includes(path) && mayBeNewer(path))
+}
+
+export const watchedKeys = (watched: Watched, verb: Verb): readonly string[] =>
+  watchedPaths(watched, verb).map((path) => recordKey(verb, path))
+
+/** A marker without any of the present inputs is that of another playbook. */
+const hasDroppedInput = ({ records }: Marker, watched: Watched, verb: Verb): boolean => {
+  const former = records.get(verb)?.split(',') ?? []
+  const kept = watchedKeys(watched, verb).filter((key) => former.includes(key))
+  return kept.length > 0 && kept.length < former.length
 }
 
 const hashOf = (path: string, files: Files): string => files.get(path)?.hash ?? 'absent'

@@ -3,7 +3,7 @@ import { NOT_NEEDED } from '../../declare/resource.ts'
 import { isDirectoryInput, STAMPS } from '../../declare/stamps.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote, words } from '../../remote/shell.ts'
-import { type Inputs, recordKey, type Verb, type Watched, watchedPaths } from './marker.ts'
+import { type Inputs, recordKey, type Verb, type Watched, watchedKeys, watchedPaths } from './marker.ts'
 
 const sh = hostFunctions('resources/systemd/service.sh')
 
@@ -63,6 +63,9 @@ export const serviceScript = (work: ServiceWork): string => {
 
 const digestCall = (paths: readonly string[]): string => `$(digest_inputs ${words([STAMPS, ...paths])})`
 
+const listsOf = (watched: Watched): string =>
+  (['restart', 'reload'] as const).map((verb) => `${verb}=${watchedKeys(watched, verb).join()}`).join(' ')
+
 const recordCall = (verb: Verb, paths: readonly string[]): string =>
   paths.length === 0 ? '' : `$(record_inputs ${words(paths.flatMap((path) => [recordKey(verb, path), path]))})`
 
@@ -83,7 +86,7 @@ const activateAndMark = (verb: Verb, work: ServiceWork): string => {
     // hash before the start, so that the next run detects any change in between
     `restart=${digestCall(watchedPaths(watched, 'restart'))}`,
     `reload=${digestCall(watchedPaths(watched, 'reload'))}`,
-    `records="${recordsAfter(verb, work)}"`,
+    `records="${listsOf(work.watched)} ${recordsAfter(verb, work)}"`,
     validate === undefined ? '' : sh.call('validate_unit', unit, validate),
     verb === 'restart' ? restart(work) : reload(work),
     `write_unit_marker ${quote(unit)} "$restart" "$reload" "$records"`,
