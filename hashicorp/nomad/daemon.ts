@@ -7,17 +7,14 @@ const sh = hostFunctions('nomad/daemon.sh', 'hashicorp')
 
 const RESTART = 'systemctl reset-failed docker.service docker.socket; systemctl restart docker.socket docker'
 
-const without = (
-  fault: string,
-  { name, problem, command }: Record<'name' | 'problem' | 'command', string>,
-): HealthCheck => ({
-  name,
+const restartAfter = (command: string) => ['exec', '--limit', 'HOSTS', `${command}; ${RESTART}`] as const
+
+const without = (fault: string, about: Pick<HealthCheck, 'name' | 'problem' | 'remedy'>): HealthCheck => ({
+  ...about,
   ask: sh.call('print_docker_fault'),
   within: 20,
   read: (text) => (text === fault ? text : 'no fault'),
   expect: 'no fault',
-  problem,
-  remedy: ['exec', '--limit', 'HOSTS', `${command}; ${RESTART}`],
   rootCause: true,
   judge: (answer) => answer !== fault,
 })
@@ -29,17 +26,22 @@ export const daemonChecks = (dataRoot: unknown = '/var/lib/docker'): readonly He
     without('no socket', {
       name: 'socket',
       problem: 'Docker runs, and its socket is gone',
-      command: 'test ! -d /run/docker.sock || rmdir /run/docker.sock',
+      remedy: restartAfter('test ! -d /run/docker.sock || rmdir /run/docker.sock'),
     }),
     without('hangs', {
       name: 'state of the daemon',
       problem: 'Docker runs, and does not respond',
-      command: 'systemctl kill --kill-who=main -s KILL docker',
+      remedy: restartAfter('systemctl kill --kill-who=main -s KILL docker'),
     }),
     without('damaged networks', {
       name: 'database of networks',
       problem: 'Docker crashes on its database of networks. Without it, networks of your own must be created again',
-      command: `mv --backup=numbered ${database} ${database}.damaged`,
+      remedy: restartAfter(`mv --backup=numbered ${database} ${database}.damaged`),
+    }),
+    without('no networks', {
+      name: 'default networks',
+      problem: 'Docker lacks its default networks, which it creates only at a start without containers',
+      remedy: ['reboot', 'HOSTS'],
     }),
   ]
 }

@@ -149,12 +149,6 @@ const OUTAGES: readonly (readonly [title: string, harm: () => Promise<unknown>, 
     () => on('node-2', 'systemctl kill --kill-who=main -s STOP docker'),
     /^node-2: Docker runs, and does not respond$/,
   ],
-  [
-    "Docker's database of networks is corrupt (moby 42099)",
-    () =>
-      damage('node-3', 'docker.socket docker', zeroed('/var/lib/docker/network/files/local-kv.db', 'seek=2 count=30')),
-    /^node-3: Docker crashes on its database of networks.*$/,
-  ],
 ]
 
 for (const [title, harm, cause] of OUTAGES)
@@ -163,6 +157,13 @@ for (const [title, harm, cause] of OUTAGES)
     await follow(t, cause)
     await isHealthyWithData(t)
   })
+
+slow("status leads through two commands when Docker's database of networks is corrupt (moby 42099)", async (t) => {
+  await damage('node-3', 'docker.socket docker', zeroed('/var/lib/docker/network/files/local-kv.db', 'seek=2 count=30'))
+  await follow(t, /^node-3: Docker crashes on its database of networks.*$/)
+  await follow(t, /^node-3: Docker lacks its default networks.*$/)
+  await isHealthyWithData(t)
+})
 
 /** Longer than autopilot took to drop a vote: 11 s in Consul, and 43 s in Nomad. */
 const PAST_AUTOPILOT = 60_000

@@ -145,7 +145,7 @@ export const commandsFor = async (t: ExecutionContext, expected: RegExp): Promis
 /** Runs what `status` prints for these causes, and answers its questions with yes. */
 export const follow = async (t: ExecutionContext, expected: RegExp): Promise<void> => {
   for (const command of await commandsFor(t, expected)) {
-    const { exit, output } = await paste(/ (repair|site) /.test(command) ? `${command} --yes` : command)
+    const { exit, output } = await paste(/ (repair|reboot|site) /.test(command) ? `${command} --yes` : command)
     t.log(command)
     t.is(exit, 0, output)
   }
