@@ -53,6 +53,12 @@ export const restoreHost = async (input: Input, wanted: string | undefined): Pro
     throw new CaravanError(`${hosts[0]} has no backup`, {
       hint: 'if the host had another name, set backup.storedAs to that, and run the site',
     })
+  if (new Set(found.flat().map(({ backup }) => backup.name)).size > 1)
+    input.ui.emit({
+      event: 'warning',
+      message: 'the newest backups of these volumes are from different times',
+      hint: `name one that all have: ${commandOf('backup', input.options)} list`,
+    })
   await restoreWhole(found.flat(), input, errors)
   throwAll(errors)
 }

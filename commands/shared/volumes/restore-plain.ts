@@ -29,13 +29,23 @@ export const restorePlain = async (
   // databases stop last and start first
   const ordered = restores.toSorted((first, second) => Number(second.backup.isDump) - Number(first.backup.isDump))
   const staged = await despiteFailures(ordered, failures, (restore) => stageCopy(restore, print))
+  // a database and its files must not go back separately
+  const blocked = new Set(ordered.filter((restore) => !staged.includes(restore)).map(({ host }) => host.name))
+  for (const name of blocked) print(`nothing is replaced on ${name}. --volume restores single volumes`)
+  return replaceTogether(
+    staged.filter(({ host }) => !blocked.has(host.name)),
+    print,
+    { failures, errors },
+  )
+}
+
+const replaceTogether: typeof restorePlain = async (staged, print, { failures, errors }) => {
   const stopped = new Map<Restore, string>()
   await despiteFailures(staged.toReversed(), failures, async (restore) => {
     const names = (await restore.call('pause')).replaceAll('\n', ', ')
     stopped.set(restore, names)
     if (names !== '') print(`${restore.id}: stops ${names}`)
   })
-  // a database must not go back without its files, when only a running program stands in their way
   const paused = staged.every((restore) => stopped.has(restore)) ? staged : []
   if (paused.length < stopped.size) print('nothing is replaced, because a volume is still in use')
   const changed = await despiteFailures(paused, failures, (restore) => replaceDirectory(restore, 'swap', print))
