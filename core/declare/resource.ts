@@ -130,6 +130,8 @@ export type Written = Readonly<{
   parents?: boolean
   /** True: only a part of an existing file is changed. */
   edits?: boolean
+  /** True: the file is only created. Other resources may edit it, and an archive leaves it alone. */
+  isInitial?: boolean
   /** True: if the path is a link, its target is written. */
   follows?: boolean
   /** The user who may control its directory, because the type then works as that user. Default: only root may. */

@@ -48,6 +48,7 @@ export const checkAccount = (resource: string, what: string, name: string | numb
 
 /** Requires text that a shell can carry. @throws DeclarationError for a NUL byte or a lone surrogate. */
 export const checkText = (resource: string, what: string, text: string): string => {
+  if (typeof text !== 'string') throw declarationError(resource, `${what} must be text`)
   if (text.includes('\0')) throw declarationError(resource, `${what} cannot hold a NUL byte`)
   if (!text.isWellFormed()) throw declarationError(resource, `${what} is not valid Unicode`)
   return text

@@ -23,7 +23,7 @@ export const onlyCreating = <Want extends Ownership>(
   owners: { partOf: pathIdentity },
   paths: {
     createsNothingElse: true,
-    writes: (path, ownership) => [{ path, becomes: 'a file', user: ANY_USER, ownership, edits: true }],
+    writes: (path, ownership) => [{ path, becomes: 'a file', user: ANY_USER, ownership, edits: true, isInitial: true }],
   },
   guards: { judge: (input) => whole.guards?.judge?.(input) },
   batches: {},

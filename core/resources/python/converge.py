@@ -42,10 +42,12 @@ def pip_install(want, lines, *arguments):
 def upgrades(want, requirements):
     if not want["latest"] or not requirements.named:
         return []
-    names = {requirement.name.lower() for requirement in requirements.named}
-    limits = [constraint for constraint in requirements.constraints if constraint.name.lower() in names]
-    lines = requirements.options + [str(requirement) for requirement in requirements.named + limits]
-    report = json.loads(pip_install(want, lines, "--upgrade", "--dry-run", "--quiet", "--report", "-"))
+    lines = requirements.options + [str(requirement) for requirement in requirements.named]
+    # A probe writes no file, so the constraints are in memory.
+    with open(os.memfd_create("constraints"), "w") as limits:
+        print(*requirements.constraints, sep="\n", file=limits, flush=True)
+        path = f"/proc/{os.getpid()}/fd/{limits.fileno()}"
+        report = json.loads(pip_install(want, lines, "-c", path, "--upgrade", "--dry-run", "--quiet", "--report", "-"))
     return ["{name} {version} is available".format(**item["metadata"]) for item in report["install"]]
 
 

@@ -58,7 +58,7 @@ const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): 
   const neighbours = resources.filter((resource) => resource !== archive)
   const declaredByOthers = neighbours
     .flatMap(writtenBy)
-    .filter(({ becomes, edits }) => becomes === 'nothing' || (becomes === 'a file' && !edits))
+    .filter(({ becomes, edits, isInitial }) => becomes === 'nothing' || (becomes === 'a file' && (!edits || isInitial)))
     .filter(({ path }) => path.startsWith(`${want.path}/`) && !path.endsWith('/'))
     .map(({ path }) => `.${path.slice(want.path.length)}`)
   const otherArchives = neighbours.filter(({ type }) => type === archiveType).map(({ id }) => id)
