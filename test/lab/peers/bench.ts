@@ -19,8 +19,11 @@ const { values } = parseArgs({
     delays: text('0,30'),
     cases: { type: 'string' },
     roles: text(''),
+    peer: text(''),
   },
 })
+
+const names = Object.keys(TOOLS).filter((name) => name === 'Caravan' || name.includes(values.peer))
 
 /** The tools take turns, so that other load hits all alike. Returns the seconds of each tool's runs. */
 const measure = async (room: string, relays: readonly Relay[], one: Case): Promise<readonly number[][]> => {
@@ -29,7 +32,7 @@ const measure = async (room: string, relays: readonly Relay[], one: Case): Promi
     return TOOLS[tool](room, site)
   }
   const opened = await one.open(converge, room)
-  const tools = Object.keys(TOOLS).map((name) => ({ name: name as Name, times: [] as number[] }))
+  const tools = names.map((name) => ({ name: name as Name, times: [] as number[] }))
   for (let round = 0; round < Number(values.rounds); round++)
     for (const { name, times } of tools) {
       if (times.reduce((sum, seconds) => sum + seconds, 0) > Number(values.budget)) continue
@@ -64,7 +67,7 @@ const chosen = values.cases?.split(',').map((name) => known[name]) ?? Object.val
 if (chosen.every((one) => one !== undefined)) {
   await installTools(packages)
   console.error(PEERS.join(', '))
-  console.log(`| case | delay | ${Object.keys(TOOLS).join(' | ')} | runs of each |\n${'|---'.repeat(7)}|`)
+  console.log(`| case | delay | ${names.join(' | ')} | runs of each |\n${'|---'.repeat(names.length + 3)}|`)
   for (const one of chosen)
     for (const delay of values.delays.split(',')) console.log(`| ${await rowOf(one, Number(delay))} |`)
 } else {
