@@ -63,9 +63,6 @@ export const serviceScript = (work: ServiceWork): string => {
 
 const digestCall = (paths: readonly string[]): string => `$(digest_inputs ${words([STAMPS, ...paths])})`
 
-const listsOf = (watched: Watched): string =>
-  (['restart', 'reload'] as const).map((verb) => `${verb}=${watchedKeys(watched, verb).join()}`).join(' ')
-
 const recordCall = (verb: Verb, paths: readonly string[]): string =>
   paths.length === 0 ? '' : `$(record_inputs ${words(paths.flatMap((path) => [recordKey(verb, path), path]))})`
 
@@ -86,7 +83,7 @@ const activateAndMark = (verb: Verb, work: ServiceWork): string => {
     // hash before the start, so that the next run detects any change in between
     `restart=${digestCall(watchedPaths(watched, 'restart'))}`,
     `reload=${digestCall(watchedPaths(watched, 'reload'))}`,
-    `records="${listsOf(work.watched)} ${recordsAfter(verb, work)}"`,
+    `records="${recordsAfter(verb, work)}"`,
     validate === undefined ? '' : sh.call('validate_unit', unit, validate),
     verb === 'restart' ? restart(work) : reload(work),
     `write_unit_marker ${quote(unit)} "$restart" "$reload" "$records"`,
@@ -96,8 +93,8 @@ const activateAndMark = (verb: Verb, work: ServiceWork): string => {
 
 /** The records of other playbooks stay. After a reload, so does a restart that another role's inputs still require. */
 const recordsAfter = (verb: Verb, { unit, watched, observed }: ServiceWork): string => {
-  const [restarted, reloaded] = (['restart', 'reload'] as const).map((list) =>
-    recordCall(list, watchedPaths(watched, list)),
+  const [restarted, reloaded] = (['restart', 'reload'] as const).map(
+    (list) => ` ${list}=${watchedKeys(watched, list).join()}${recordCall(list, watchedPaths(watched, list))}`,
   )
   const existing = `$(print_unit_records ${quote(unit)})`
   const owed = (observed?.restart.outdated ?? []).map((path) => ` ${recordKey('restart', path)}=outdated`)
