@@ -102,6 +102,12 @@ test('hides a password among the options of a mount', async (t) => {
   t.notRegex(shown.join(''), /sesame/)
 })
 
+test('leaves out a script with a quoted password', async (t) => {
+  const { shown } = await scriptsOf([command('login', { run: "true password='open sesame'", unless: 'false' })])
+  t.regex(shown.join(''), /left out/)
+  t.notRegex(shown.join(''), /sesame/)
+})
+
 needs('root')("applies everything, and prints neither a revealed secret nor the host's content", async (t) => {
   const toy = toyHost(t)
   const secret = Secret.of('word', 'open sesame')
