@@ -24,6 +24,7 @@ print_overrides() {
         printf 'unit\t%s\t-\n' "$file"
       fi
       [ ! -d "$file.d" ] || set -- "$@" "$file.d"/*.conf
+      case $unit in *@*) set -- "$@" "${file%%@*}@.${unit##*.}.d"/*.conf ;; esac
     done
   done
   shift $count

@@ -56,7 +56,7 @@ export const overridesOf = (
   { dropIns, needs }: Neighbours,
   ours: readonly string[],
 ): readonly Override[] => {
-  const units = [id, ...needs].flatMap((unit) => [unit, `${unit}.d`])
+  const units = [id, ...needs].flatMap((unit) => [unit, `${unit}.d`, `${unit.replace(/@.*\./, '@.')}.d`])
   return all.filter(
     ({ path, isMask }) =>
       /^\/(etc|run)\//.test(path) &&
