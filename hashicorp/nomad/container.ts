@@ -11,4 +11,4 @@ import { containerFunctions } from './containers.ts'
  */
 export const insideTask = (task: string): string => `
 ${containerFunctions('find_task', 'inside')}[ -n "\${allocations+x}" ] || allocations='[0-9a-f-]{36}'
-find_task ${task} "$allocations"`
+find_task "${task}" "$allocations"`

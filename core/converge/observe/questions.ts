@@ -24,7 +24,9 @@ const questionType: ResourceType<Readonly<{ script: string }>, string | null> = 
       if (part === '') return []
       if (!/^(failed$|answer )/.test(part)) throw new ProbeError('the answer to a question is not readable')
       const answer = part.slice('answer '.length)
-      return [part === 'failed' || Buffer.byteLength(answer) > MOST_BYTES ? null : answer.trim()]
+      // a byte that is not UTF-8 was decoded to three
+      const bytes = Buffer.byteLength(answer.replaceAll('\uFFFD', '?'))
+      return [part === 'failed' || bytes > MOST_BYTES ? null : answer.trim()]
     }),
   diff: () => [],
   apply: () => '',
