@@ -101,7 +101,7 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   ...FILLING,
   mount: (path) => mount(path, { source: 'tmpfs', fsType: 'tmpfs', options: [] }),
   // their paths are their own; the others of that list are here already, or take a network
-  ...Object.fromEntries(FIXED.slice(0, 2).map(([resource]) => [describe(resource), () => resource])),
+  ...Object.fromEntries(FIXED.slice(0, 3).map(([resource]) => [describe(resource), () => resource])),
 }
 
 /** What a plan says of each of these resources alone, and whether its apply does the same. Gives why a plan is impossible. */

@@ -13,8 +13,8 @@ read_table() {
   case $1 in
     /*)
       has_users=1
-      [ -e "$1" ] || return 0
-      [ -f "$1" ] || fail_with "$1 is not a file"
+      [ -e "$1" ] || [ -L "$1" ] || return 0
+      [ -f "$1" ] || fail_with "$1 is a $(LC_ALL=C stat -c %F -- "$1" | sed 's/fifo/FIFO/; s/special file/device/'), not a file"
       table_text=$(cat -- "$1" && echo .) || exit
       ;;
     *)

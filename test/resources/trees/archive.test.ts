@@ -98,6 +98,20 @@ test('overwrites a file that its own run has created', async (t) => {
   t.is(await shell('cat wiki/app.php'), 'version 1')
 })
 
+test('keeps the edits of a file that is only created', async (t) => {
+  const { at, shell, converge, wiki } = await releases(t)
+  const seed = file(`${at}/wiki/config.php`, {
+    content: 'seed\n',
+    onlyCreate: true,
+    owner,
+    group: String(process.getgid?.()),
+  })
+  await converge(wiki(1), seed)
+  await shell('echo edited >>wiki/config.php')
+  await converge(wiki(2), seed)
+  t.is(await shell('cat wiki/config.php'), 'seed\nedited')
+})
+
 test('leaves out the files that other resources declare, except those that they edit', async (t) => {
   const { at, shell, converge, wiki } = await releases(t)
   const others = [
