@@ -7,6 +7,7 @@ import { labDrops, labReset, nodeNamed } from '../../lab/index.ts'
 import { ARCH } from '../../lab/mirror/paths.ts'
 import { PROGRAMS } from '../../lab/mirror/programs.ts'
 import { patiently, playbook, secretLines } from './cluster.ts'
+import { staysWithin } from './cost.ts'
 import { appliedIn, changedNothing, differing, NODES, on, plannedIn, site, treeOf } from './machines.ts'
 import { watchProcesses } from './processes.ts'
 
@@ -155,4 +156,9 @@ test("converges empty machines, one with Hetzner's and one with an unusual Debia
   t.is((await site(['--check'])).exit, 0, 'whatever was planned is true now')
   t.regex(await patiently(() => playbook('status', '--deep'), 60), /no check fails, 1 warning$/)
   t.is((await labDrops()).unicast - drops, 0, 'the machines wanted to reach what is not in the lab')
+})
+
+test('a rerun and status stay within their budgets of processes, script bytes and modules', async (t) => {
+  await staysWithin(t, 'site', { processes: 2500, scriptBytes: 440_000, modules: 930 })
+  await staysWithin(t, 'status', { processes: 4500, scriptBytes: 670_000, modules: 930 })
 })
