@@ -1,9 +1,10 @@
 import { ENVIRONMENT, newNonce } from '../../core/converge/script/frames.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
 import { ProbeError } from '../../core/errors.ts'
+import { stretched } from '../../core/local/slow.ts'
 import { FETCHED, fetchAll, wasAnswered } from '../../core/remote/requests.ts'
 import { heredoc, quote } from '../../core/remote/shell.ts'
-import { EXPORT_LIMITS, noticingTimeouts, stretchedOnHost, TIMED_OUT } from '../../core/remote/time-limits.ts'
+import { EXPORT_LIMITS, noticingTimeouts, TIMED_OUT } from '../../core/remote/time-limits.ts'
 import type { ScriptResult, Transport } from '../../core/remote/transport.ts'
 import { isSecret } from '../../core/secrets/secret.ts'
 
@@ -32,17 +33,20 @@ const MOST = 8 * 1024 ** 2
 /** In seconds. */
 export const timeoutOf = ({ within = TIMEOUT_SECONDS }: HealthCheck): number => within
 
+/** A check waits for its children, so that its timeout also ends one that holds its output open. */
+const limited = (ask: string): string => noticingTimeouts(`trap wait EXIT; ${ask}`)
+
 /** Like `unseenShell`, without its subshell, so that `$$` is the process of the check. */
-const unseenCheck = (ask: string): string => `sh -s ${heredoc(`{ :; ${noticingTimeouts(ask)}\n\nexit; } </dev/null`)}`
+const unseenCheck = (ask: string): string => `sh -s ${heredoc(`{ :; ${limited(ask)}\n\nexit; } </dev/null`)}`
 
 /** Sets `answer` and `status`. */
 const commandOf = (check: HealthCheck): string => {
   const { ask, apiRequest } = check
-  const shell = isSecret(ask) ? unseenCheck(ask.reveal()) : `sh -c ${quote(noticingTimeouts(ask))} </dev/null`
-  return `ask() { exec timeout ${stretchedOnHost(timeoutOf(check))} ${shell}
+  const shell = isSecret(ask) ? unseenCheck(ask.reveal()) : `sh -c ${quote(limited(ask))} </dev/null`
+  return `ask() { exec timeout -k 1 ${stretched(timeoutOf(check))} ${shell}
 }
 status=0
-${apiRequest ? `${wasAnswered(apiRequest)} || ` : ''}answer=$(ask 2>&1) || status=$?`
+${apiRequest ? `${wasAnswered(apiRequest)} || ` : ''}answer=$(ask 2>&1) || status=$(($? == 137 ? 124 : $?))`
 }
 
 /** Checks that ask the same share one answer. */

@@ -10,7 +10,9 @@ import { quote } from '../../core/local/quote.ts'
 import { writeWhole } from '../../core/local/write-whole.ts'
 import { dueIn } from '../../core/secrets/age.ts'
 import { openSecrets } from '../../core/secrets/open.ts'
+import { redactor } from '../../core/secrets/redact.ts'
 import type { Values } from '../../core/secrets/rotation.ts'
+import { Secret } from '../../core/secrets/secret.ts'
 import { commandOf, type Options } from '../../core/terminal/cli.ts'
 import { errorEvents, printError } from '../../core/terminal/errors.ts'
 import { hanging } from '../../core/text/layout.ts'
@@ -78,7 +80,7 @@ const report = async (plays: readonly Play[], input: Input): Promise<number> => 
     const atHetzner = await askHetzner(input)
     const all = {
       ...looked,
-      found: [...compared(looked.found, looked.silent), ...atHetzner.found],
+      found: [...withoutSecrets(compared(looked.found, looked.silent), values), ...atHetzner.found],
       errors: [...looked.errors, ...atHetzner.errors],
     }
     return { ...all, overview: overviewOf(seenBy(all, chosen, input)) }
@@ -103,6 +105,16 @@ const report = async (plays: readonly Play[], input: Input): Promise<number> => 
   const isWell =
     found.every(({ well }) => well) && overview.causes.length === 0 && errors.every(({ host }) => host !== undefined)
   return isWell ? 0 : 1
+}
+
+/** A check may print a secret that is on its host. */
+const withoutSecrets = (found: Looked['found'], { secrets }: Values): Looked['found'] => {
+  const unseen = Object.entries(secrets).flatMap(([name, value]) => {
+    const text = typeof value === 'string' ? value : value.key
+    return text === '' ? [] : [Secret.of(name, text)]
+  })
+  const redact = redactor(() => unseen.splice(0))
+  return found.map((one) => ({ ...one, ...redact({ answer: one.answer }) }))
 }
 
 const askHetzner = async ({ inventory, hosts, options }: Input): Promise<Pick<Looked, 'found' | 'errors'>> => {

@@ -22,7 +22,7 @@ export const TIMED_OUT = '\x1ecaravan: timed out'
 
 /** Makes a check print `TIMED_OUT`, even if a pipe hides the program's exit status. Needs `EXPORT_LIMITS`. */
 export const noticingTimeouts = (script: string): string =>
-  /\b(timeout|curl|dig)\b/.test(script)
+  slowFactor() > 1 || /\b(timeout|curl|dig)\b/.test(script)
     ? `${TAKE_LIMITS}; caravan_check=$$ caravan_late=; trap caravan_late=1 USR1; ( :; ${script}
 
 ); caravan_status=$?; [ -z "$caravan_late" ] || printf %s '${TIMED_OUT}'; exit $caravan_status`

@@ -87,6 +87,19 @@ test('applies the timeout of each check', async (t) => {
   t.true(checkLines([found as Health], plain).includes('      answer    nothing within 1 s'))
 })
 
+test('ends a check that ignores its timeout or leaves a child, and accepts a fraction of a second', async (t) => {
+  const late = ['sleep 100 & echo ok', 'trap "" TERM; sleep 100'].map((ask) => check(ask, ask, 124, { within: 1 }))
+  const found = await examine(
+    'node-1',
+    localTransport(),
+    questions(...late, check('quick', 'exit 3', 3, { within: 30.5 })),
+  )
+  t.deepEqual(
+    found.map(({ status }) => status),
+    [124, 124, 3],
+  )
+})
+
 test('names the check in the error when a host returns unexpected output', async (t) => {
   const transport = { ...localTransport(), run: async () => ({ stdout: Buffer.from('0 0 ok'), stderr: '', code: 0 }) }
   const error = await t.throwsAsync(examine('node-1', transport, questions(check('x', ':', ''))), {
