@@ -9,7 +9,7 @@ type State = Partial<Observed> | 'off'
 
 const LED: State = { leader: '10.33.0.2' }
 const LEADERLESS: State = {}
-const failing = (error: string): State => ({ process: 'fails', error, peers: [] })
+const failing = (error: string): Partial<Observed> => ({ process: 'fails', error, peers: [] })
 const CORRUPT = failing('server setup failed: Failed to start Raft: invalid database')
 const NEW: State = { process: 'absent', id: undefined, peers: [] }
 
@@ -78,7 +78,7 @@ const REFUSALS: readonly (readonly [string, readonly State[], RegExp, Partial<Si
   ['a server that is off may have newer data', [LEADERLESS, 'off', CORRUPT], /node-2 may have newer data/],
   ['the servers have two leaders', [LED, LED, { leader: '10.33.0.4' }], /split: node-1, node-2 and node-3/],
   ['the host is cut off', [LED, LED, { unreached: ADDRESSES }], /cannot connect to port 4647 of node-1, node-2/],
-  ['the survivors cannot reach each other', [LEADERLESS, NEW, { unreached: ADDRESSES.slice(0, 1) }], /of node-1$/],
+  ['the survivors cannot reach each other', [LEADERLESS, NEW, { unreached: ADDRESSES.slice(0, 1) }], /^node-3/],
   [
     'the others cannot reach the host',
     [{ ...LED, unreached: ADDRESSES.slice(2) }, LED, LEADERLESS],

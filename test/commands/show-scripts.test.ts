@@ -103,7 +103,7 @@ test('hides a password among the options of a mount', async (t) => {
 })
 
 test('leaves out a script with a quoted password', async (t) => {
-  const { shown } = await scriptsOf([command('login', { run: "true password='open sesame'", unless: 'false' })])
+  const { shown } = await scriptsOf([command('login', { run: "true password='open sesame'", unless: 'test -e a' })])
   t.regex(shown.join(''), /left out/)
   t.notRegex(shown.join(''), /sesame/)
 })
