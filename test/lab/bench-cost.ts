@@ -41,16 +41,26 @@ const run = (cwd: string, playbook: string, ...flags: readonly string[]) =>
 const converge = (checkout: string) => run(checkout, 'site', '--yes')
 const editFile = () => Promise.all(NODES.map((host) => on(host, ': >/etc/modules-load.d/caravan-overlay.conf')))
 
+/** The load of the checks themselves can make a voter look unhealthy, which changes no cost. */
+const status = (checkout: string): void => {
+  try {
+    run(checkout, 'status')
+  } catch (error) {
+    const failed = /\d+ of \d+ checks failed/.exec(Object(error).stdout)
+    if (failed === null) throw error
+    console.error(`${checkout}: ${failed[0]}`)
+  }
+}
+
 const CASES = [
   { title: 'no change', work: converge },
   { title: 'one file changed', work: converge, before: editFile },
-  { title: '`status`', work: (checkout: string) => run(checkout, 'status') },
+  { title: '`status`', work: status },
 ]
 
 const measure = async (checkout: string) => {
   // two releases declare different files
   converge(checkout)
-  run(checkout, 'status')
   const idle = await costOf(() => sleep(10_000))
   const costs = []
   for (let round = 0; round < ROUNDS; round++)
