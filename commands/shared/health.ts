@@ -34,15 +34,15 @@ const MOST = 8 * 1024 ** 2
 export const timeoutOf = ({ within = TIMEOUT_SECONDS }: HealthCheck): number => within
 
 /** A check waits for its children, so that its timeout also ends one that holds its output open. */
-const limited = (ask: string): string => noticingTimeouts(`trap wait EXIT; ${ask}`)
+const awaitingChildren = (ask: string): string => noticingTimeouts(`trap wait EXIT; ${ask}`)
 
 /** Like `unseenShell`, without its subshell, so that `$$` is the process of the check. */
-const unseenCheck = (ask: string): string => `sh -s ${heredoc(`{ :; ${limited(ask)}\n\nexit; } </dev/null`)}`
+const unseenCheck = (ask: string): string => `sh -s ${heredoc(`{ :; ${awaitingChildren(ask)}\n\nexit; } </dev/null`)}`
 
 /** Sets `answer` and `status`. */
 const commandOf = (check: HealthCheck): string => {
   const { ask, apiRequest } = check
-  const shell = isSecret(ask) ? unseenCheck(ask.reveal()) : `sh -c ${quote(limited(ask))} </dev/null`
+  const shell = isSecret(ask) ? unseenCheck(ask.reveal()) : `sh -c ${quote(awaitingChildren(ask))} </dev/null`
   return `ask() { exec timeout -k 1 ${stretched(timeoutOf(check))} ${shell}
 }
 status=0

@@ -141,7 +141,7 @@ const hasVoters = (servers: readonly Host[], secrets: Secrets): HealthCheck => {
   const good = servers.map(({ name }) => `${name} votes and is healthy`)
   return {
     name: 'has healthy voters',
-    ...askingApi(managed(secrets), '/v1/operator/autopilot/health'),
+    apiRequest: askingApi(managed(secrets), '/v1/operator/autopilot/health').apiRequest,
     ask: withApi(
       'the health of the servers of consul',
       managed(secrets),

@@ -78,7 +78,11 @@ const REFUSALS: readonly (readonly [string, readonly State[], RegExp, Partial<Si
   ['a server that is off may have newer data', [LEADERLESS, 'off', CORRUPT], /node-2 may have newer data/],
   ['the servers have two leaders', [LED, LED, { leader: '10.33.0.4' }], /split: node-1, node-2 and node-3/],
   ['the host is cut off', [LED, LED, { unreached: ADDRESSES }], /cannot connect to port 4647 of node-1, node-2/],
-  ['the survivors cannot reach each other', [LEADERLESS, NEW, { unreached: ADDRESSES.slice(0, 1) }], /^node-3/],
+  [
+    'the survivors cannot reach each other',
+    [LEADERLESS, NEW, { unreached: ADDRESSES.slice(0, 1) }],
+    /^node-3 cannot connect to its port 4647$/,
+  ],
   [
     'the others cannot reach the host',
     [{ ...LED, unreached: ADDRESSES.slice(2) }, LED, LEADERLESS],
