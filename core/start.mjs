@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import module from 'node:module'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 const isPackage = import.meta.url.includes('/node_modules/')
@@ -23,6 +24,15 @@ if (problem !== undefined) {
   process.exit(1)
 }
 
+// Most functions are done before optimising them pays off, so V8 waits twenty times as long as by default.
+// Another V8 may lack these flags, and would print an error. Source: node --v8-options
+if (major === 24) {
+  // these load slower after a flag has changed
+  for (const name of ['child_process', 'crypto', 'fs/promises', 'readline', 'tls']) process.getBuiltinModule(name)
+  for (const [tier, calls] of Object.entries({ maglev: 8000, 'maglev-osr': 2000, turbofan: 60_000, osr: 10_000 }))
+    setFlagsFromString(`--invocation-count-for-${tier}=${calls}`)
+}
+
 // Caching stripped and compiled code halves the time to the first line of output.
 module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'caravan', 'node'))
 
@@ -33,6 +43,13 @@ if (!('__zod_globalConfig' in globalThis)) Object.assign(globalThis, { __zod_glo
 // Relative imports in these folders need neither. The package is bundled and has few imports.
 const root = new URL('../', import.meta.url).href
 const FOLDERS = /^(core|commands|hashicorp|hetzner|lab|roles|node_modules\/(zod|age-encryption|@noble))\//
+const SOURCES = /^(core|commands|hashicorp|hetzner|lab|roles)\//
+
+/**
+ * The packages and built-in modules that Caravan's sources import.
+ * @type {Map<string, import('node:module').ResolveFnOutput>}
+ */
+const packages = new Map()
 
 module.registerHooks({
   resolve: (specifier, context, next) => {
@@ -40,6 +57,12 @@ module.registerHooks({
     if (hasSources && /^\..*\.[jt]s$/.test(specifier) && FOLDERS.test(parentURL.replace(root, ''))) {
       const format = specifier.endsWith('.ts') ? 'module-typescript' : 'module'
       return { url: new URL(specifier, parentURL).href, format, shortCircuit: true }
+    }
+    if (hasSources && /^(node:.*|zod|yaml)$/.test(specifier) && SOURCES.test(parentURL.replace(root, ''))) {
+      const key = `${specifier} ${[...context.conditions]}`
+      const found = packages.get(key) ?? next(specifier, context)
+      packages.set(key, found)
+      return { ...found, shortCircuit: true }
     }
     // A linked package of roles has no Caravan or its own, whose types and secrets this one would not recognise.
     const resolved = next(

@@ -1,4 +1,7 @@
+import { hash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { getCompileCacheDir } from 'node:module'
+import { join } from 'node:path'
 import { z } from 'zod'
 import {
   fingerprintsSchema,
@@ -14,6 +17,7 @@ import { BUNDLED_PRODUCTS, IMAGES, LATER_LINES, OWN_PRODUCTS, SIGNERS } from '..
 import { parseYamlFile } from '../inventory/yaml-file.ts'
 import { quote } from '../local/quote.ts'
 import { didYouMean } from '../text/nearest.ts'
+import { parseJson, readText } from '../text/read.ts'
 
 const url = z
   .string()
@@ -122,6 +126,23 @@ export const prepareCatalogue = (file: string): void => {
   writeFileSync(`${file}.json`, JSON.stringify({ text, catalogue: parseCatalogue(text, file) }))
 }
 
+/** A clone has no prepared catalogue, so it keeps one beside its compiled code. */
+const compiledCatalogue = (text: string, file: string): Catalogue => {
+  const directory = getCompileCacheDir()
+  if (directory === undefined) return parseCatalogue(text, file)
+  // this module has the defaults
+  const path = join(directory, `versions-${hash('sha256', text + readText(import.meta.filename))}.json`)
+  const kept = catalogueSchema.safeParse(parseJson(readText(path) ?? '')).data
+  if (kept !== undefined) return kept
+  const catalogue = parseCatalogue(text, file)
+  try {
+    writeFileSync(path, JSON.stringify(catalogue), { mode: 0o600 })
+  } catch {
+    // The cache may be read-only or full.
+  }
+  return catalogue
+}
+
 /** The last result, because a command may read the catalogue three times. */
 let prepared: Readonly<{ text: string; catalogue: Catalogue }> | undefined
 
@@ -129,7 +150,7 @@ let prepared: Readonly<{ text: string; catalogue: Catalogue }> | undefined
 export const readCatalogue = (file: string): Catalogue => {
   const text = readFileSync(file, 'utf8')
   if (existsSync(`${file}.json`)) prepared = JSON.parse(readFileSync(`${file}.json`, 'utf8'))
-  if (prepared?.text !== text) prepared = { text, catalogue: parseCatalogue(text, file) }
+  if (prepared?.text !== text) prepared = { text, catalogue: compiledCatalogue(text, file) }
   return withOwnProducts(prepared.catalogue)
 }
 

@@ -1,18 +1,11 @@
 /** Reads the `.sh` and `.awk` files that hosts run. CONTRIBUTING.md has their rules, under "Scripts for hosts". */
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { cached } from './cached.ts'
 import { caravanRoot } from './project.ts'
 import { quote } from './quote.ts'
 
 type Folder = 'core' | 'hashicorp'
-
-const cached = <Value>(compute: (key: string) => Value): ((key: string) => Value) => {
-  const values = new Map<string, Value>()
-  return (key) => {
-    if (!values.has(key)) values.set(key, compute(key))
-    return values.get(key) as Value
-  }
-}
 
 const textOf = cached((file) => readFileSync(file, 'utf8').replaceAll(/^\s*#.*\n/gm, ''))
 

@@ -1,3 +1,5 @@
+import { cached } from '../../../core/local/cached.ts'
+
 /** A section of haproxy.cfg. All text before the first one is a section with an empty head. */
 export type Section = Readonly<{ head: string; lines: readonly string[] }>
 
@@ -43,7 +45,7 @@ export const parseConfig = (text: string): Config => {
   let current = ''
   let defaults: string | undefined
   let unnamed = 0
-  for (const line of text.split('\n').map(normalLine)) {
+  for (const line of text.split('\n').map(knownLine)) {
     if (line === '' || METADATA.test(line)) continue
     const [kind = '', name] = line.split(' ')
     if (!SECTIONS.includes(kind)) {
@@ -90,6 +92,9 @@ const byName = (one: string, other: string): number => {
 
 // Whitespace outside quotes separates words. Source: HAProxy configuration manual, 2.2
 const WORD = /(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s"'\\])+/g
+
+/** A plan parses each text several times, and the texts of all hosts share most lines. */
+const knownLine = cached((raw) => normalLine(raw))
 
 const normalLine = (raw: string): string => {
   const line = raw.trim()
