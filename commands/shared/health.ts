@@ -1,12 +1,9 @@
 import { ENVIRONMENT, newNonce } from '../../core/converge/script/frames.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
 import { ProbeError } from '../../core/errors.ts'
-import { stretched } from '../../core/local/slow.ts'
-import { FETCHED, fetchAll, wasAnswered } from '../../core/remote/requests.ts'
-import { heredoc, quote } from '../../core/remote/shell.ts'
-import { EXPORT_LIMITS, noticingTimeouts, TIMED_OUT } from '../../core/remote/time-limits.ts'
+import { type Check, checksScript, parseChecks } from '../../core/remote/checks.ts'
 import type { ScriptResult, Transport } from '../../core/remote/transport.ts'
-import { isSecret } from '../../core/secrets/secret.ts'
+import { revealed } from '../../core/secrets/secret.ts'
 
 export type Health = Readonly<{
   host: string
@@ -33,54 +30,24 @@ const MOST = 8 * 1024 ** 2
 /** In seconds. */
 export const timeoutOf = ({ within = TIMEOUT_SECONDS }: HealthCheck): number => within
 
-/** A check waits for its children, so that its timeout also ends one that holds its output open. */
-const awaitingChildren = (ask: string): string => noticingTimeouts(`trap wait EXIT; ${ask}`)
+const onHost = ({ check }: Question): Check => ({
+  script: revealed(check.ask) as string,
+  seconds: timeoutOf(check),
+  request: check.apiRequest,
+})
 
-/** Like `unseenShell`, without its subshell, so that `$$` is the process of the check. */
-const unseenCheck = (ask: string): string => `sh -s ${heredoc(`{ :; ${awaitingChildren(ask)}\n\nexit; } </dev/null`)}`
-
-/** Sets `answer` and `status`. */
-const commandOf = (check: HealthCheck): string => {
-  const { ask, apiRequest } = check
-  const shell = isSecret(ask) ? unseenCheck(ask.reveal()) : `sh -c ${quote(awaitingChildren(ask))} </dev/null`
-  return `ask() { exec timeout -k 1 ${stretched(timeoutOf(check))} ${shell}
-}
-status=0
-${apiRequest ? `${wasAnswered(apiRequest)} || ` : ''}answer=$(ask 2>&1) || status=$(($? == 137 ? 124 : $?))`
-}
+const identityOf = (question: Question): string => JSON.stringify(onHost(question))
 
 /** Checks that ask the same share one answer. */
-const commandsOf = (questions: readonly Question[]): readonly string[] => [
-  ...new Set(questions.map(({ check }) => commandOf(check))),
-]
+const distinct = (questions: readonly Question[]): ReadonlyMap<string, Check> =>
+  new Map(questions.map((question) => [identityOf(question), onHost(question)]))
 
-// The stages of a pipeline ask at once, and each prints its answer after those of the stages before it.
-const asked = (command: string): string => `{\n${command}\nreport\n}`
+const scriptOf = (questions: readonly Question[], nonce: string): string =>
+  checksScript([...distinct(questions).values()], nonce, Math.floor(MOST / Math.max(1, questions.length)))
 
-/** The checks of one wave. More at once starve each other and the host's programs, so healthy checks time out. */
-const AT_ONCE = 8
-
-// A dot passes a stage once that has its answer. A wave starts with the next dot, or after a second if a check waits.
-const inWaves = (stages: readonly string[]): string => {
-  const [wave, later] = [stages.slice(0, AT_ONCE).join(' | '), stages.slice(AT_ONCE)]
-  if (later.length === 0) return wave || 'cat'
-  return `${wave} | {\ntimeout 1 dd bs=1 count=1 >/dev/null 2>&1\n${inWaves(later)}\n}`
-}
-
-const wavesOf = (questions: readonly Question[]): number => Math.ceil(questions.length / AT_ONCE)
-
-const scriptOf = (questions: readonly Question[], nonce: string): string => {
-  const share = Math.floor(MOST / Math.max(1, questions.length))
-  // NUL ends an answer, because a shell variable cannot contain it.
-  const report = `report() { cat; printf '%s %s %.${share}s\\0' ${nonce} $status "$answer"; }`
-  const dots = '.'.repeat(wavesOf(questions))
-  const fetching = fetchAll(questions.flatMap(({ check }) => check.apiRequest ?? []))
-  const asking = `printf '${dots}${nonce}\\0' | ${inWaves(commandsOf(questions).map(asked))}`
-  return ['{', EXPORT_LIMITS, report, FETCHED, fetching, asking, '}'].join('\n')
-}
-
+/** Each wave of checks starts at most a second after the one before it. */
 const secondsFor = (questions: readonly Question[]): number =>
-  60 + wavesOf(questions) + Math.max(0, ...questions.map(({ check }) => timeoutOf(check)))
+  60 + distinct(questions).size + Math.max(0, ...questions.map(({ check }) => timeoutOf(check)))
 
 /** Runs all checks of a host in one round trip. @throws ProbeError for unexpected output; ConnectError */
 export const examine = async (
@@ -126,27 +93,19 @@ const answersIn = (
   nonce: string,
   { stdout, stderr }: ScriptResult,
 ): readonly Health[] => {
-  const begin = stdout.indexOf(`${nonce}\0`) + nonce.length + 1
-  const answers = stdout.subarray(begin).toString().split('\0')
-  const commands = commandsOf(questions)
+  const identities = [...distinct(questions).keys()]
+  const results = parseChecks(stdout.toString(), nonce, identities.length)
   return questions.map((question) => {
     const { role, check } = question
-    const [, status, text] =
-      new RegExp(`${nonce} (\\d{1,3}) (.*)$`, 's').exec(answers[commands.indexOf(commandOf(check))] ?? '') ?? []
-    if (status === undefined || text === undefined)
+    const result = results?.[identities.indexOf(identityOf(question))]
+    if (result === undefined)
       throw new ProbeError(`the host returned nothing about "${check.name}"`, {
         host,
         role,
         detail: stderr.trim() || undefined,
       })
-    const verdict = judged(check, text.replace(TIMED_OUT, '').trim(), Number(status))
-    return {
-      host,
-      ...question,
-      status: Number(status),
-      ...verdict,
-      ...(text.endsWith(TIMED_OUT) && { timedOut: true }),
-    }
+    const { status, text, isLate } = result
+    return { host, ...question, status, ...judged(check, text.trim(), status), ...(isLate && { timedOut: true }) }
   })
 }
 

@@ -30,5 +30,8 @@ export const heredocs = (byDescriptor: Readonly<Record<string, string>>): string
   return `${redirections}\n${texts.map((text) => `${text}\n${end}\n`).join('')}`
 }
 
+/** A script that refers to its own process or sends signals must not share a shell and a process group. */
+export const needsOwnShell = (script: string): boolean => /\$\{?(\$|PPID)|\bp?kill\b/.test(script)
+
 /** Runs a script in its own shell from a heredoc, because every user on the host can read process arguments. */
 export const unseenShell = (script: string): string => `sh -s ${heredoc(`{ (\n${script}\n) </dev/null; exit; }`)}`

@@ -17,13 +17,6 @@ export const stretching = (): string =>
 /** A shell word for a limit that the functions do not see, such as that of a loop. */
 export const stretchedOnHost = (seconds: number | string): string => `$((${seconds} * \${CARAVAN_SLOW:-1}))`
 
-/** Ends the output of a check in which a program ran into its time limit. */
-export const TIMED_OUT = '\x1ecaravan: timed out'
-
-/** Makes a check print `TIMED_OUT`, even if a pipe hides the program's exit status. Needs `EXPORT_LIMITS`. */
+/** Makes a check report a program's timeout, even if a pipe hides its exit status. Needs `EXPORT_LIMITS`. */
 export const noticingTimeouts = (script: string): string =>
-  slowFactor() > 1 || /\b(timeout|curl|dig)\b/.test(script)
-    ? `${TAKE_LIMITS}; caravan_check=$$ caravan_late=; trap caravan_late=1 USR1; ( :; ${script}
-
-); caravan_status=$?; [ -z "$caravan_late" ] || printf %s '${TIMED_OUT}'; exit $caravan_status`
-    : script
+  slowFactor() > 1 || /\b(timeout|curl|dig)\b/.test(script) ? `${TAKE_LIMITS}; ${script}` : script

@@ -72,7 +72,7 @@ const docker = defineRole(
     ]
   },
   {
-    health: ({ vars }) => [...dockerHealth, ...daemonChecks(vars.settings['data-root'])],
+    health: ({ vars }) => [...dockerHealth(), ...daemonChecks(vars.settings['data-root'])],
     uses: ({ vars }) => ({ directories: [vars.settings['data-root']] }),
     preflight: (input) => (input.vars.compose ? downloadFindings(input, 'docker-compose') : []),
     products: ({ compose }) => (compose ? { 'docker-compose': undefined } : {}),

@@ -100,6 +100,24 @@ test('ends a check that ignores its timeout or leaves a child, and accepts a fra
   )
 })
 
+test('keeps long answers apart that arrive at the same time', async (t) => {
+  const all = [...'abcdäöü€'].map((sign) =>
+    check(sign, `yes ${sign} | head -n 90000`, `${sign}\n`.repeat(90_000).trim()),
+  )
+  t.true((await examine('node-1', localTransport(), questions(...all))).every(({ well }) => well))
+})
+
+test('keeps the other answers of a wave when a check hangs, sends a signal or has a syntax error', async (t) => {
+  const asks = ['echo half; sleep 100', 'kill 0', "echo '", 'sleep 0.3; echo "fine$*"']
+  const found = await examine(
+    'node-1',
+    localTransport(),
+    questions(...asks.map((ask) => check(ask, ask, 0, { within: 3 }))),
+  )
+  t.like(found, [{ status: 124 }, { well: false }, { status: 2 }, { status: 0, answer: 'fine' }])
+  t.regex(found[0]?.answer ?? '', /^half/)
+})
+
 test('names the check in the error when a host returns unexpected output', async (t) => {
   const transport = { ...localTransport(), run: async () => ({ stdout: Buffer.from('0 0 ok'), stderr: '', code: 0 }) }
   const error = await t.throwsAsync(examine('node-1', transport, questions(check('x', ':', ''))), {
@@ -173,7 +191,7 @@ for (const [index, [answer, well]] of (
 ).entries())
   test(`evaluates the health of Docker from its output: ${index}`, (t) => {
     t.deepEqual(
-      dockerHealth.map(({ judge }) => judge(answer, 0)),
+      dockerHealth().map(({ judge }) => judge(answer, 0)),
       well,
     )
   })

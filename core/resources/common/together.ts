@@ -1,6 +1,7 @@
 import { hoistFunctions, hostFunctions, sequence } from '../../local/host-script.ts'
+import { slowFactor } from '../../local/slow.ts'
 import { HAND_DOWN, requestsOf } from '../../remote/requests.ts'
-import { quote, unseenShell } from '../../remote/shell.ts'
+import { needsOwnShell, quote, unseenShell } from '../../remote/shell.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 
 const sh = hostFunctions('resources/common/together.sh')
@@ -13,9 +14,6 @@ export const limited = (limits: string, script: Script): string =>
 
 /** Runs one of the scripts of `together`. */
 export const RUN = '(caravan_script=$2; set --; eval "$caravan_script")'
-
-/** A script that refers to its own process or sends signals must not share a shell and a process group. */
-const NEEDS_OWN_SHELL = /\$\{?(\$|PPID)|\bp?kill\b/
 
 /** Sends equal functions once. Only the scripts that had them get them, because one could hide a program from the others. */
 const sharingFunctions = (scripts: readonly string[]) => {
@@ -31,7 +29,7 @@ const sharingFunctions = (scripts: readonly string[]) => {
 
 const isolated = (script: Script): string => {
   const text = revealed(script) as string
-  return NEEDS_OWN_SHELL.test(text) ? limited('-s KILL 10', script) : text
+  return needsOwnShell(text) ? limited('-s KILL 10', script) : text
 }
 
 /**
@@ -56,8 +54,9 @@ export const together = (scripts: readonly Script[], answer: string, late: strin
   ].join('\n')
   let end = 'CARAVAN_TOGETHER'
   while (all.includes(end)) end += '_'
+  // `exec` saves a process, but skips the function that stretches the limit
   const runAll = `caravan_together() {
-timeout -s KILL 10 sh -s <<'${end}' ${shares ? HAND_DOWN.redirection : ''}
+${slowFactor() === 1 ? 'exec ' : ''}timeout -s KILL 10 sh -s <<'${end}' ${shares ? HAND_DOWN.redirection : ''}
 ${all}
 ${end}
 ${shares ? HAND_DOWN.document : ''}
