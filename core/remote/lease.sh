@@ -32,7 +32,7 @@ write_lease() {
 open_lease() {
   local seconds="$1"
   umask 077
-  mkdir -p /run/caravan
+  [ -d /run/caravan ] || mkdir -p /run/caravan
   cd /run/caravan || exit 1
   exec 8>>lease.lock
   flock -w $((20 * ${CARAVAN_SLOW:-1})) 8 || exit 75
@@ -40,7 +40,7 @@ open_lease() {
   run='' expiry=0 holder='' since='' process=''
   if [ -f lease ]; then
     { read -r run; read -r expiry; read -r holder; read -r since; read -r process; } <lease || :
-  else
+  elif [ -e lease ] || [ -L lease ]; then
     rm -rf lease
   fi
   # an invalid time counts as expired. dash would read a leading 0 as octal, and cannot count beyond 19 digits

@@ -11,7 +11,8 @@ export const isMarked = (cluster: string): string => `[ -e ${markOf(cluster)} ]`
 
 /** Prints `marked` and the server's record of `secrets.age`, or `unmarked`. */
 export const lookForMark = (cluster: string): string =>
-  `if ${isMarked(cluster)}; then echo "marked $([ ! -f ${SECRETS} ] || head -c 300 ${SECRETS})"; else echo unmarked; fi`
+  `record=; [ ! -f ${SECRETS} ] || IFS= read -r record <${SECRETS} || :
+if ${isMarked(cluster)}; then printf 'marked %.300s\\n' "$record"; else echo unmarked; fi`
 
 /** A command that marks the server as established. `kept`: its new record of `secrets.age`. */
 export const writeMark = (cluster: string, kept: string | undefined): string =>

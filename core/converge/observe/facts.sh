@@ -3,6 +3,7 @@
 . ../../remote/lease.sh
 
 print_facts() {
+  local LC_ALL=C
   # the clock comes first, because it is compared with the controller's
   date '+time %s.%N'
   system_facts
@@ -25,7 +26,8 @@ system_facts() {
   [ ! -f /etc/debian_version ] || { read -r value </etc/debian_version; printf 'release %s\n' "$value"; }
   read -r value </proc/sys/kernel/osrelease
   printf 'kernel %s\n' "$value"
-  printf 'arch %s\n' "$(dpkg --print-architecture 2>/dev/null || uname -m)"
+  printf 'arch '
+  dpkg --print-architecture 2>/dev/null || uname -m
   printf 'cpus %s\n' "$(nproc)"
   if [ -e /sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq ] || grep -q '^cpu MHz' /proc/cpuinfo; then
     echo 'speed yes'

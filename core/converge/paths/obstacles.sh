@@ -4,6 +4,7 @@
 # Reads escaped paths from descriptor 3, and returns the mount points among them in $mounts, one per line.
 # A host may have hundreds of other mounts.
 find_mount_points() {
+  local LC_ALL=C
   # shellcheck disable=SC2034 # the result
   mounts=$(cut -d ' ' -f 5 /proc/self/mountinfo | grep -axF -f /dev/fd/3)
 }
@@ -50,7 +51,7 @@ mark_unreadable() { for path; do if [ -r "$path" ]; then printf -; else printf x
 # print_closed PATH…
 # Prints one line with `x` for each file that the user nobody cannot read, and `-` for any other path. Only root can ask.
 print_closed() {
-  local path
+  local LC_ALL=C path
   printf 'closed '
   for path; do
     [ -f "$path" ] || path=/

@@ -73,8 +73,9 @@ ${FLUSH}
 
 /** Runs before a probe: an armed switch means that the host is about to roll back. */
 export const waitForDeadMen = `
+is_armed() { for armed in ${directory}/* ${directory}/.[!.]*; do [ ! -e "$armed" ] || return 0; done; return 1; }
 tries=0
-while [ -d ${directory} ] && [ -n "$(ls -A ${directory})" ] && [ $tries -lt ${stretchedOnHost(90)} ]; do sleep 1; tries=$((tries + 1)); done`
+while is_armed && [ $tries -lt ${stretchedOnHost(90)} ]; do sleep 1; tries=$((tries + 1)); done`
 
 /** Arms the switch, makes the change, and confirms it over a new connection. @throws ApplyError once undone */
 export const confirmed = async (

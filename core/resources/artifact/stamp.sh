@@ -5,7 +5,7 @@
 # probe_stamps [NAME DESTINATION HASHES]…
 # A stamp over 100 kB is not ours.
 probe_stamps() {
-  local stamps="${CARAVAN_STATE_DIRECTORY:-/var/lib/caravan}/artifacts" large
+  local LC_ALL=C stamps="${CARAVAN_STATE_DIRECTORY:-/var/lib/caravan}/artifacts" large
   large=$(find "$stamps/" -maxdepth 1 -type f -size +100000c -printf '/%f/' 2>/dev/null) || :
   while [ $# != 0 ]; do
     if [ ! -L "$stamps/$1" ] && [ -f "$stamps/$1" ] && [ "${large#*"/$1/"}" = "$large" ]; then

@@ -5,7 +5,7 @@
 # probe_certificates PATH…
 # Prints the paths, a line for the first 64 KiB of each file, and the time.
 probe_certificates() {
-  local path
+  local LC_ALL=C path
   set -e
   print_paths "$@"
   for path; do

@@ -8,7 +8,11 @@ import { quote } from '../../remote/shell.ts'
 export const servesCertificate = (address: string, path: string): string => `
 served=$(timeout 5 openssl s_client -no-CAfile -no-CApath -connect ${quote(address)} </dev/null 2>/dev/null) || :
 case $served in *'-----BEGIN C'*) ;; *) echo 'it shows no certificate'; exit 1 ;; esac
-# unquoted, so that line breaks do not count
-first_certificate() { text=\${1#*-----BEGIN CERTIFICATE-----}; printf %s \${text%%-----END*}; }
-[ "$(first_certificate "$served")" = "$(first_certificate "$(cat ${quote(path)})")" ] ||
+first_certificate() {
+  text=\${1#*-----BEGIN CERTIFICATE-----} certificate=
+  for line in $text; do case $line in -----END*) break ;; esac; certificate=$certificate$line; done
+}
+first_certificate "$served"; served=$certificate
+first_certificate "$(cat ${quote(path)})"
+[ "$served" = "$certificate" ] ||
   { echo 'it serves another certificate'; exit 1; }`

@@ -4,6 +4,6 @@
 # Prints one line of two words in base64: the output followed by the status, and the last line on stderr.
 observe_with() {
   local errors
-  { errors=$({ { timeout -k 1 60 "$@"; printf '%3d' $?; } | head -c 12000000 | base64 -w 0 >&4; } 2>&1); } 4>&1
+  { errors=$({ { timeout -k 1 60 "$@"; printf '%3d' $?; } | LC_ALL=C head -c 12000000 | LC_ALL=C base64 -w 0 >&4; } 2>&1); } 4>&1
   printf ' %s\n' "${errors:+$(printf %s "$errors" | tail -n 1 | head -c 1000 | base64 -w 0)}"
 }

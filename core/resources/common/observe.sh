@@ -6,7 +6,7 @@
 # Prints a letter for each: f for a regular file, o for another kind, - for nothing. Then it prints `stats`, which it
 # sets to a line for each that exists.
 print_paths() {
-  local path kinds=''
+  local LC_ALL=C path kinds=''
   for path; do
     shift
     if [ -L "$path" ]; then kinds=${kinds}o
@@ -37,7 +37,7 @@ exec_sha256sum() {
 # Like `print_paths`, and then the sha256 of each regular file. WANTS has a sum or `-` for each path. The content
 # follows a sum that differs from the wanted one, unless the file has over LIMIT bytes.
 print_files() {
-  local limit="$1" wants="$2" stats sums path want size sum nl='
+  local LC_ALL=C limit="$1" wants="$2" stats sums path want size sum nl='
 '
   shift 2
   print_paths "$@"
@@ -54,7 +54,8 @@ print_files() {
       echo "$sum"
     else
       printf '%s ' "$sum"
-      timeout 10 base64 -w 0 -- "$path" || :
+      # the file was just read within a time limit
+      base64 -w 0 -- "$path" || :
       echo
     fi
   done

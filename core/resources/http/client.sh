@@ -57,13 +57,20 @@ refused() {
 # field NAME [COUNT]
 # Prints the first string or number with that name, or the first COUNT. It relies on JSON without white space.
 field() {
-  printf %s "$answer" | grep -oE "\"$1\":(\"[^\"]*\"|[0-9]+)" | {
-    _left=${2:-1}
-    while [ $((_left -= 1)) -ge 0 ] && IFS=: read -r _ _value; do
-      _value=${_value#\"}
-      printf '%s\n' "${_value%\"}"
-    done
-  }
+  local - IFS='"' left="${2:-1}" expected=name word
+  set -f
+  for word in $answer; do
+    case $expected:$word in
+      "name:$1") expected=separator && continue ;;
+      name:*) continue ;;
+      separator::) expected=text && continue ;;
+      separator::[0-9]*) word=${word#:} && word=${word%%[!0-9]*} ;;
+      separator:*) expected=name && continue ;;
+    esac
+    printf '%s\n' "$word"
+    [ $((left -= 1)) -gt 0 ] || break
+    expected=name
+  done
 }
 
 # api PATH [METHOD [JSON]]

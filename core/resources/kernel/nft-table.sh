@@ -5,7 +5,7 @@
 # nft prints rules in its own format, which differs between versions. So the wanted rules are loaded into a temporary
 # network namespace, and both listings are printed.
 print_nft_table() {
-  local nft="$1" family="$2" name="$3" rules="$4" status=taken live wanted
+  local LC_ALL=C nft="$1" family="$2" name="$3" rules="$4" status=taken live wanted
   if [ ! -x "$nft" ]; then echo missing; return; fi
   live=$(timeout 10 "$nft" -s list table "$family" "$name" 2>/dev/null | base64 -w 0)
   # shellcheck disable=SC2016 # the inner shell expands it

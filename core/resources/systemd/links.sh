@@ -6,12 +6,12 @@
 # any link exists. An `indirect` unit also gets the property Also.
 # The shell splits the lines, because `read` takes a system call for each byte. So an empty line travels as a space.
 # shellcheck disable=SC2046
-with_missing_links() (
-  set -f
-  IFS='
+with_missing_links() {
+  local - IFS='
 '
+  set -f
   check_unit_links $(with_unit_files $(sed 's/^$/ /') | awk -F= -f links.awk)
-)
+}
 
 # with_unit_files LINE…
 # Prints the regular files of the units, and then the lines. awk reads only those, because a FIFO would hang.

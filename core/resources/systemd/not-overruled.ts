@@ -14,6 +14,7 @@ export const notOverruled = (
   return precondition(`our settings in ${config}.d count`, {
     check: `found=$(${readLater(config, keys)}
 )
+[ -n "$found" ] || exit 0
 printf '%s\\n' "$found" | {
   status=0
   while read -r file setting; do

@@ -9,7 +9,10 @@ show_units() {
   local properties="$1"
   shift
   shown=$(timeout 20 systemctl show --timestamp=us+utc -p "$properties" -- "$@") || fail_with 'systemctl does not answer'
-  shown=$(printf '%s\n' "$shown" | with_missing_links)
+  shown=$(with_missing_links <<CARAVAN_SHOWN
+$shown
+CARAVAN_SHOWN
+  )
   printf '%s\n' "$shown"
 }
 
@@ -42,6 +45,6 @@ print_unit_inputs() {
   echo '=files'
   [ $# -gt 0 ] || return 0
   # the stat of the Rust coreutils prints this time in whole seconds
-  find -L "$@" -maxdepth 0 -printf '%C@\n'
-  sha256sum -- "$@"
+  LC_ALL=C find -L "$@" -maxdepth 0 -printf '%C@\n'
+  LC_ALL=C sha256sum -- "$@"
 }

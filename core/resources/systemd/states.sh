@@ -1,15 +1,17 @@
 # shellcheck shell=sh
 # Prints what shows whether units work. Source: org.freedesktop.systemd1(5), systemd.journal-fields(7)
 
-# Reads the output of `systemctl show`. Prints the units' parts, the jobs that they start, and their Also= units.
+# related_units SHOWN: prints the units' parts, the jobs that they start, and their Also= units. It replaces the shell.
 related_units() {
   # systemctl quotes a name that has a backslash, and rejects a template
-  sed -nE '/^(ConsistsOf|Triggers|Also)=/ { s/^[^=]*=//; /"/ s/\\\\/\\/g; s/"//g; s/[^ ]*@\.[^ ]*//g; p; }'
+  LC_ALL=C exec sed -nE '/^(ConsistsOf|Triggers|Also)=/ { s/^[^=]*=//; /"/ s/\\\\/\\/g; s/"//g; s/[^ ]*@\.[^ ]*//g; p; }' <<END
+$1
+END
 }
 
-# Reads the output of `systemctl show`, with each timer before its job. Prints the units whose journal matters.
+# troubled_units SHOWN RELATED: prints the units whose journal matters. It replaces the shell.
 troubled_units() {
-  awk -F= '
+  exec awk -F= '
     function decide(   unit, has_no_result) {
       unit = shown["Id"]
       gsub(/"/, "", unit)
@@ -22,7 +24,11 @@ troubled_units() {
     }
     $0 == "" { decide() }
     { shown[$1] = $2 }
-    END { decide() }'
+    END { decide() }' <<END
+$1
+
+$2
+END
 }
 
 # lines_without_run UNIT SECOND: journald cannot find the run of a program that ends at once, so the time must do.
@@ -57,10 +63,10 @@ print_states() {
   date +%s.%N
   set -f
   # shellcheck disable=SC2046 # a list of names
-  set -- $(printf '%s\n' "$declared" | related_units)
+  set -- $(related_units "$declared")
   [ $# = 0 ] || related=$(timeout 20 systemctl show --timestamp=us+utc -p "$properties" -- "$@") || :
   printf '%s\n' "$related"
-  for unit in $(printf '%s\n\n' "$declared" "$related" | troubled_units); do
+  for unit in $(troubled_units "$declared" "$related"); do
     printf '=journal %s\n' "$unit"
     journal_of "$unit"
   done
