@@ -4,7 +4,7 @@
  * Source: "List Members" in the APIs of Consul and Nomad
  */
 export const aliveMember = (address: string): string =>
-  `printf %s "$answer" | grep -oE '[{][^{}]*"Addr":"${address.replaceAll('.', '[.]')}",[^{}]*[{][^}]*[}][^{}]*' | grep -E '"Status":("alive"|1)(,|$)'`
+  `printf %s "$answer" | LC_ALL=C grep -oE '[{][^{}]*"Addr":"${address.replaceAll('.', '[.]')}",[^{}]*[{][^}]*[}][^{}]*' | LC_ALL=C grep -E '"Status":("alive"|1)(,|$)'`
 
 /** Sets `name` and `datacenter` from the alive member at an address, or exits. */
 export const nameOfMember = (address: string): string => `member=$(${aliveMember(address)}) || exit

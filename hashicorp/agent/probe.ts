@@ -6,7 +6,7 @@
  */
 export const PROBE = `
 agent() {
-  for key in $(grep -D skip -oE '[A-Za-z0-9+/]{20,}={0,2}' "$4" 2>/dev/null); do
+  for key in $(LC_ALL=C grep -D skip -oE '[A-Za-z0-9+/]{20,}={0,2}' "$4" 2>/dev/null); do
     sum=$(printf %s "$key" | sha256sum)
     echo "key \${sum%% *}"
   done

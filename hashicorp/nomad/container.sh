@@ -16,17 +16,27 @@ list_containers() { ask_docker /containers/json --data-urlencode "filters=$1"; }
 
 # container_ids FILTERS
 container_ids() {
-  for docker_id in $(list_containers "$1" | grep -oE '[[,][{]"Id":"[0-9a-f]+'); do echo "${docker_id##*\"}"; done
+  docker_list=$(list_containers "$1") || return
+  for docker_id in $(LC_ALL=C grep -oE '[[,][{]"Id":"[0-9a-f]+' <<CARAVAN_CONTAINERS
+$docker_list
+CARAVAN_CONTAINERS
+  ); do echo "${docker_id##*\"}"; done
 }
 
 # container_pid ID
-container_pid() { ask_docker "/containers/$1/json" | sed -nE 's/.*,"Pid":([0-9]+).*/\1/p'; }
+# containerd's file saves a request. Source: containerd, cmd/containerd-shim-runc-v2/process, InitPidFile
+container_pid() {
+  docker_pid=''
+  { read -r docker_pid <"/run/containerd/io.containerd.runtime.v2.task/moby/$1/init.pid"; } 2>/dev/null || :
+  if [ -n "$docker_pid" ]; then echo "$docker_pid"; return; fi
+  ask_docker "/containers/$1/json" | sed -nE 's/.*,"Pid":([0-9]+).*/\1/p'
+}
 
 # find_task TASK ALLOCATIONS
 # Returns the first container in $task, and its process in $task_pid. ALLOCATIONS is a regular expression.
 # shellcheck disable=SC2034
 find_task() {
-  task=$(container_ids "{\"name\":[\"^/?$1-($2)\$\"]}") task_pid=''
+  task=$(container_ids "{\"name\":[\"^/?$1-($2)\$\"]}") task_pid='' || :
   task=${task%%[!0-9a-f]*}
   [ -z "$task" ] || task_pid=$(container_pid "$task") || :
 }

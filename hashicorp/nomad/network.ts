@@ -11,17 +11,17 @@ const sh = hostFunctions('nomad/network.sh', 'hashicorp')
  * Source: README.md of CNI's portmap plugin, "Rule structure"
  */
 const FORWARDED = `iptables -w -t nat -S || exit
-! /usr/sbin/nft list tables ip 2>/dev/null | grep -q ' cni_hostport$' || /usr/sbin/nft -n list table ip cni_hostport`
+case $(/usr/sbin/nft list tables ip 2>/dev/null) in (*' cni_hostport' | *' cni_hostport'[[:space:]]*)
+  /usr/sbin/nft -n list table ip cni_hostport ;;
+esac`
 
 /**
  * Prints the ports that Nomad assigned to running containers, from their environment, and the kernel's forwarding
  * rules. The rest of the environment never leaves the host.
  * Source: hashicorp/nomad, client/taskenv/env.go
  */
-const askPorts = (): string => `${sh.define('mark_routeless')}${sh.call('print_lost_rules')}
-ids=$(docker ps -q --filter label=com.hashicorp.nomad.alloc_id) || exit
-[ -z "$ids" ] || docker inspect -f '{{println "network" .HostConfig.NetworkMode}}{{println "pid" .State.Pid}}{{range .Config.Env}}{{println .}}{{end}}' $ids |
-  grep -E '^(network |pid [0-9]+$|NOMAD_ALLOC_NAME=|NOMAD_HOST_ADDR_)' | mark_routeless
+const askPorts = (): string => `${sh.define('print_container_ports')}${sh.call('print_lost_rules')}
+print_container_ports || exit
 ${FORWARDED}`
 
 /** `web.web[0] http 10.33.0.2:23456` for each port. Containers in the host network need no forwarding. */
@@ -99,8 +99,8 @@ const privatePorts = (host: Host): HealthCheck => ({
   name: 'ports are private',
   problem: 'containers have ports on public addresses',
   ask: `rules=$(${FORWARDED}) || exit 1
-printf '%s\\n' "$rules" | grep -E '^-A CNI-DN-.* -j DNAT| dport .* dnat ' |
-  grep -vE -e '(-d|ip daddr) (${host.privateIp}|127\\.0\\.0\\.1)(/32)? ' || :`,
+printf '%s\\n' "$rules" |
+  sed -E '/^-A CNI-DN-.* -j DNAT| dport .* dnat /!d; /(-d|ip daddr) (${host.privateIp}|127\\.0\\.0\\.1)(\\/32)? /d'`,
   expect: `no port is forwarded from other addresses than ${host.privateIp}`,
   judge: (answer, status) => status === 0 && answer === '',
 })

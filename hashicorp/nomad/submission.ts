@@ -20,8 +20,8 @@ export const findReverted = (job: JobText): string => {
   if (!/\bauto_revert\b/.test(job.hcl)) return 'reverted='
   const path = `/v1/job/${nameIn(job.id)}`
   return `${isDeclared(job)}
-reverted= number=$(printf %s "$answer" | grep -oE '"Version":[0-9]+' | tail -n 1)
-number=\${number#*:} number=$((\${number:-0} - 1))
+reverted= number=$(printf %s "$answer" | grep -oE '"Version":[0-9]+') || :
+number=\${number##*:} number=$((\${number:-0} - 1))
 [ $number -lt 0 ] || ask_job ${quote(`${path}/submission?version=`)}$number
 if [ $number -ge 0 ] && is_declared; then
   ask_job ${quote(`${path}/deployments`)}

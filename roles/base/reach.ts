@@ -23,15 +23,21 @@ export const reachesNodes = (input: Input): HealthCheck => {
   return {
     name: 'ports of the other nodes',
     ask: `slow=\${CARAVAN_SLOW:-1}
+set -- ${asked.join(' ')}
+# usually all are open, and one process finds that
+if command timeout 0.5 bash -c 'for one; do : <>"/dev/tcp/\${one#*/}" || exit; done' bash "$@" 2>/dev/null; then
+  for one; do echo "$one open"; done
+  exit
+fi
 found=$(command timeout $((4 * slow)) bash -c '
 ask() {
   IFS=/ read -r name address port <<<"$1"
   if said=$( { exec 3<>"/dev/tcp/$address/$port"; } 2>&1 ); then echo "$1 open"
   else case $said in *refused*) echo "$1 refused" ;; *) echo "$1 silent" ;; esac; fi
 }
-for one in ${asked.join(' ')}; do ask "$one" & done
+for one in "\${@:2}"; do ask "$one" & done
 [ $EPOCHSECONDS -gt $1 ] || echo in-time
-wait' bash $(($(date +%s) + 2 * slow))) || late=124
+wait' bash $(($(date +%s) + 2 * slow)) "$@") || late=124
 echo "$found"
 case $found in *in-time*) ;; *) exit "\${late:-0}" ;; esac`,
     read: (text) => unreached(asked, text),

@@ -8,7 +8,7 @@ import { type HealthCheck, precondition, type Resource, type Uses } from '../../
  */
 const shortOf = (uses: readonly Uses[], limit: string): string => `
 list() { timeout 4 df -k --output=avail,pcent,ipcent,target "$@" 2>/dev/null; }
-short=$({
+{
   list -l -x squashfs -x iso9660 -x erofs
   echo own
   ${uses
@@ -22,8 +22,8 @@ short=$({
   !own && / \\/run\\/(credentials|lock|netns|snapd|user)|\\/alloc\\/| \\/var\\/(snap|lib\\/(docker|containerd|containers|kubelet)\\/.)/ { next }
   { left = $1 / 1024; used = $2 + 0; inodes = $3 + 0; at = $0; sub(/^ *[^ ]+ +[^ ]+ +[^ ]+ /, "", at) }
   seen[at]++ { next }
-  ${limit} { printf "%s has %d MB left (%d %% used), and %d %% of its inodes are used\\n", at, left, used, inodes }')
-[ -z "$short" ] || { printf '%s\\n' "$short"; exit 1; }`
+  ${limit} { printf "%s has %d MB left (%d %% used), and %d %% of its inodes are used\\n", at, left, used, inodes; is_short = 1 }
+  END { exit is_short }' || exit 1`
 
 /**
  * Deletes old logs, and data that can be downloaded or built again.

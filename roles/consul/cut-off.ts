@@ -7,7 +7,7 @@ import { command, quote, type Resource } from '../../core/index.ts'
  */
 export const notCutOff = (address: string, authorities: string): Resource =>
   command('its certificate does not cut consul off', {
-    unless: `if curl -q -sf -m 3 --noproxy '*' http://127.0.0.1:8500/v1/status/leader | grep -q :; then exit 0; fi
+    unless: `case $(curl -q -sf -m 3 --noproxy '*' http://127.0.0.1:8500/v1/status/leader) in *:*) exit 0 ;; esac
 served=$(timeout 3 openssl s_client -no-CAfile -no-CApath -connect ${address} </dev/null | openssl x509) || exit 0
 printf %s ${quote(authorities)} | openssl verify -no-CApath -CAfile /dev/stdin /dev/fd/3 3<<END
 $served

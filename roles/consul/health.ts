@@ -10,6 +10,7 @@ import {
   withApi,
 } from '../../core/index.ts'
 import { agentChecks, consulApi } from '../../hashicorp/index.ts'
+import { socketsOf } from '../shared/sockets.ts'
 import { managed } from './cluster.ts'
 import { CERTIFICATE } from './files.ts'
 import { type ConsulVars, httpsPort } from './vars.ts'
@@ -17,6 +18,8 @@ import { type ConsulVars, httpsPort } from './vars.ts'
 const curl = 'curl -q -s --noproxy "*" --max-time 5'
 const API = 'http://127.0.0.1:8500'
 const dig = 'dig +time=2 +tries=2 @127.0.0.1 -p 8600'
+const SERVER_RECORD = /^consul\.service\.consul\.\s+\d+\s+IN\s+A\s+(\S+)$/gm
+const NODE_RECORD = /^(\S+)\.node\.consul\.\s+\d+\s+IN\s+\w+\s+(.*)$/gm
 
 /** Source: consul's API, "Status", "Agent" and "Operator: Autopilot"; `ss(8)`. */
 export const consulHealth = ({
@@ -48,17 +51,31 @@ export const consulHealth = ({
       problem: 'Consul does not have the servers of the inventory',
       judge: (answer) => sameWords(answer, peers),
     },
+    ...answersNames(hosts, addresses),
+    ...keepsOthersOut(host, cluster),
+    certificateLasts(CERTIFICATE),
+    seesMembers(hosts, secrets),
+    ...(isServer(host) ? [refusesPlainRpc(host), hasVoters(servers, secrets), notInMaintenance(secrets)] : []),
+  ]
+}
+
+/** Both checks share one dig. `addresses` are those of the servers. */
+const answersNames = (hosts: readonly Host[], addresses: readonly string[]): readonly HealthCheck[] => {
+  const nodes = hosts.map(({ name }) => `${name}.node.consul A`)
+  const askNames = `${dig} +noall +answer consul.service.consul A ${nodes.join(' ')}`
+  return [
     {
       name: 'names the servers',
-      ask: `${dig} +short consul.service.consul A`,
+      ask: askNames,
+      read: (text) => text.replaceAll(NODE_RECORD, '').replaceAll(SERVER_RECORD, '$1').trim(),
       expect: addresses.join(' '),
       problem: 'Consul does not name its servers by DNS',
       judge: (answer) => sameWords(answer, addresses),
     },
     {
       name: 'knows every node',
-      ask: `${dig} +noall +answer ${hosts.map(({ name }) => `${name}.node.consul A`).join(' ')}`,
-      read: (text) => text.replaceAll(/\.node\.consul\.\s+\d+\s+IN\s+A\s+/g, ' '),
+      ask: askNames,
+      read: (text) => text.replaceAll(SERVER_RECORD, '').replaceAll(NODE_RECORD, '$1 $2').trim(),
       expect: 'the private address of each',
       problem: 'Consul does not name every node by DNS',
       judge: (answer) =>
@@ -67,17 +84,13 @@ export const consulHealth = ({
           hosts.flatMap(({ name, privateIp }) => [name, privateIp]),
         ),
     },
-    ...keepsOthersOut(host, cluster),
-    certificateLasts(CERTIFICATE),
-    seesMembers(hosts, secrets),
-    ...(isServer(host) ? [refusesPlainRpc(host), hasVoters(servers, secrets), notInMaintenance(secrets)] : []),
   ]
 }
 
 const keepsOthersOut = (host: Host, cluster: HealthInput<ConsulVars>['cluster']): readonly HealthCheck[] => [
   {
     name: 'listens privately',
-    ask: `ss -Hlntup | awk '/"consul"/ { print $1, $5 }' | sort -u`,
+    ...socketsOf('consul'),
     expect: `only 127.0.0.1 and ${host.privateIp}${cluster.expose === 'management' ? ', and the pages' : ''}`,
     problem: (answer) =>
       answer === '' ? 'Consul does not listen' : 'Consul listens on other addresses than its private one',

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type HealthCheck, type HealthInput, onlyIfActive } from '../../core/index.ts'
+import { askingApi, type HealthCheck, type HealthInput, onlyIfActive } from '../../core/index.ts'
 import { metricsAddress } from '../shared/metrics.ts'
+import { socketsOf } from '../shared/sockets.ts'
 import { addressesOf } from './ask.ts'
 
 type Input = HealthInput<{ publicName: string }>
@@ -27,13 +28,14 @@ export const corednsHealth = (input: Input): readonly HealthCheck[] => {
     {
       name: 'is ready',
       ask: `${onlyIfActive('coredns.service')}\ncurl -q -sS --noproxy '*' --max-time 5 http://127.0.0.1:8055/ready`,
+      apiRequest: askingApi({ url: 'http://127.0.0.1:8055' }, '/ready').apiRequest,
       expect: 'OK',
       problem: (answer) => `CoreDNS is not ready: ${answer.split('\n')[0]}`,
       judge: (answer, status) => status === 0 && answer === 'OK',
     },
     {
       name: 'listens privately',
-      ask: `ss -Hlntup | awk '/"coredns"/ { print $1, $5 }' | sort -u`,
+      ...socketsOf('coredns'),
       expect: listening(input).join(', '),
       problem: (answer) =>
         answer === '' ? 'CoreDNS does not listen' : 'CoreDNS listens on other addresses than it should',

@@ -55,7 +55,10 @@ const noOther = (name: DockerVars['package']): Resource => {
   const rivals = RIVALS[name].join(' ')
   const other = RIVALS[name][0]
   return precondition(`no Docker but ${name}`, {
-    check: `found=$(dpkg-query -W -f='\${db:Status-Status} \${Package}\\n' ${rivals} 2>/dev/null | sed -n 's/^installed //p')
+    check: `found=
+for row in $(dpkg-query -W -f='\${db:Status-Status}:\${Package} ' ${rivals} 2>/dev/null); do
+  case $row in installed:*) found="$found \${row#*:}" ;; esac
+done
 [ -z "$found" ] || { echo "$(echo $found) is installed, and ${name} would have to replace it"; exit 1; }`,
     hint: `let it stay: vars: { docker: { package: ${other} } }; or change over by hand, host by host: drain the node, apt-get remove --allow-change-held-packages ${rivals} (images and volumes stay), run again`,
   })

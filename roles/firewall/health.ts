@@ -23,12 +23,22 @@ name=$(ip -o -4 address show to ${address}/32 | awk '{ print $2; exit }')
 [ -n "$name" ] || { echo 'no interface has the private address ${address}'; exit; }
 export rules name
 export host='
-printf "%s\\n" "$rules" | /usr/sbin/nft -f - && ip link set lo up &&
-ip link add "$name" type veth peer name eth0 netns "$1" && ip address add ${address}/32 dev "$name" &&
-ip link set "$name" up && ip route add ${STRANGER} dev "$name" && nsenter -t "$1" --net sh -c "$stranger"'
+printf "%s\\n" "$rules" | /usr/sbin/nft -f - && ip -batch - <<END && nsenter -t "$1" --net sh -c "$stranger"
+link set lo up
+link add $name type veth peer name eth0 netns $1
+address add ${address}/32 dev $name
+link set $name up
+route add ${STRANGER} dev $name
+END
+# this shell keeps its namespace alive
+exit'
 export stranger='
-ip address add ${STRANGER}/32 dev eth0 && ip link set eth0 up && ip route add ${address} dev eth0 || exit
-reach() { timeout "$2" bash -c "exec 3<>/dev/tcp/${address}/$1" 2>&1 | grep -q refused; }
+ip -batch - <<END || exit
+address add ${STRANGER}/32 dev eth0
+link set eth0 up
+route add ${address} dev eth0
+END
+reach() { case $(timeout "$2" bash -c "exec 3<>/dev/tcp/${address}/$1" 2>&1) in *refused*) ;; *) return 1 ;; esac; }
 slow=\${CARAVAN_SLOW:-1}
 reach 22 $((8 * slow)) || { echo "the test connection to port 22 got no answer"; exit 124; }
 if reach ${CLOSED} $((slow / 2)).$((slow % 2 * 5)); then echo "no: strangers reach port ${CLOSED} by $name"; else echo yes; fi'

@@ -105,11 +105,14 @@ export const runsConfig = (input: Input, { revision }: ConfigText): string => {
     const { address, port } = endpointOf(bind)
     const filter = address === '*' ? `sport = :${port}` : `src ${address}:${port}`
     const [place = ''] = bind.split(' ')
-    return `[ -n "$(ss -Hltn '${filter}')" ] || ! grep -qE '^ *bind ${place.replaceAll(/[*.[\]]/g, '\\$&')}( |$)' ${CONFIG} || { echo 'nothing listens on ${place}'; exit 1; }`
+    const isListed = `is_listed '${address === '*' ? '' : ` ${address}`}:${port} '`
+    return `${isListed} || [ -n "$(ss -Hltn '${filter}')" ] || ! grep -qE '^ *bind ${place.replaceAll(/[*.[\]]/g, '\\$&')}( |$)' ${CONFIG} || { echo 'nothing listens on ${place}'; exit 1; }`
   })
   return [
     `loaded=$(curl -qsS --noproxy '*' --max-time 3 http://127.0.0.1:${STATS_PORT}/caravan) || exit`,
     `[ "$loaded" = ${revision} ] || { echo 'HAProxy runs with another configuration: see journalctl -u haproxy'; exit 1; }`,
+    // only a filter of ss finds an address that is spelled in another way
+    'listeners=$(ss -Hltn); is_listed() { case $listeners in *"$1"*) ;; *) return 1 ;; esac; }',
     ...sockets,
   ].join('\n')
 }

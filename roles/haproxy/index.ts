@@ -125,7 +125,7 @@ mkdir -p "\${drop_in%/*}" &&
 
 // The unit runs with -f $CONFIG, and /etc/default/haproxy overrides the unit's value. Source: Debian's haproxy.service
 const readsOurFile = precondition('haproxy reads haproxy.cfg', {
-  check: `found=$(grep -hsE '^[[:space:]]*CONFIG=' /etc/default/haproxy | grep -vE '=["'\\'']?/etc/haproxy/haproxy.cfg["'\\'']?[[:space:]]*$')
+  check: `found=$(sed -E '/^[[:space:]]*CONFIG=/!d; \\#=["'\\'']?/etc/haproxy/haproxy.cfg["'\\'']?[[:space:]]*$#d' /etc/default/haproxy 2>/dev/null)
 [ -z "$found" ] || { echo "/etc/default/haproxy says $found, so haproxy reads another file"; exit 1; }`,
   hint: 'remove that line, and move the settings of the other file into haproxy.extra, or into haproxy.cfg',
 })

@@ -14,9 +14,10 @@ export const nodeIsReady = (): Resource =>
       asOwnNode,
       `{ ${ASK_NODE}; } >/dev/null || exit
 case $answer in *'"Status":"ready"'*) ;; *) echo 'the node is not ready'; exit 1 ;; esac
-docker=\${answer#*'"docker":{"Attributes":'}
-[ "$docker" != "$answer" ] || docker=
-case \${docker%%'"UpdateTime"'*} in *'"Healthy":true'*) ;; *) echo 'its docker driver is not healthy'; exit 1 ;; esac`,
+# the shell would take quadratic time to cut this text
+printf %s "$answer" | awk -F '"docker":[{]"Attributes":' '
+  { split($2, driver, /"UpdateTime"/); exit driver[1] !~ /"Healthy":true/ }' ||
+  { echo 'its docker driver is not healthy'; exit 1; }`,
     ),
     within: '120s',
     unit: 'nomad.service',

@@ -10,9 +10,12 @@ export const questions = {
   [IS_SET_UP]: `[ ! -e ${UNIT} ] || echo yes`,
   // without a server in the file, the C library asks the host itself
   [CONTENT]: `conf=$(readlink -m /etc/resolv.conf)
-grep -sE '^(nameserver|options|# (BEGIN|END) caravan-resolv-conf)' "$conf" || :
-grep -qs '^nameserver' "$conf" || ! ss -Hlun | grep -qE ' (127.0.0.1|0.0.0.0|[*]):53 ' || echo nameserver 127.0.0.1
-sed -n 's/^ExecStart=[^ ]* start [^ ]*/added/p' ${UNIT} || :
+lines=$(grep -sE '^(nameserver|options|# (BEGIN|END) caravan-resolv-conf)' "$conf") && printf '%s\\n' "$lines"
+case "\n$lines" in
+  *'\nnameserver'*) ;;
+  *) ! ss -Hlun | grep -qE ' (127.0.0.1|0.0.0.0|[*]):53 ' || echo nameserver 127.0.0.1 ;;
+esac
+[ ! -e ${UNIT} ] || sed -n 's/^ExecStart=[^ ]* start [^ ]*/added/p' ${UNIT} || :
 [ -e "$conf" ] || exit 0
 if [ ! -w "$conf" ] || lsattr -d "$conf" | grep -q '^[^ ]*[ia]'; then echo locked "$conf"; fi`,
 }

@@ -23,12 +23,18 @@ const HAS_DATA = `has_data() {
  * `judge` prints a line.
  */
 const eachVolume = (files: readonly string[], skipped: readonly string[], judge: string): string => `${HAS_DATA}
-found=$(cat ${files.map(quote).join(' ')} 2>/dev/null |
-  awk -F '"' '/^ *host_volume "/ { name = $2 } /^ *path += "/ { path = $2 } /^ *read_only = false/ { print name, path }' |
+set -- /dev/null
+for file in ${files.map(quote).join(' ')}; do [ ! -f "$file" ] || set -- "$@" "$file"; done
+volumes=$(awk -F '"' '/^ *host_volume "/ { name = $2 } /^ *path += "/ { path = $2 } /^ *read_only = false/ { print name, path }' "$@")
+[ -n "$volumes" ] || exit 0
+found=$(
   while read -r name path; do
     case ${quote(` ${skipped.join(' ')} `)} in *" \${name%%\\[*} "*) continue ;; esac
     ${judge}
-  done)
+  done <<END
+$volumes
+END
+)
 [ -z "$found" ] || { printf '%s\\n' "$found"; exit 1; }`
 
 /** Stops a run that would rewrite `file` so that a volume with data is gone, or is an empty directory. */

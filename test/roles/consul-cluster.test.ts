@@ -156,6 +156,11 @@ test('checks that servers refuse unencrypted RPC, and skips the check on clients
   )
 })
 
+const records = (name: (index: number) => string, count: number): string =>
+  Array.from({ length: count }, (_, index) => `${name(index)}.consul.\t0\tIN\tA\t10.33.0.${index + 2}\n`).join('')
+const names = (servers: number, nodes: number): string =>
+  records(() => 'consul.service', servers) + records((index) => `node-${index + 1}.node`, nodes)
+
 const said: [name: string, answer: string, well: boolean][] = [
   ['has a leader', '"10.33.0.3:8300"', true],
   ['has a leader', '""', false],
@@ -169,6 +174,13 @@ const said: [name: string, answer: string, well: boolean][] = [
   ['names the servers', '10.33.0.3\n10.33.0.2', false],
   ['names the servers', ';; connection timed out; no servers could be reached', false],
   ['names the servers', '', false],
+  ['names the servers', names(3, 1), true],
+  ['names the servers', names(2, 4), false],
+  ['knows every node', names(2, 4), true],
+  ['knows every node', names(3, 3), false],
+  ['listens privately', '"consul" tcp 10.33.0.2:8300\n"coredns" udp *:53', true],
+  ['listens privately', '"consul" tcp *:8300', false],
+  ['listens privately', '"coredns" udp 10.33.0.2:53', false],
   ['knows every node', 'node-1 10.33.0.2\nnode-2 10.33.0.3\nnode-3 10.33.0.4\nnode-4 10.33.0.5', true],
   ['knows every node', 'node-1 10.33.0.2\nnode-2 10.33.0.3\nnode-3 10.33.0.4\nnode-4 ', false],
   ['listens privately', 'tcp 10.33.0.2:8300\ntcp 127.0.0.1:8500\nudp 10.33.0.2:8301\nudp 127.0.0.1:8600', true],

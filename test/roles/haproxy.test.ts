@@ -572,7 +572,7 @@ for (const [file, found] of defaults)
     const path = join(sandbox(t), 'haproxy')
     writeFileSync(path, file)
     const { check } = byId(on(), 'haproxy reads haproxy.cfg').want
-    const { code, stdout } = await sh(check.replace(' /etc/default/haproxy |', ` ${path} |`))
+    const { code, stdout } = await sh(check.replace(' /etc/default/haproxy 2>', ` ${path} 2>`))
     t.deepEqual([code, stdout], [found === '' ? 0 : 1, found])
   })
 

@@ -8,6 +8,7 @@ import nomad from '../../roles/nomad/index.ts'
 import { needs } from '../programs/needs.ts'
 import { privateHost } from '../resources/private-host.ts'
 import { sh } from '../resources/sh.ts'
+import { dockerSocket } from '../stand-ins/docker-socket.ts'
 import { host, secretsOf } from './fixtures.ts'
 
 const servers = [host('node-1', '10.33.0.2', 0), host('node-2', '10.33.0.3', 1), host('node-3', '10.33.0.4', 2)]
@@ -180,11 +181,19 @@ needs(
   'private-host',
   'nft',
   'iptables',
+  'curl',
 )('finds ports that CNI forwards through nftables', async (t) => {
   const world = await privateHost(t)
-  const ask = async (name: string, containers = '') => {
+  const variables = [
+    'KEY=hidden"],"NOMAD_HOST_ADDR_no=\\',
+    'NOMAD_ALLOC_NAME=web.web[0]',
+    'NOMAD_HOST_ADDR_http=10.33.0.2:20001',
+  ]
+  const docker = await dockerSocket(t, { web: 1, proxy: 2 }, variables)
+  const ask = async (name: string, socket = docker) => {
     const check = checksOf(server).find((one) => one.name === name) as HealthCheck
-    const { stdout, code } = await sh(`docker() { printf '%s' '${containers}'; }\n${check.ask}`, world.options)
+    const { stdout, code } = await sh(`DOCKER_HOST=${socket}\n${check.ask}`, world.options)
+    t.notRegex(stdout, /hidden/)
     return judged(check, stdout.trimEnd(), code)
   }
   const forward = (rule: string) =>
@@ -195,9 +204,11 @@ needs(
       world.options,
     )
   t.like(await ask('ports are private'), { well: true })
+  t.like(await ask('ports of allocations'), { well: false, answer: 'web.web[0] http 10.33.0.2:20001 is not forwarded' })
   t.is((await forward('ip daddr 10.33.0.2 tcp dport 20001')).code, 0)
   t.like(await ask('ports are private'), { well: true })
-  t.like(await ask('ports of allocations', web), { well: true })
+  t.like(await ask('ports of allocations'), { well: true, answer: 'web.web[0] http 10.33.0.2:20001' })
+  t.like(await ask('ports of allocations', `${docker}.missing`), { well: false })
   t.is((await forward('tcp dport 20001')).code, 0)
   t.like(await ask('ports are private'), { well: false })
 })

@@ -5,11 +5,15 @@ import type { ExecutionContext } from 'ava'
 import { sandbox } from '../resources/law.ts'
 
 /** Serves containers, given as name → pid. Returns a DOCKER_HOST. Source: Docker Engine API, "Containers" */
-export const dockerSocket = async (t: ExecutionContext, pids: Readonly<Record<string, number>>): Promise<string> => {
+export const dockerSocket = async (
+  t: ExecutionContext,
+  pids: Readonly<Record<string, number>>,
+  Env: readonly string[] = [],
+): Promise<string> => {
   const all = Object.entries(pids).map(([name, Pid]) => ({ Id: `${Pid}`.padStart(64, 'a'), Name: `/${name}`, Pid }))
   // a job chooses its labels and arguments
   const Labels = { Id: 'bad', Pid: '1' }
-  const Args = [',"Pid":1', '[{"Id":"bad"']
+  const Args = [',"Pid":1', '[{"Id":"bad"', 'NOMAD_HOST_ADDR_bad=10.0.0.1:1']
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost')
     if (pathname === '/containers/json') {
@@ -19,8 +23,11 @@ export const dockerSocket = async (t: ExecutionContext, pids: Readonly<Record<st
     }
     const one = all.find(({ Id }) => pathname === `/containers/${Id}/json`)
     if (one === undefined) return response.writeHead(404).end()
+    const HostConfig = { Binds: null, NetworkMode: 'container:abc' }
     const State = { Running: true, Pid: one.Pid }
-    return response.end(JSON.stringify({ Id: one.Id, Args, State, Config: { Cmd: Args, Labels } }))
+    return response.end(
+      `${JSON.stringify({ Id: one.Id, Args, State, HostConfig, Config: { Env, Cmd: Args, Labels } })}\n`,
+    )
   })
   const path = join(sandbox(t), 'docker.sock')
   await once(server.listen(path), 'listening')

@@ -14,6 +14,7 @@ const LIST = `/v1/vars?prefix=${MARKS}&namespace=*`
 const look = ({ access, declared }: Want): string => `${ASK}declared=' ' code=200
 ${declared.map((job) => `${accessTo(job)}[ $code = 200 ] || exit 0\ndeclared="$declared\${namespace:-default}/${nameIn(job.id)} "`).join('\n')}
 ${accessOf(access)}ask ${quote(LIST)}
+[ "$answer" = '[]' ] ||
 for id in $(printf %s "$answer" | grep -oE '"(Namespace|Path)":"[A-Za-z0-9_/~-]+"' | cut -d '"' -f 4 | tr '~' . | paste -d / - - | sed 's#/${MARKS}#/#'); do
   case $declared in *" $id "*) continue ;; esac
   ask "/v1/job/\${id#*/}?namespace=\${id%%/*}"

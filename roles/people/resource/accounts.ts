@@ -67,8 +67,9 @@ while IFS=: read -r group _ _ members; do
   case $group in ${GROUP}) names="$names,$members" ;; ${JOURNAL}) ;; *) continue ;; esac
   echo "$group:::$members"
 done </etc/group
+[ -n "\${names#,}" ] || exit 0
 for name in $(echo "$names" | tr , ' '); do [ ! -e "${CRONTABS}/$name" ] || echo "crontab:$name"; done
-[ -z "\${names#,}" ] || echo "$names" | tr , ' ' | xargs -r timeout $((10 * \${CARAVAN_SLOW:-1})) sh -c 'getent passwd -- "$@" || [ $? = 2 ]' sh`,
+echo "$names" | tr , ' ' | xargs -r timeout $((10 * \${CARAVAN_SLOW:-1})) sh -c 'getent passwd -- "$@" || [ $? = 2 ]' sh`,
   parse: (output) => {
     const rows = output.split('\n').flatMap((line) => (line === '' ? [] : [line.split(':')]))
     if (rows.some(({ length }) => ![2, 4, 7].includes(length))) unexpectedOutput('accounts', output)
