@@ -12,6 +12,7 @@ import { kindOf, playbooksFor } from '../shared/starter.ts'
 import { completion } from './completion.ts'
 import { docs } from './docs.ts'
 import { doctor } from './doctor.ts'
+import { importCommand } from './import.ts'
 import { init } from './init.ts'
 import { report } from './report.ts'
 import { template } from './template.ts'
@@ -21,6 +22,7 @@ import { provideZxGlobals } from './zx-globals.ts'
 /** Commands that need no playbook. */
 const OWN: Readonly<Record<string, Readonly<{ summary: string; run: () => Promise<void> }>>> = {
   init,
+  import: importCommand,
   doctor,
   template,
   vars,
@@ -38,8 +40,8 @@ export const caravan = async (): Promise<void> => {
   if (name === '--version') return print(versionLine())
   if (name === '--help' || name === '-h' || name === 'help') return print(helpText())
   const playbook = pathOf(`playbooks/${name}.mjs`)
-  // a project may have had its own playbook `vars` before the command existed
-  if (Object.hasOwn(OWN, name) && !(name === 'vars' && existsSync(playbook))) {
+  // a project may have had its own playbook of such a name before the command existed
+  if (Object.hasOwn(OWN, name) && !(['vars', 'import'].includes(name) && existsSync(playbook))) {
     process.argv = [program, own, ...rest]
     return OWN[name]?.run()
   }

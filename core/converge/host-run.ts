@@ -1,5 +1,6 @@
 import type { Finding } from '../declare/health.ts'
 import { type Facts, type Host, isController } from '../declare/host.ts'
+import type { Reply } from '../declare/inquiry.ts'
 import type { Play } from '../declare/play.ts'
 import type { Providers } from '../declare/providers.ts'
 import type { Reach } from '../declare/resource.ts'
@@ -69,6 +70,14 @@ export type HostRun = {
   entries: readonly Entry[]
   /** The facts from which `compiled` was declared, by host. */
   usedFacts: ReadonlyMap<string, Facts>
+  /** The replies from which `compiled` was declared, by inquiry. */
+  replies: Map<string, Reply>
+  /** Renews `compiled` and `entries` after a change of `replies`. */
+  declareAgain: () => void
+  /** The identities of the resources whose place the apply has passed. */
+  readonly passed: Set<string>
+  /** The identities of the resources that are planned anew after an inquiry. */
+  readonly reshaped: Set<string>
   /** Its facts after the run's changes. */
   latestFacts?: Facts
   /** Whether a run has changed it before. */
@@ -102,6 +111,10 @@ export const newHostRun = (host: Host, fleet: Fleet, hostRuns: () => readonly Ho
   compiled: [],
   entries: [],
   usedFacts: new Map(),
+  replies: new Map(),
+  declareAgain: () => {},
+  passed: new Set(),
+  reshaped: new Set(),
   isManaged: false,
   haves: new Map(),
   unchanged: 0,

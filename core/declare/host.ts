@@ -1,3 +1,4 @@
+import type { Replies } from './inquiry.ts'
 import type { People } from './people.ts'
 
 /** An address on an interface. `prefix` is the length of its network, such as 24. */
@@ -104,7 +105,15 @@ export type SshSettings = Readonly<{
 
 /** A host with its facts, as its own roles see it. */
 export type HostWithFacts = Host &
-  Readonly<{ facts: Facts /** Set by a run, for the function `factsOf`. */; factsOf?: FactsOf }>
+  Readonly<{
+    facts: Facts
+    /** Set by a run, for the function `factsOf`. */
+    factsOf?: FactsOf
+    /** @internal */
+    replies?: Replies
+    /** @internal The same object for all roles that may pass vars to each other. */
+    compilation?: object
+  }>
 
 /** The vars of a role on a host. Jinja in them can use facts once the host has them. */
 export const varsOn = (host: Host | HostWithFacts, role: string): unknown =>

@@ -212,6 +212,10 @@ export type ResourceType<Want, Have> = Readonly<{
   recordsSecret?: true
   /** True: its creation can affect what runs already, so even the summary of a host's first run lists it. */
   prominent?: true
+  /** @internal True: it is an inquiry, and its observation is a reply. See inquiry.ts. */
+  inquires?: true
+  /** @internal The type from which it differs only in that it records its changes. */
+  variantOf?: object
   /** Advice about the observed state. Each plan prints it, and it changes nothing. */
   warnings?: (want: Want, have: Have) => readonly Warning[]
   /** Whether the thing works, which is more than being as declared. `status` reports each finding as a check. */

@@ -5,6 +5,7 @@ import type { Planned } from '../plan/plan.ts'
 import { apply, type Progress, workOf } from './apply.ts'
 import { withEarlyPackages } from './early-packages.ts'
 import { reportWait, stateOfWait } from './long-wait.ts'
+import { nextPart } from './parts.ts'
 
 /** Applies a play on one host, and reports and counts its progress. Adds each finished resource to `done`. */
 export const applyPlay = async (
@@ -16,7 +17,7 @@ export const applyPlay = async (
 ): Promise<void> => {
   const { emit, plays } = input
   const name = plays[play]?.role.name ?? ''
-  const works = withEarlyPackages(workOf(play, hostRun.entries, planned), play, hostRun, input)
+  const works = withEarlyPackages(workOf(play, nextPart(hostRun, play, planned), planned), play, hostRun, input)
   const began = Date.now()
   const waitedBefore = hostRun.seconds.wait
   let endReports = () => {}

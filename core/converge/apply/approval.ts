@@ -18,7 +18,11 @@ export const holdToApproval = async (work: PlayWork, hostRuns: readonly HostRun[
     const unapproved = (work.get(hostRun) ?? []).filter(
       (planned) => planned.kind !== 'wait' && !covers(approvalOf(planned), planned),
     )
-    if (unapproved.length > 0) await askAgain(hostRun, unapproved, input)
+    if (unapproved.length === 0) continue
+    const isSequel = unapproved.every(
+      ({ identity, changes }) => hostRun.reshaped.has(identity) && !changes.some(({ loses }) => loses?.length),
+    )
+    await (isSequel ? askForSequel : askAgain)(hostRun, unapproved, input)
   }
 }
 
@@ -45,13 +49,25 @@ const coversChanges = (approved: Planned, { kind, changes, resource }: Planned):
     ),
   )
 
+/** The changes after an inquiry continue the plan, so `--yes` covers them. */
+const askForSequel = async (hostRun: HostRun, sequel: readonly Planned[], input: RunInput): Promise<void> => {
+  for (const { resource, changes } of sequel) {
+    const message = `the plan continues with ${describe(resource)}: ${listed(changes).slice(0, 1000)}`
+    input.emit({ event: 'warning', host: hostRun.host.name, message })
+  }
+  if (await input.approve('plan')) return
+  leaveRun(hostRun, new ChangedSincePlanError('stopped by you', { hint: 'run it again to resume' }), input.emit)
+}
+
+const listed = (changes: Planned['changes']): string =>
+  changes.map(({ property, from, to }) => `${property}: ${from} → ${to}`).join('; ')
+
 const askAgain = async (hostRun: HostRun, unapproved: readonly Planned[], input: RunInput): Promise<void> => {
   const names = unapproved.map(({ resource }) => describe(resource)).join(', ')
   input.emit({ event: 'warning', host: hostRun.host.name, message: `${names}: changed since the plan` })
   if (await input.approve('changed since the plan')) return
   const { role, resource, changes } = unapproved[0] as Planned
-  const now = changes.map(({ property, from, to }) => `${property}: ${from} → ${to}`).join('; ')
   const details = { role, resource: names, at: resource.at, hint: 'run again: the next plan will show it' }
-  const message = `changed after the plan: ${now.slice(0, 1000)}`
+  const message = `changed after the plan: ${listed(changes).slice(0, 1000)}`
   leaveRun(hostRun, new ChangedSincePlanError(message, details), input.emit)
 }

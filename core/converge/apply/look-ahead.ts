@@ -1,5 +1,6 @@
 import { active, eachActive, type HostRun, isOutdated, type RunInput } from '../host-run.ts'
 import { observeEntries } from '../observe/observe.ts'
+import { hasNewReply } from '../observe/replies.ts'
 import { type Plan, planHost } from '../plan/plan.ts'
 
 /**
@@ -28,7 +29,8 @@ export const lookAhead = async (
     else await observeEntries(hostRun, asked, 'probe', input, remaining[0])
     for (const [play, entries] of Map.groupBy(asked, (entry) => entry.play)) {
       const { planned, problems } = planHost({ host: hostRun.host.name, entries, haves: hostRun.haves }, true)
-      if (planned.length > 0 || problems.length > 0) differing.add(play)
+      const hasNews = entries.some((entry) => hasNewReply(hostRun, entry))
+      if (planned.length > 0 || problems.length > 0 || hasNews) differing.add(play)
     }
   })
   return isComplete() ? new Set([...idle].filter((play) => !differing.has(play))) : undefined

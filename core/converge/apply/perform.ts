@@ -5,6 +5,8 @@
  * 2. replan:  a host that has changed is observed and planned again.
  * 3. approve: approval.ts holds the new plan to the approved one.
  * 4. apply:   cluster/rollout.ts picks the next hosts, and apply-play.ts changes each.
+ *
+ * A play with inquiries repeats the last three for each of its parts (parts.ts).
  */
 import type { Play } from '../../declare/play.ts'
 import type { Resource } from '../../declare/resource.ts'
@@ -20,6 +22,7 @@ import { applyPlay } from './apply-play.ts'
 import { holdToApproval, type PlayWork } from './approval.ts'
 import { asApproved } from './early-packages.ts'
 import { lookAhead } from './look-ahead.ts'
+import { followReplies, nextPart, passPart, restOfPlay } from './parts.ts'
 import { startPrefetch } from './prefetch.ts'
 
 /** `isVerified`: all plays were observed to be up to date after the last change. */
@@ -40,7 +43,8 @@ export const runPlays = async (hostRuns: readonly HostRun[], plan: Plan, input: 
     const isUpToDate = upToDatePlays?.has(index)
     const isOpen = isUpToDate ? await waitAtGate(play, hostRuns, input) : await runPlay(index, hostRuns, plan, input)
     if (!isOpen) closedGates.add(play.role.name)
-    if (!isUpToDate) upToDatePlays = undefined
+    if (isUpToDate) for (const hostRun of hostRuns) passPart(hostRun, index, [])
+    else upToDatePlays = undefined
   }
   return { isVerified: upToDatePlays?.size === input.selected.size }
 }
@@ -49,7 +53,7 @@ const skipped = ({ role }: Play, closedGate: string): CaravanError =>
   new CaravanError(`skipped: the gate of ${closedGate} is closed`, { role: role.name, hint: 'run again once it opens' })
 
 const hostsIn = (play: number, hostRuns: readonly HostRun[]): readonly HostRun[] =>
-  active(hostRuns).filter(({ entries }) => entries.some((entry) => entry.play === play))
+  active(hostRuns).filter((hostRun) => restOfPlay(hostRun, play).length > 0)
 
 /** Returns whether the play's gate is open. */
 const runPlay = async (play: number, hostRuns: readonly HostRun[], plan: Plan, input: RunInput): Promise<boolean> => {
@@ -59,9 +63,15 @@ const runPlay = async (play: number, hostRuns: readonly HostRun[], plan: Plan, i
   const work = new Map<HostRun, readonly Planned[]>()
   await eachActive(hostsInPlay, input, async (hostRun) => {
     if (isOutdated(hostRun) && !justObserved.has(hostRun))
-      await observeEntries(hostRun, ofPlay(hostRun.entries, play), 'probe', input, play)
+      await observeEntries(hostRun, restOfPlay(hostRun, play), 'probe', input, play)
+    await followReplies(hostRun, play, input)
     const planned = isOutdated(hostRun) ? replan(hostRun, play) : plan.get(hostRun.host.name)?.planned
-    work.set(hostRun, ofPlay(planned ?? [], play))
+    const due = ofPlay(planned ?? [], play)
+    const part = new Set(nextPart(hostRun, play, due).map(({ identity }) => identity))
+    work.set(
+      hostRun,
+      due.filter(({ identity }) => part.has(identity)),
+    )
   })
   await holdToApproval(work, hostRuns, input)
   const { isOpen, done } = await applyWork(play, work, hostRuns, input)
@@ -71,7 +81,8 @@ const runPlay = async (play: number, hostRuns: readonly HostRun[], plan: Plan, i
     const unfinished = due.filter(({ resource }) => !done.has(resource))
     failWithOwner(owner, unfinished, hostRuns, input)
   }
-  return isOpen
+  const continuing = active(hostsInPlay).filter((hostRun) => passPart(hostRun, play, work.get(hostRun) ?? []))
+  return isOpen && continuing.length > 0 ? runPlay(play, hostRuns, plan, input) : isOpen
 }
 
 /** Returns whether the play's gate is open, and the resources that were finished. */
@@ -118,7 +129,7 @@ const assignOwnersAgain = async (
 }
 
 const replan = (hostRun: HostRun, play: number): readonly Planned[] => {
-  const entries = ofPlay(hostRun.entries, play)
+  const entries = restOfPlay(hostRun, play)
   const { planned, problems } = planHost({ host: hostRun.host.name, entries, haves: hostRun.haves }, true)
   if (problems.length > 0) throw problems[0]
   return planned.map((work) => asApproved(work, hostRun))

@@ -63,9 +63,15 @@ export const compile = (
   const conflicts: ConflictError[] = []
   const mistakes: DeclarationError[] = []
   const hostPlays = playsOfHost(plays, host, inventory)
+  // as with Ansible's tags, a role that is not selected passes no vars to those that are
+  const [forSelected, forOthers] = [
+    { ...host, compilation: {} },
+    { ...host, compilation: {} },
+  ]
   for (const [index, play] of plays.entries()) {
     if (!hostPlays.includes(play)) continue
-    const declare = () => resourcesOf(play, inputFor(plays, play, host, inventory, selected.has(index), providers))
+    const own = selected.has(index) ? forSelected : forOthers
+    const declare = () => resourcesOf(play, inputFor(plays, play, own, inventory, selected.has(index), providers))
     const resources = selected.has(index) ? collecting(mistakes, declare) : ifAvailable(declare)
     if (resources === undefined) continue
     const isOffHere = isOff(play, [host], inventory)
@@ -157,6 +163,9 @@ const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readon
 }
 
 const mergeResources = (first: Resource, second: Resource): Resource | undefined => {
+  const recording = [first, second].find(({ type }) => type.variantOf === first.type || type.variantOf === second.type)
+  if (recording)
+    return mergeResources(amended(first, { type: recording.type }), amended(second, { type: recording.type }))
   // a variant of a type, such as the directory of a volume, has its name and its own rule to merge
   const isVariant = first.type.name === second.type.name && [first, second].every(({ type }) => type.owners?.merge)
   if ((first.type !== second.type && !isVariant) || first.id !== second.id) return undefined

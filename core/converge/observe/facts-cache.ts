@@ -3,8 +3,10 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import type { Facts, Host } from '../../declare/host.ts'
+import type { Replies } from '../../declare/inquiry.ts'
 import { writeWholeSync } from '../../local/write-whole.ts'
 import { markWithoutSecrets } from '../../secrets/secret.ts'
+import { parseJson, readText } from '../../text/read.ts'
 
 const address = z.strictObject({ interface: z.string(), address: z.string(), prefix: z.number() })
 const defaultAddress = address.extend({ gateway: z.string().optional() }).optional()
@@ -43,6 +45,7 @@ const factsSchema = z.strictObject({
 export type FactsCache = Readonly<{
   get: (host: Host) => Facts | undefined
   put: (host: Host, facts: Facts) => void
+  replies?: ReturnType<typeof repliesCache>
 }>
 
 /** Stores each host's facts in its own file. Read and write errors count as a cache miss. */
@@ -62,6 +65,26 @@ export const factsCache = (directory: string): FactsCache => {
       writeWholeSync(join(directory, `${host.name}.json`), `${JSON.stringify(facts, null, 2)}\n`, 0o600)
     } catch {
       // The next run reads the facts from the host again.
+    }
+  }
+  return { get, put, replies: repliesCache(join(directory, 'replies')) }
+}
+
+const repliesCache = (directory: string) => {
+  const pathOf = (host: Host, playbook: string) => join(directory, encodeURIComponent(`${host.name}.${playbook}.json`))
+  const get = (host: Host, playbook: string): Replies => {
+    const stored = parseJson(readText(pathOf(host, playbook)))
+    if (stored === undefined) return new Map()
+    const reply = z.strictObject({ status: z.number(), stdout: z.string(), stderr: z.string() })
+    return new Map(z.array(z.tuple([z.string(), reply])).safeParse(stored).data)
+  }
+  const put = (host: Host, playbook: string, replies: Replies): void => {
+    const text = JSON.stringify([...replies])
+    try {
+      mkdirSync(directory, { recursive: true, mode: 0o700 })
+      if (text !== readText(pathOf(host, playbook))) writeWholeSync(pathOf(host, playbook), text, 0o600)
+    } catch {
+      // The next run asks again.
     }
   }
   return { get, put }

@@ -14,6 +14,7 @@ import { type OtherFacts, otherFacts } from './other-facts.ts'
 import { isOverloaded } from './overload.ts'
 import { type Haves, type Probe, probeAgain } from './probe.ts'
 import { probeWithAnswers } from './questions.ts'
+import { cacheReplies, isInquiry, settleReplies } from './replies.ts'
 import { keptSecrets } from './server-health.ts'
 import { lenient } from './unselected.ts'
 import { warn } from './warnings.ts'
@@ -89,13 +90,30 @@ const timed = async <T extends Partial<Probe> | undefined>(
 /** Compiles and observes a host again if it has used missing or stale facts of another host. */
 const confirmOthers = async (hostRuns: readonly HostRun[], input: Observing): Promise<void> => {
   const unconfirmed = () => active(hostRuns).filter(input.others.isUnconfirmed)
+  await eachActive(
+    hostRuns.filter(({ compiled }) => compiled.some(isInquiry)),
+    input,
+    (hostRun) => confirmReplies(hostRun, input),
+  )
   // each round settles at least one more host
   while (unconfirmed().length > 0) {
     await input.others.fetchFor(unconfirmed())
     await eachActive(unconfirmed(), input, async (hostRun) => {
       if (compileAs(hostRun, input.facts.get(hostRun) as Facts, input))
         hostRun.haves = await observeEntries(hostRun, hostRun.compiled, 'probe', input)
+      await confirmReplies(hostRun, input)
     })
+  }
+}
+
+const confirmReplies = async (hostRun: HostRun, input: Observing): Promise<void> => {
+  hostRun.declareAgain = () => void compileAs(hostRun, input.facts.get(hostRun) as Facts, input)
+  await settleReplies(hostRun, (entries) => observeEntries(hostRun, entries, 'probe', input))
+  cacheReplies(hostRun, input)
+  // once the plan stands, no other host is asked any more
+  hostRun.declareAgain = () => {
+    if (!compileAs(hostRun, input.facts.get(hostRun) as Facts, input) || input.others.isUnconfirmed(hostRun))
+      throw new ProbeError('the roles now need the facts of another host', { hint: 'run again' })
   }
 }
 
@@ -111,10 +129,12 @@ const observeController = async (hostRun: HostRun, input: Observing): Promise<vo
 const prepare = (hostRun: HostRun, input: Observing): Facts | undefined => {
   const cached = input.cache.get(hostRun.host)
   if (cached === undefined) return undefined
+  hostRun.replies = new Map(input.cache.replies?.get(hostRun.host, input.playbook))
   try {
     if (!compileAs(hostRun, cached, input)) return undefined
   } catch {
     // The cached facts may be the cause. If not, the fresh ones bring the error back.
+    hostRun.replies.clear()
     return undefined
   }
   for (const { identity, resource } of hostRun.compiled)
@@ -162,6 +182,7 @@ export const observeEntries = async (
   }
   const { haves } = await timed(hostRun, phase, input, work, name)
   hostRun.haves = new Map([...hostRun.haves, ...haves])
+  if (phase === 'verify') cacheReplies(hostRun, input)
   return haves
 }
 
@@ -171,7 +192,7 @@ const compileAs = (hostRun: HostRun, facts: Facts, input: Observing): boolean =>
   const own = watched(facts)
   const used = new Map([[hostRun.host.name, own]])
   const factsOf: FactsOf = (other) => used.set(other.name, read(other)).get(other.name) as Facts
-  const host = { ...hostRun.host, facts: own, factsOf }
+  const host = { ...hostRun.host, facts: own, factsOf, replies: hostRun.replies }
   hostRun.usedFacts = used
   const leftOut = new Map<string, string>()
   input.leftOut.set(hostRun, leftOut)

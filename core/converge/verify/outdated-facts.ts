@@ -34,15 +34,19 @@ export const warnOfOutdatedFacts = (hostRuns: readonly HostRun[], input: RunInpu
 
 /** The resources that the roles declare anew or differently with these facts, and that a run would change. */
 const stillDue = async (hostRun: HostRun, factsOf: FactsOf, input: RunInput): Promise<readonly string[]> => {
-  const { host, compiled } = hostRun
+  const { host, compiled, replies } = hostRun
   const facts = factsOf(host)
   const plays = input.plays.map((play, index) => (input.selected.has(index) ? play : lenient(play, new Map())))
   const applied = new Map(compiled.map(({ identity, resource }) => [identity, resource]))
   const isNew = ({ identity, resource }: Entry) =>
     !applied.has(identity) || !sameWant(applied.get(identity)?.want, resource.want)
-  const entries = compile(plays, input.selected, { ...host, facts, factsOf }, input.inventory, input.providers).filter(
-    isNew,
-  )
+  const entries = compile(
+    plays,
+    input.selected,
+    { ...host, facts, factsOf, replies },
+    input.inventory,
+    input.providers,
+  ).filter(isNew)
   if (entries.length === 0) return []
   input.conceal?.(entries.map(({ resource }) => resource.want))
   const haves = await observeEntries(hostRun, entries, 'probe', input)

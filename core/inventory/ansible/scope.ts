@@ -27,18 +27,22 @@ const sites = new WeakMap<object, Site>()
 export const noteSite = (ansible: NonNullable<Host['ansible']>, site: Site): void => void sites.set(ansible, site)
 export const siteOf = ({ ansible }: Host): Site | undefined => ansible && sites.get(ansible)
 
-export type Additions = Readonly<{
+export type Additions<Layer = Vars> = Readonly<{
   facts?: Facts | undefined
   /** The facts of another host. */
   factsOf?: FactsOf | undefined
   /** Vars that rank below and above those of the inventory. */
-  below?: Vars
-  above?: Vars
+  below?: Layer
+  above?: Layer
+  /** Those of `above` that tasks have set, which `hostvars` has too. */
+  assigned?: Layer
   /** The data of a template. */
   data?: Scope
   /** The vars that are being resolved, as `host name`, from the outermost. */
   trail?: string[]
 }>
+
+type Lookup = Pick<Vars, 'get'>
 
 export type HostScope = Readonly<{
   get: Scope
@@ -48,7 +52,7 @@ export type HostScope = Readonly<{
 
 const MOST_DEPTH = 50
 
-export const scopeOf = (site: Site, hostName: string, additions: Additions = {}): HostScope => {
+export const scopeOf = (site: Site, hostName: string, additions: Additions<Lookup> = {}): HostScope => {
   const { below, above, data, trail = [] } = additions
   const host = site.hosts.get(hostName)
   const known = new Map<Written, Value>()
@@ -100,10 +104,14 @@ export const providedNames = (): readonly string[] => [
 ]
 
 /** As in Ansible, it has the inventory's vars and the facts of each host, without those of roles. */
-const hostvarsOf = (site: Site, ownName: string, { facts, factsOf, trail = [] }: Additions): LazyDict => {
+const hostvarsOf = (
+  site: Site,
+  ownName: string,
+  { facts, factsOf, assigned = new Map(), trail = [] }: Additions<Lookup>,
+): LazyDict => {
   const scopes = new Map<string, LazyDict>()
   const varsOf = (name: string): LazyDict => {
-    const { get } = scopeOf(site, name, { facts: name === ownName ? facts : undefined, factsOf, trail })
+    const { get } = scopeOf(site, name, { ...(name === ownName && { facts, above: assigned }), factsOf, trail })
     return new LazyDict(get, () => fail('the vars of a host cannot be listed'))
   }
   const get = (name: string) => {
@@ -114,13 +122,13 @@ const hostvarsOf = (site: Site, ownName: string, { facts, factsOf, trail = [] }:
 }
 
 /** Ansible defines these names, so they must not count as undefined. */
-const OF_PLAYS =
+export const OF_PLAYS =
   /^(omit|playbook_dir|play_hosts|role_(path|names?)|inventory_(dir|file)|template_(host|path|fullpath|destpath|uid|run_date))$/
 /** Settings, which only the inventory defines. Any other name with this prefix may be a fact. */
-const SETTINGS =
+export const SETTINGS =
   /^ansible_(ssh_(?!host_key_.*_public)|become|sudo|(user|host|port|password|connection|private_key_file|\w+_interpreter)$)/
 
-const unwritten = (name: string, hostName: string, { facts, factsOf, data }: Additions): Value | undefined => {
+const unwritten = (name: string, hostName: string, { facts, factsOf, data }: Additions<Lookup>): Value | undefined => {
   if (name === 'ansible_managed') return managed()
   if (name === 'ansible_host' && data !== undefined) return hostName
   if (OF_PLAYS.test(name))

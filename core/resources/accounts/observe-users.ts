@@ -3,7 +3,7 @@ import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { words } from '../../remote/shell.ts'
 import type { Secret } from '../../secrets/secret.ts'
 import { type Entry, getent, ownerOf, parseGetent } from './accounts.ts'
-import type { Account } from './user-script.ts'
+import { type Account, hasHome } from './user-script.ts'
 
 const sh = hostFunctions('resources/accounts/user.sh')
 
@@ -47,7 +47,7 @@ export const probeUsers = (users: Users): string => {
   const groups = users.flatMap(({ want }) => groupsOf(want))
   const uids = users.flatMap(({ want: { uid } }) => (uid === undefined ? [] : [`${uid}`]))
   const withPassword = namesOf(users.filter(({ want }) => want.password !== undefined))
-  const withHome = users.filter(({ want }) => !want.system)
+  const withHome = users.filter(({ want }) => hasHome(want))
   const removed = namesOf(users.filter(({ want }) => want.absent))
   const memberships = removed.map((name) => ` $(timeout 10 id -G ${name} 2>/dev/null)`).join('')
   return sequence(
@@ -71,7 +71,7 @@ export const parseUsers = (output: string, users: Users): readonly UserHave[] =>
   return users.map(({ id, want }) => {
     const have = accountOf(id, passwd, groups)
     const noGroups = groupsOf(want).filter((wanted) => !groups.some(([name]) => name === wanted))
-    const homes = have.state === 'absent' || want.system ? [] : [have.home, want.home ?? have.home]
+    const homes = have.state === 'absent' || !hasHome(want) ? [] : [have.home, want.home ?? have.home]
     const noHomes = homes.filter((home) => missing.includes(home))
     const isAlone = groups.some(([name, , , members]) => name === id && (members === '' || members === id))
     return {

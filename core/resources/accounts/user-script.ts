@@ -12,10 +12,13 @@ export type Account = Readonly<{
   system: boolean
   uid?: number
   home?: string
+  createHome?: boolean
   shell?: string
   group?: string
   groups: readonly string[]
 }>
+
+export const hasHome = ({ system, createHome = !system }: Account): boolean => createHome
 
 const option = (flag: string, value: string | number | undefined) => (value === undefined ? [] : [flag, `${value}`])
 
@@ -27,13 +30,14 @@ const sharedOptions = ({ uid, group, groups }: Account): readonly string[] => [
 
 /** Creates the user, or sets `changed` on the one that exists. */
 export const putUser = (name: string, account: Account, changed: Account): string => {
-  const { system, home, shell, group } = account
+  const { system, home, createHome, shell, group } = account
   const modify = [...sharedOptions(changed), ...option('--home', changed.home), ...option('--shell', changed.shell)]
   const add = [
     ...sharedOptions(account),
     ...option('--home-dir', home),
-    ...option('--shell', shell ?? (system ? '/usr/sbin/nologin' : undefined)),
-    ...(system ? ['--system', '--no-create-home'] : ['--create-home']),
+    ...option('--shell', shell ?? (system && createHome === undefined ? '/usr/sbin/nologin' : undefined)),
+    ...(system ? ['--system'] : []),
+    hasHome(account) ? '--create-home' : '--no-create-home',
   ]
   const change =
     modify.length === 0 ? ':' : `usermod ${changed.groups.length === 0 ? '' : '--append'} ${words(modify)} ${name}`

@@ -15,7 +15,16 @@ import { Secret } from '../../secrets/secret.ts'
 import { need } from '../common/need.ts'
 import { checkName, checkNumber, checkPasswdPath, refuseTaken } from './accounts.ts'
 import { type ExistingUser, parseUsers, probeUsers, type UserHave, type UserWant } from './observe-users.ts'
-import { FIRST_UID, failIfBusy, isStoredForm, makeHome, putUser, removeUser, setPassword } from './user-script.ts'
+import {
+  FIRST_UID,
+  failIfBusy,
+  hasHome,
+  isStoredForm,
+  makeHome,
+  putUser,
+  removeUser,
+  setPassword,
+} from './user-script.ts'
 import { userSteps } from './user-steps.ts'
 
 const USER_OPTIONS = {
@@ -28,6 +37,11 @@ const USER_OPTIONS = {
    * Default: unchanged, or chosen by useradd.
    */
   home: optional('text'),
+  /**
+   * Whether a missing home is created. With it, `system` only chooses the uid of a new user, as with Ansible.
+   * Default: unless `system`.
+   */
+  createHome: optional('flag'),
   /** The absolute path of the login shell. A new `system` user gets nologin. Default: unchanged, or chosen by useradd. */
   shell: optional('text'),
   /**
@@ -97,17 +111,19 @@ export const userType: ResourceType<UserWant, UserHave> = {
         (property) => one[property] !== undefined && other[property] !== undefined && one[property] !== other[property],
       )
       const passwords = new Set([one, other].flatMap(({ password }) => password?.mark ?? []))
-      if (contradicts || passwords.size > 1 || one.system !== other.system) return undefined
+      const isOtherKind = one.system !== other.system && other.createHome === undefined
+      if (contradicts || passwords.size > 1 || isOtherKind) return undefined
       return {
         ...one,
         ...other,
+        system: one.system,
         groups: [...new Set([...one.groups, ...other.groups])],
       }
     },
   },
   paths: {
     // Source: useradd(8), --create-home; HOME in /etc/default/useradd
-    opens: (name, { system, home }) => (system ? undefined : (home ?? `/home/${name}`)),
+    opens: (name, want) => (hasHome(want) ? (want.home ?? `/home/${name}`) : undefined),
   },
   guards: {
     rehearse: ({ id, have, changes }, { others }) => {
@@ -168,7 +184,7 @@ const applyUser = ({ id, want, have, changes }: ApplyInput<UserWant, UserHave>):
   const changed = Object.fromEntries(PROPERTIES.filter(differs).map((property) => [property, want[property]]))
   return sequence(
     putUser(id, want, { ...changed, system: want.system, groups: want.groups }),
-    !want.system && differs(HOME) ? makeHome(id, want.home !== undefined) : '',
+    hasHome(want) && differs(HOME) ? makeHome(id, want.home !== undefined) : '',
     want.password !== undefined && differs('password') ? setPassword(id, want.password) : '',
   )
 }

@@ -26,7 +26,7 @@ export const SERVICE_OPTIONS = {
    * planned files of `/etc`, unless it may need another change.
    */
   validate: optional('text'),
-  /** The names of foreign overrides that are accepted, such as `['override.conf']`. */
+  /** The names of foreign overrides that are accepted, such as `['override.conf']`, or `['*']` for all. */
   keep: optional('list'),
   /** Required units, such as its socket. A mask on them is then detected before the package is installed. */
   needs: optional('list'),

@@ -146,7 +146,9 @@ const withinOf = (name: string, { within = '600s' }: Pick<ServiceOptions, 'withi
 
 /** @throws ProbeError if foreign settings change behaviour that the unit's role relies on. */
 const refuseOverrides = ({ keep }: ServiceOptions, { overrides }: Have): void => {
-  const refused = overrides.filter(({ path, matters }) => matters && !keep?.includes(nameOf(path)))
+  const refused = overrides.filter(
+    ({ path, matters }) => matters && !keep?.includes(nameOf(path)) && !keep?.includes('*'),
+  )
   if (refused.length === 0) return
   const masked = refused.filter(({ isMask }) => isMask).map(({ path }) => nameOf(path))
   if (masked.length === refused.length) {

@@ -3,6 +3,7 @@ import { ADDRESS_FILTERS } from './filters-addresses.ts'
 import { LIST_FILTERS, mapWith } from './filters-lists.ts'
 import { TEXT_FILTERS } from './filters-text.ts'
 import { fromJson, toJson } from './json.ts'
+import { subelements } from './lookups-lists.ts'
 import { isDefined, orDefault } from './methods.ts'
 import { asInteger, asText, isTrue, itemsOf, plain, typeOf } from './python.ts'
 import { random } from './random.ts'
@@ -56,6 +57,7 @@ const FILTERS: Table = {
     return isTrue(value) ? ifTrue : ifFalse
   }),
   random,
+  subelements: passing('value subelements skip_missing?', subelements),
   type_debug: passing('value', typeOf),
   to_json: json(null, false),
   to_nice_json: json(4n, true),

@@ -11,9 +11,12 @@ import { fromData, Hidden, JinjaError, MORE_VARS, type Scope, type TemplateData,
 
 export { renderJinja }
 
+/** The file of a task, and the directories in which `include` looks first. */
+type OfTask = Readonly<{ path?: string; roles?: readonly string[]; lstripBlocks?: boolean }>
+
 /** Renders `templates/<name>` of the project, or else `<name>`. It is a secret if it prints one. @throws DeclarationError */
-export const renderTemplate = (name: string, data: TemplateData): string | Secret => {
-  const path = [...templatePlaces(name), inPackageOrProject(name)].find(existsSync)
+export const renderTemplate = (name: string, data: TemplateData, ofTask: OfTask = {}): string | Secret => {
+  const { path = [...templatePlaces(name), inPackageOrProject(name)].find(existsSync), roles = [] } = ofTask
   if (path === undefined)
     throw new DeclarationError(`template ${name}: it is neither in templates/ nor a path in the project`)
   const vaults = new Set<string>()
@@ -26,9 +29,10 @@ export const renderTemplate = (name: string, data: TemplateData): string | Secre
     const source = {
       text: readable(() => read(path, (content) => UTF8.decode(content))),
       placeOf: (line: string) => `${path}:${line}`,
-      files: { directories: searchPath(path), read, role: roleOf(dirname(path)) },
+      lstripBlocks: ofTask.lstripBlocks ?? false,
+      files: { directories: searchPath(path, roles), read, role: roleOf(dirname(path)) },
     }
-    if (/<%[=-]/.test(source.text) && !/\{[{%]/.test(source.text))
+    if (ofTask.path === undefined && /<%[=-]/.test(source.text) && !/\{[{%]/.test(source.text))
       throw new JinjaError('it is EJS, so its name must end in .ejs')
     const result = withSecrets([renderJinja(source, scopeOf(data)) ?? ''], ([value = '']) => str(value))
     const text = result instanceof Hidden ? Secret.of(name, String(result.value), result.secrets) : String(result)
@@ -67,8 +71,10 @@ const scopeOf = (data: TemplateData): Scope => {
 }
 
 /** The role that has the template, the project, and the template's own directory. */
-const searchPath = (path: string): readonly string[] =>
-  [roleOf(dirname(path)) ?? [], projectRoot, dirname(path)].flat().flatMap((base) => [join(base, 'templates'), base])
+const searchPath = (path: string, roles: readonly string[]): readonly string[] =>
+  [roles, roleOf(dirname(path)) ?? [], projectRoot, dirname(path)]
+    .flat()
+    .flatMap((base) => [join(base, 'templates'), base])
 
 const roleOf = (directory: string): string | undefined => {
   if (basename(directory) === 'templates') return dirname(directory)

@@ -1,12 +1,13 @@
-/** The lookups that only read this computer. Source: Ansible's plugins/lookup/{env,file,template}.py */
+/** The lookups that only read this computer. Source: Ansible's plugins/lookup/ */
 import { isUtf8 } from 'node:buffer'
-import { existsSync } from 'node:fs'
+import { existsSync, globSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { CaravanError } from '../../errors.ts'
 import { projectRoot } from '../../local/project.ts'
 import { Secret } from '../../secrets/secret.ts'
 import { HIDDEN_REASON, readTemplateText, type TemplateText } from '../template-path.ts'
+import { LIST_LOOKUPS } from './lookups-lists.ts'
 import { stripped } from './methods.ts'
 import { asDict, asText, isTrue, plain } from './python.ts'
 import { entryOf, passing, type Table } from './signature.ts'
@@ -14,6 +15,7 @@ import { shortName } from './tests.ts'
 import type { Source } from './tree.ts'
 import {
   type Callable,
+  type Dict,
   fail,
   Hidden,
   hide,
@@ -26,8 +28,13 @@ import {
   withSecrets,
 } from './values.ts'
 
-/** `role`: the directory of the role whose template is rendered. */
-type Caller = Readonly<{ scope: Scope; role: string | undefined; render: (source: Source, scope: Scope) => Value }>
+/** `role`: the directory of the role whose template is rendered. `folder`: where in it `first_found` looks. */
+type Caller = Readonly<{
+  scope: Scope
+  role: string | undefined
+  folder?: string | undefined
+  render: (source: Source, scope: Scope) => Value
+}>
 
 const PUBLIC_VARIABLES = ['HOME', 'USER', 'LOGNAME', 'PWD']
 const PUBLIC_FILE = /\.(pub|crt)$/
@@ -46,15 +53,17 @@ const asSecret = (name: string, value: Value): Value =>
 class NoSuchFile extends JinjaError {}
 
 const basesOf = ({ scope, role }: Caller): readonly string[] =>
-  [role, scope('role_path'), projectRoot, join(projectRoot, 'playbooks')].filter((base) => typeof base === 'string')
+  [role, scope('role_path'), scope('ansible_search_path'), projectRoot, join(projectRoot, 'playbooks')]
+    .flat()
+    .filter((base) => typeof base === 'string')
+
+const placesOf = (name: string, folder: string, caller: Caller): readonly string[] =>
+  basesOf(caller).flatMap((base) => [resolve(base, folder, name), resolve(base, name)])
 
 const pathOf = (term: Value, folder: string, caller: Caller): string => {
   if (typeof term !== 'string')
     return fail('the name of a file must be plain text, so a lookup in it needs public=true')
-  const name = term.replace(/^~(?=\/)/, homedir)
-  const path = basesOf(caller)
-    .flatMap((base) => [resolve(base, folder, name), resolve(base, name)])
-    .find(existsSync)
+  const path = placesOf(term.replace(/^~(?=\/)/, homedir), folder, caller).find(existsSync)
   if (path === undefined) throw new NoSuchFile(`the file ${term} is neither in the role nor in the project`)
   return path
 }
@@ -106,11 +115,62 @@ const pluginsFor = (caller: Caller): Table => ({
     const isShown = isTrue(isPublic) || PUBLIC_FILE.test(path)
     return !isShown || isEncrypted || SECRET_TEXT.test(text) ? asSecret(path, content) : content
   }),
+  vars: passing('term default?', (term, otherwise = new Missing('undefined', 'the var of a lookup is undefined')) => {
+    const value = caller.scope(asText(term))
+    return value === undefined ? otherwise : value
+  }),
   // Ansible 2.19 ignores convert_data
   template: passing('term template_vars? convert_data?', (term, vars = new Map()) =>
     rendered(pathOf(term, 'templates', caller), vars, caller),
   ),
 })
+
+/** A name with an undefined var is skipped. */
+const namesIn = (value: Value = []): readonly string[] => {
+  if (value instanceof Missing && value.kind === 'undefined') return []
+  return Array.isArray(value) ? value.flatMap((item) => namesIn(item)) : asText(value).split(/[,;]/)
+}
+
+const firstFound = (terms: readonly Value[], options: Dict, caller: Caller): Value[] => {
+  const searches = (terms.length === 0 ? [options] : terms.flat()).map((term) =>
+    term instanceof Map ? term : new Map(options).set('files', term),
+  )
+  const names = searches.flatMap((search) =>
+    namesIn(search.get('paths') ?? '').flatMap((path) =>
+      namesIn(search.get('files')).map((file) => (file.startsWith('/') ? file : join(path, file))),
+    ),
+  )
+  const found = names.flatMap((name) => placesOf(name, caller.folder ?? 'files', caller)).find(existsSync)
+  if (found !== undefined) return [found]
+  if (isTrue(searches.at(-1)?.get('skip') ?? false)) return []
+  throw new NoSuchFile(`none of these files exists: ${names.join(', ')}`)
+}
+
+const filesMatching = (pattern: string, caller: Caller): readonly string[] =>
+  placesOf(dirname(pattern), 'files', caller)
+    .map((cwd) => globSync(basename(pattern), { cwd }).map((name) => join(cwd, name)))
+    .map((paths) => paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile()).sort())
+    .find((paths) => paths.length > 0) ?? []
+
+export const LOOKUPS = ['env', 'file', 'template', 'vars', 'first_found', 'fileglob', ...Object.keys(LIST_LOOKUPS)]
+
+/** The results of a lookup as a list, or the term that is missing. */
+export const query = (
+  caller: Caller,
+  given: string,
+  terms: Value[],
+  options = new Map<string, Value>(),
+): Value[] | Missing => {
+  const name = shortName(given)
+  if (!LOOKUPS.includes(name)) return fail(`the lookup ${given} is not supported`)
+  if (name === 'first_found') return firstFound(terms, options, caller)
+  const missing = terms.find((term) => term instanceof Missing)
+  if (missing !== undefined) return missing
+  const plugin = entryOf(pluginsFor(caller), name)
+  if (plugin !== undefined) return terms.map((term) => plugin([term], options))
+  if (options.size > 0) return fail(`the lookup ${given} does not take options`)
+  return LIST_LOOKUPS[name]?.(terms) ?? terms.flatMap((term) => filesMatching(asText(term), caller))
+}
 
 const asOne = (results: Value[]): Value => {
   if (results.length === 1) return results[0] as Value
@@ -122,16 +182,11 @@ const lookup =
   (caller: Caller, isQuery: boolean): Callable =>
   ([name, ...terms], named) => {
     if (typeof name !== 'string') return fail('the name of a lookup must be plain text')
-    const plugin =
-      entryOf(pluginsFor(caller), shortName(name)) ??
-      fail(`the lookup ${name} is not supported: only env, file and template are`)
-    const missing = terms.find((term) => term instanceof Missing)
-    if (missing !== undefined) return missing
     const { wantlist = false, errors = 'strict', ...options } = Object.fromEntries(named)
     const isList = isQuery || isTrue(wantlist)
     try {
-      const results = terms.map((term) => plugin([term], new Map(Object.entries(options))))
-      return isList ? results : asOne(results)
+      const results = query(caller, name, terms, new Map(Object.entries(options)))
+      return isList || results instanceof Missing ? results : asOne(results)
     } catch (error) {
       if (error instanceof NoSuchFile && (errors === 'ignore' || errors === 'warn')) return isList ? [] : null
       throw error

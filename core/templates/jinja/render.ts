@@ -61,9 +61,9 @@ const withLastLineBreaks = (result: Value, template: string): Value => {
 }
 
 /** Reads a first line such as `#jinja2: lstrip_blocks: True`. */
-const withHeader = ({ text, placeOf, files }: Source) => {
+const withHeader = ({ text, placeOf, files, lstripBlocks = false }: Source) => {
   const [header = '', settings] = /^#jinja2:(.*)\r?\n/.exec(text) ?? []
-  const syntax = { trimsBlocks: true, stripsIndentation: false, keepsBackslashes: files === undefined }
+  const syntax = { trimsBlocks: true, stripsIndentation: lstripBlocks, keepsBackslashes: files === undefined }
   for (const setting of settings?.split(',') ?? []) {
     const [, name, value = ''] = /^\s*(trim_blocks|lstrip_blocks)\s*:\s*(True|False)\s*$/.exec(setting) ?? []
     if (name === undefined)

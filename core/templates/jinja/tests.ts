@@ -1,7 +1,7 @@
 /** The tests of `x is NAME`. Source: jinja.palletsprojects.com, "List of Builtin Tests"; docs.ansible.com, "Tests" */
 import { isDefined } from './methods.ts'
 import { COMPARISONS, operate } from './operators.ts'
-import { areEqual, asText, contains, isTrue, itemsOf, plain, str, typeOf } from './python.ts'
+import { areEqual, asDict, asText, contains, isTrue, itemsOf, plain, str, typeOf } from './python.ts'
 import { matchesIn } from './regex.ts'
 import { computing, entryOf, passing, type Table } from './signature.ts'
 import { type Callable, fail, type Value } from './values.ts'
@@ -44,7 +44,16 @@ const searching = (accepts: (match: RegExpExecArray) => boolean) =>
 const leaves = (value: Value, divisor: Value, rest: bigint) => areEqual(operate('%', value, divisor), rest)
 const isSubset = (part: Value, whole: Value) => itemsOf(part).every((item) => contains(itemsOf(whole), item))
 
+/** For the result of a task. */
+const resultIs = (key: string, expected = true) =>
+  passing('value', (result) => isTrue(asDict(result).get(key) ?? false) === expected)
+
 const TESTS: Table = {
+  changed: resultIs('changed'),
+  skipped: resultIs('skipped'),
+  failed: resultIs('failed'),
+  succeeded: resultIs('failed', false),
+  success: resultIs('failed', false),
   ...COMPARING,
   defined: passing('value', isDefined),
   undefined: passing('value', (value) => !isDefined(value)),

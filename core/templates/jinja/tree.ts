@@ -47,6 +47,7 @@ export type Source = Readonly<{
   placeOf: (line: string) => string
   /** Undefined: the text is the value of a var. */
   files?: Files
+  lstripBlocks?: boolean
 }>
 
 /** Where `include` looks for files, and how it reads them. Lookups start in the directory `role`. */

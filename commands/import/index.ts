@@ -1,0 +1,86 @@
+/**
+ * `caravan import`. read/ parses Ansible's files, modules/ maps each module, and write/ makes the code around them. That
+ * code imports core/imported/, and no run loads this folder.
+ */
+import { existsSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { CaravanError, throwAll, UsageError } from '../../core/errors.ts'
+import { safeJson, safeLine } from '../../core/text/safe.ts'
+import { rolesIn } from './read/roles.ts'
+import { isDirectory, isFile, shown } from './read/yaml.ts'
+import { reportOf, summaryOf } from './report.ts'
+import { commandOf, save } from './save.ts'
+import type { Draft } from './write/draft.ts'
+import { pathOf } from './write/module.ts'
+import { writePlaybook } from './write/playbook.ts'
+import { finishRole, newLibrary } from './write/role.ts'
+
+const asUsersError = (thrown: unknown): CaravanError => {
+  if (thrown instanceof CaravanError) return thrown
+  const { code, path } = thrown as NodeJS.ErrnoException
+  if (path === undefined) throw thrown
+  return new CaravanError(`${shown(path)} cannot be read (${code})`)
+}
+
+/** A mistake ends only its own role, so that one run reports those of all roles. */
+export const draftsOf = (paths: readonly string[], project: string) => {
+  const library = newLibrary()
+  const playbooks: Draft[] = []
+  const errors = new Set<CaravanError>()
+  const attempt = (work: () => unknown): void => {
+    try {
+      work()
+    } catch (error) {
+      errors.add(asUsersError(error))
+    }
+  }
+  const addRoles = (path: string): void => {
+    if (!isDirectory(path)) throw new UsageError(`${shown(path)} is not a playbook or a directory`)
+    const roles = rolesIn(path)
+    if (roles.length === 0)
+      throw new UsageError(`${shown(path)} does not hold a role`, {
+        hint: 'name a playbook, or a directory with tasks/main.yml',
+      })
+    for (const role of roles) attempt(() => library.enter(role, { trail: [], neighbours: [] }))
+  }
+  for (const path of paths)
+    attempt(() => (isFile(path) ? playbooks.push(writePlaybook(path, library, project)) : addRoles(path)))
+  for (const top of library.tops.values()) attempt(() => finishRole(top))
+  return { drafts: [...[...library.tops.values()].map(({ draft }) => draft), ...playbooks], errors: [...errors] }
+}
+
+const nextSteps = (drafts: readonly Draft[], project: string): readonly string[] => {
+  const playbook = drafts.find(({ isRole }) => !isRole)
+  const role = shown(pathOf(drafts[0] as Draft, project))
+  return [
+    ...(existsSync(join(project, 'package.json'))
+      ? []
+      : [`Begin a project: npx caravan init --for servers ${shown(project)}`]),
+    playbook
+      ? `Next: npx caravan ${commandOf(playbook)} --check`
+      : `Next: import ${role} in playbooks/plays.mjs, and add a play() for it`,
+    'See: npx caravan docs import',
+  ]
+}
+
+type Options = Readonly<{ project: string; check: boolean; json: boolean; verbose: boolean }>
+
+/** After a mistake it writes nothing. */
+export const importAnsible = async (
+  given: readonly string[],
+  { project, check, json, verbose }: Options,
+): Promise<void> => {
+  const paths = given.map((path) => resolve(path))
+  const { drafts, errors } = draftsOf(paths, check ? dirname(paths[0] ?? project) : project)
+  if (!check || json || drafts.length === 0) throwAll(errors)
+  const summaries = drafts.map(summaryOf)
+  const { written, kept } = await save(check ? [] : drafts, project)
+  if (json) return void process.stdout.write(`${safeJson({ drafts: summaries, written, kept })}\n`)
+  const files = [
+    ...written.map((path) => `wrote ${path}`),
+    ...kept.map((path) => `kept ${path}: delete it to import it again`),
+  ]
+  const after = check ? [] : ['', ...files, '', ...nextSteps(drafts, project)]
+  process.stdout.write(reportOf(summaries, verbose) + after.map((line) => `${safeLine(line)}\n`).join(''))
+  throwAll(errors)
+}

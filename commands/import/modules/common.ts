@@ -1,0 +1,57 @@
+import { type Code, call, type Entries, isOptional, literal, object } from '../write/code.ts'
+import type { Options } from '../write/options.ts'
+
+export const isRelativeMode = (task: Options): boolean => {
+  const mode = task.raw('mode')
+  const isWhole = !/[-+X]/.test(mode) && [...'ugo'].every((party) => mode.replace('a', 'ugo').includes(party))
+  return /^(([ugoa]+[-+=][rwxX]*|\+x)(,|$))+$/.test(mode) && !isWhole
+}
+
+export const ownership = (task: Options) => ({
+  owner: task.read('text', 'owner'),
+  group: task.read('text', 'group'),
+  mode: isRelativeMode(task) ? undefined : task.read('mode', 'mode'),
+})
+
+/** Ansible leaves alone what a task does not name. */
+export const keptOwnership = (task: Options): Entries => {
+  const given = ownership(task)
+  const isWhole = Object.values(given).every((code) => code !== undefined && !isOptional(code))
+  return { ...given, keepPermissions: isWhole ? undefined : 'true' }
+}
+
+export const permissionsOf = (path: Code, given: Entries): Code | undefined => {
+  const codes = Object.values(given).filter((code) => code !== undefined)
+  if (codes.length === 0) return undefined
+  const declared = call('permissions', path, object(given))
+  return codes.every(isOptional) ? `(${codes.join(' ?? ')}) !== undefined && ${declared}` : declared
+}
+
+/** The options that all modules for files share. SELinux is off on Debian. */
+export const fileOptions = (task: Options): void => {
+  task.ignore('seuser', 'serole', 'setype', 'selevel')
+  task.expect('unsafe_writes', 'false')
+  if (task.flag('backup')) task.note('backup is left out, so the old file is not kept')
+}
+
+/** The option `absent` of a resource. */
+export const isAbsent = (task: Options): Code | undefined => {
+  const code = task.choose('state', 'present', { present: 'false', absent: 'true' })
+  return code === 'false' ? undefined : code
+}
+
+export const guarded = (task: Options, run: Code, unless: Code, part?: string): Code =>
+  call('command', task.label(part), { run, unless, shell: literal('sh') })
+
+export const ifSet = (value: Code | undefined, resource: (value: Code) => Code): Code | undefined =>
+  value && (isOptional(value) ? `(${value}) !== undefined && ${resource(value)}` : resource(value))
+
+/** `no_log` keeps the text out of plans. */
+export const unlogged = (task: Options, code: Code): Code => (task.has('@no_log') ? call('hidden', code) : code)
+
+/** Whether the role reads such a field of the task's result. */
+export const readsResult = (task: Options, fields: string): boolean =>
+  task.has('@register') &&
+  new RegExp(String.raw`\b${task.raw('@register').replaceAll(/\W/g, '')}(\.|\[.| *\| *| is (not )?)(${fields})`).test(
+    task.roleText,
+  )

@@ -1,0 +1,104 @@
+import { unsupported } from '../../../core/imported/stop.ts'
+import { type Code, call, literal } from '../write/code.ts'
+import type { Mappings, Options } from '../write/options.ts'
+import { isAbsent } from './common.ts'
+
+/** Caravan's types use the socket of the host's own server. */
+const localLogin = (task: Options, administrator: string): void => {
+  task.expect('login_host', 'localhost', '127.0.0.1')
+  task.expect('login_user', administrator)
+  task.expect('@become_user', administrator)
+  if (task.take('login_password|login_unix_socket'))
+    task.note(`it logs in as ${administrator} through the usual socket`)
+}
+
+/** Returns the port. */
+const postgresLogin = (task: Options): Code | undefined => {
+  localLogin(task, 'postgres')
+  return task.read('number', 'port|login_port')
+}
+
+const grantKinds = { database: 'database', schema: 'schema', table: 'tables', sequence: 'sequences', group: 'roles' }
+
+export const DATABASES: Mappings = {
+  postgresql_user: (task) => {
+    task.expect('encrypted', 'true')
+    task.ignore('db|login_db')
+    if (task.keysOf('@environment').join() === 'PGOPTIONS' && task.take('@environment'))
+      task.note('PGOPTIONS is left out, and a password is stored as SCRAM')
+    task.note('an existing user loses the attributes that no task names')
+    return call('postgresUser', task.need('text', 'name|user'), {
+      password: task.read('secret', 'password'),
+      attributes: task.read('attributes', 'role_attr_flags'),
+      absent: isAbsent(task),
+      port: postgresLogin(task),
+    })
+  },
+
+  postgresql_db: (task) => {
+    task.expect('state', 'present')
+    task.expect('template', 'template0')
+    const [locale, ctype] = [task.read('text', 'lc_collate'), task.read('text', 'lc_ctype')]
+    if (locale !== ctype && !task.isComputed('lc_ctype'))
+      unsupported('lc_collate and lc_ctype differ', 'write a command() with createdb')
+    if (locale !== ctype) task.note('lc_ctype follows lc_collate')
+    return call('postgresDatabase', task.need('text', 'name|db'), {
+      owner: task.read('text', 'owner'),
+      encoding: task.read('text', 'encoding'),
+      locale,
+      port: postgresLogin(task),
+    })
+  },
+
+  postgresql_ext: (task) => {
+    task.expect('state', 'present')
+    const extensions = task.need('list', 'name|ext')
+    return call('postgresDatabase', task.need('text', 'db|login_db'), { extensions, port: postgresLogin(task) })
+  },
+
+  postgresql_privs: (task) => {
+    if (task.isComputed('type'))
+      unsupported('the type of the objects is computed', 'declare postgresGrant() for each type')
+    const kinds = Object.fromEntries(Object.entries(grantKinds).map(([type, kind]) => [type, literal(kind)]))
+    const is = (type: string) => task.raw('type') === type
+    const database = task.need('text', is('database') ? 'objs|obj|database|db|login_db' : 'database|db|login_db')
+    const names = task.read('list', 'objs|obj')
+    const grant = call('postgresGrant', 'name', {
+      on: task.choose('type', 'table', kinds),
+      database: is('group') ? undefined : database,
+      privileges: task.read('list', 'privs|priv'),
+      schema: task.read('text', is('schema') ? 'objs|obj' : 'schema'),
+      names: is('database') || is('schema') || task.raw('objs|obj') === 'ALL_IN_SCHEMA' ? undefined : names,
+      grantOption: task.flag('grant_option|admin_option'),
+      absent: isAbsent(task),
+      port: postgresLogin(task),
+    })
+    return `${task.need('list', 'roles|role')}.map((name) => ${grant})`
+  },
+
+  mysql_db: (task) => {
+    localLogin(task, 'root')
+    task.expect('state', 'present')
+    const options = { charset: task.read('text', 'encoding'), collation: task.read('text', 'collation') }
+    if (task.has('encoding|collation')) task.note('an existing database gets this encoding and collation too')
+    return `${task.need('list', 'name|db')}.map((name) => ${call('mariadbDatabase', 'name', options)})`
+  },
+
+  mysql_user: (task) => {
+    localLogin(task, 'root')
+    task.ignore('column_case_sensitive', 'check_implicit_admin', 'encrypted')
+    task.expect('update_password', 'always')
+    for (const name of ['append_privs', 'host_all']) task.expect(name, 'false')
+    if (['', 'root'].includes(task.raw('name|user')))
+      unsupported(
+        'it changes root or the anonymous user',
+        "leave it out, because Debian's MariaDB starts with both closed",
+      )
+    return call('mariadbUser', task.need('text', 'name|user'), {
+      host: task.read('text', 'host'),
+      password: task.read('secret', 'password'),
+      privileges: task.read('privileges', 'priv'),
+      absent: isAbsent(task),
+    })
+  },
+}

@@ -1,0 +1,155 @@
+import { readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { CONVERSIONS } from '../../../core/imported/conversions.ts'
+import { namesDirectory } from '../../../core/imported/copies.ts'
+import { unsupported } from '../../../core/imported/stop.ts'
+import { isVault } from '../../../core/secrets/encryption.ts'
+import { isFile } from '../read/yaml.ts'
+import { type Code, call, type Entries, literal, script, several } from '../write/code.ts'
+import type { Mappings, Options } from '../write/options.ts'
+import {
+  fileOptions,
+  guarded,
+  ifSet,
+  isRelativeMode,
+  keptOwnership,
+  ownership,
+  permissionsOf,
+  unlogged,
+} from './common.ts'
+import { withRelativeMode } from './relative-mode.ts'
+
+const contentOptions = (task: Options, mayBeSecret: boolean): Entries => {
+  fileOptions(task)
+  task.expect('follow', 'false')
+  const kept = keptOwnership(task)
+  return {
+    ...kept,
+    worldReadable: mayBeSecret && !/^"\d+0"$/.test(kept.mode ?? '') ? 'true' : undefined,
+    onlyCreate: task.flag('force|thirsty', false),
+    validate: task.read('validator', 'validate'),
+  }
+}
+
+const mayBeDirectory = (task: Options): boolean => namesDirectory(task.raw('dest'))
+
+const copyOnHost = (task: Options): Code => {
+  if (task.raw('src').endsWith('/') || (mayBeDirectory(task) && (task.isComputed('src') || task.isComputed('dest'))))
+    unsupported('it copies a directory on the host, or into one', 'write a command() with cp and a guard')
+  fileOptions(task)
+  const inside = () => literal(CONVERSIONS.path(join(task.raw('dest'), basename(task.raw('src')))))
+  const [from, given] = [task.need('path', 'src'), task.need('path', 'dest')]
+  const to = mayBeDirectory(task) ? inside() : given
+  const unless = task.either(
+    'force',
+    true,
+    () => script`cmp -s ${from} ${to}`,
+    () => script`test -e ${to}`,
+  )
+  // the copy is private until it has its mode
+  const mask = literal(task.has('mode') && !isRelativeMode(task) ? '077' : '022')
+  const run = script`test ! -L ${to} && umask ${mask} && cp -fT --no-preserve=mode ${from} ${to}`
+  return several(guarded(task, run, unless), permissionsOf(to, ownership(task)))
+}
+
+const copyFromRole = (task: Options): Code => {
+  const found = task.find('files', 'src')
+  const isOneFile = found !== undefined && isFile(found)
+  const source = task.method('file', task.need('text', 'src'))
+  const options = {
+    ...contentOptions(task, !isOneFile || task.has('@no_log') || isVault(readFileSync(found))),
+    keepEncrypted: task.flag('decrypt', false),
+    sensitive: task.has('@no_log') ? 'true' : undefined,
+  }
+  const directoryMode = task.read('mode', 'directory_mode')
+  if (isOneFile && !mayBeDirectory(task) && !task.raw('dest').endsWith('}'))
+    return call('file', task.need('path', 'dest'), { source, ...options })
+  return call('copies', source, task.need('destination', 'dest'), { ...options, directoryMode })
+}
+
+const directory = (task: Options, path: Code): Code => {
+  const plain = call('directory', path, { ...keptOwnership(task), ownParents: 'true' })
+  const { owner, group, mode } = ownership(task)
+  const everywhere = (value: Code | undefined, test: string, change: (value: Code) => Code) =>
+    ifSet(value, (own) => {
+      const unless = script`! find ${path} ! -type l ! ${literal(`-${test}`)} ${own} 2>&1 | grep -q .`
+      return guarded(task, change(own), unless, test)
+    })
+  // chmod clears the set-ID bits of a directory only for five digits
+  const recursive = () =>
+    several(
+      plain,
+      everywhere(owner, 'user', (name) => script`chown -hR ${name} ${path}`),
+      everywhere(group, 'group', (name) => script`chgrp -hR ${name} ${path}`),
+      everywhere(mode, 'perm', (digits) => script`chmod -R 0${digits} ${path}`),
+    )
+  return task.either('recurse', false, recursive, () => plain)
+}
+
+/** Unless `follow` is off, Ansible gives owner and mode to the target. */
+const link = (task: Options, path: Code): Code => {
+  if (task.raw('src').startsWith('~'))
+    unsupported('src: only the host can complete this path', 'write the absolute path')
+  const target = task.need('text', 'src')
+  const given = ownership(task)
+  const ofTarget = () => (task.has('owner|group|mode') ? permissionsOf(task.need('path', 'src'), given) : undefined)
+  return task.either(
+    'follow',
+    true,
+    () => several(call('symlink', path, target), ofTarget()),
+    () => call('symlink', path, target, { ...given, mode: undefined }),
+  )
+}
+
+const touch = (task: Options, path: Code): Code => {
+  if (task.raw('modification_time') !== 'preserve') {
+    if (task.has('@notify|@register'))
+      unsupported('it changes the time of the file in every run', 'use always() with touch')
+    task.note('an existing file keeps its time')
+  }
+  for (const name of ['modification_time', 'access_time']) task.expect(name, 'preserve', 'now')
+  const given = ownership(task)
+  return several(call('file', path, { content: literal(''), onlyCreate: 'true', ...given }), permissionsOf(path, given))
+}
+
+export const FILES: Mappings = {
+  template: withRelativeMode((task) => {
+    task.find('templates', 'src')
+    task.expect('trim_blocks', 'true')
+    const name = task.need('text', 'src')
+    const rendered = task.method('template', name, { lstripBlocks: task.flag('lstrip_blocks') })
+    const options = { content: unlogged(task, rendered), ...contentOptions(task, true) }
+    if (mayBeDirectory(task)) return call('copies', name, task.need('destination', 'dest'), options)
+    return call('file', task.need('path', 'dest'), options)
+  }),
+
+  copy: withRelativeMode((task) => {
+    if (!task.has('content'))
+      return task.either(
+        'remote_src',
+        false,
+        () => copyOnHost(task),
+        () => copyFromRole(task),
+      )
+    const content = unlogged(task, task.need('content', 'content'))
+    return call('file', task.need('path', 'dest'), { content, ...contentOptions(task, task.isComputed('content')) })
+  }),
+
+  file: withRelativeMode((task) => {
+    const path = task.need('path', 'path|dest|name')
+    fileOptions(task)
+    task.ignore('force', 'follow', 'src')
+    return task.choose('state', task.flag('recurse') ? 'directory' : 'file', {
+      directory: () => directory(task, path),
+      link: () => link(task, path),
+      touch: () => touch(task, path),
+      file: () =>
+        permissionsOf(path, ownership(task)) ??
+        call('ready', task.label(), { check: script`test -e ${path}`, within: literal('1s') }),
+      absent: () => {
+        task.ignore('owner', 'group', 'mode')
+        return call('absent', path, { recursive: 'true' })
+      },
+    })
+  }),
+}

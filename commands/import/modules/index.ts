@@ -1,0 +1,46 @@
+/** One entry for each module of Ansible. An option that its entry does not use makes the task a hole. */
+import type { Mappings } from '../write/options.ts'
+import { ACCOUNTS } from './accounts.ts'
+import { COMMANDS } from './commands.ts'
+import { DATABASES } from './databases.ts'
+import { EDITS } from './edits.ts'
+import { FILES } from './files.ts'
+import { PACKAGES } from './packages.ts'
+import { SERVICES } from './services.ts'
+import { SOURCES } from './sources.ts'
+import { SYSTEM } from './system.ts'
+
+export { INQUIRIES, isInquiry } from './inquiries.ts'
+export { STATEMENTS } from './statements.ts'
+
+export const RESOURCES: Mappings = {
+  ...ACCOUNTS,
+  ...COMMANDS,
+  ...DATABASES,
+  ...EDITS,
+  ...FILES,
+  ...PACKAGES,
+  ...SERVICES,
+  ...SOURCES,
+  ...SYSTEM,
+}
+
+/** These start no program that reads `environment`. */
+export const IGNORE_ENVIRONMENT = Object.keys({ ...ACCOUNTS, ...EDITS, ...FILES, ...SERVICES, ...SYSTEM })
+
+const WAYS: readonly (readonly [RegExp, string])[] = [
+  [/^docker_/, 'describe the containers in a Compose file, and declare compose()'],
+  [/^uri$/, 'declare ready() for a check, or http() for a thing behind an API'],
+  [/^(iptables|firewalld|nftables)/, 'declare nftTable(), or use the role firewall'],
+  [/^(slurp|fetch)$/, 'read public text with vars.ask(), and keep a secret in a vault or in secrets.age'],
+  [/^(reboot|wait_for_connection)$/, 'run npx caravan reboot, or reboot in a playbook (docs/playbooks.md)'],
+  [/^(pause|wait_for)$/, 'declare ready() with the condition that it waits for'],
+  [/^synchronize$/, 'declare tree()'],
+  [/^(htpasswd|assemble|patch)$/, 'declare the whole file()'],
+  [/openssl_|x509_/, 'declare certificate(), or a command() that runs openssl'],
+  [/^(add_host|group_by)$/, 'put the hosts and groups into the inventory'],
+]
+
+export const wayFor = (module: string): string =>
+  WAYS.find(([pattern]) => pattern.test(module))?.[1] ??
+  'write a command() with a guard, or a type with defineResource()'

@@ -1,0 +1,150 @@
+import { hash } from 'node:crypto'
+import { unsupported } from '../../../core/imported/stop.ts'
+import { type Code, call, type Entries, literal, script, several, text } from '../write/code.ts'
+import type { Mapping, Mappings, Options } from '../write/options.ts'
+import { guarded, isAbsent } from './common.ts'
+
+const NAMES = 'name|pkg|package'
+
+const withoutUpdate = (task: Options): void => {
+  task.ignore('cache_valid_time', 'update_cache_retries', 'update_cache_retry_max_delay')
+  if (task.flag('update_cache|update-cache')) task.note('update_cache is left to packages(), which refreshes old lists')
+}
+
+const packagesOf = (task: Options, options: Entries): Code => {
+  const names = task.need('list', NAMES)
+  if (!task.isComputed(NAMES) && /(^|,)[^=,]*[*?<>]/.test(task.raw(NAMES)))
+    unsupported('the name of a package is a pattern', 'list the packages')
+  const isPlain = !task.isComputed(NAMES) && !names.includes('=') && Object.values(options).every((code) => !code)
+  return isPlain ? call('packages', names) : call('aptPackages', names, options)
+}
+
+const aptGet = (task: Options, words: Code, part?: string): Code =>
+  guarded(
+    task,
+    script`DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confold ${words}`,
+    script`! LC_ALL=C apt-get -s ${words} | grep -qE '^(Inst|Remv|Purg) '`,
+    part,
+  )
+
+const apt: Mapping = (task) => {
+  withoutUpdate(task)
+  task.ignore('force_apt_get', 'lock_timeout', 'allow_downgrade|allow_downgrades')
+  task.expect('use', 'auto', 'apt')
+  if (/^(DEBIAN_FRONTEND)?$/.test(task.keysOf('@environment').join())) task.ignore('@environment')
+  if (task.has('upgrade')) unsupported('it upgrades all packages', 'use the role updates, or npx caravan exec')
+  if (task.has('deb'))
+    unsupported('it installs a .deb file', 'give packages() its name, and its url with sha256 or its path')
+  for (const name of ['force', 'only_upgrade', 'autoclean', 'allow_unauthenticated']) task.expect(name, 'false')
+  const removal = task.either(
+    'purge',
+    false,
+    () => literal('autopurge'),
+    () => literal('autoremove'),
+  )
+  const autoremove = task.either('autoremove', false, () => aptGet(task, removal, 'autoremove'))
+  if (!task.has(NAMES)) task.expect('state', 'present', 'latest', 'absent')
+  if (!task.has(NAMES)) return autoremove
+  const options = {
+    minimal: task.flag('install_recommends|install-recommends', false),
+    release: task.read('text', 'default_release|default-release'),
+  }
+  const purge = () => {
+    const names = task.need('list', NAMES)
+    // without any name, dpkg would list all packages
+    const unless = script`! dpkg -s no-package ${names} 2>/dev/null | grep -q '^Status: .* config-files'`
+    return guarded(task, script`DEBIAN_FRONTEND=noninteractive dpkg --purge ${names}`, unless, 'purge')
+  }
+  const declared = task.choose('state', 'present', {
+    present: () => packagesOf(task, options),
+    latest: () => packagesOf(task, { ...options, latest: 'true' }),
+    absent: () => several(packagesOf(task, { absent: 'true' }), task.either('purge', false, purge)),
+  })
+  return several(declared, autoremove)
+}
+
+export const PACKAGES: Mappings = {
+  apt,
+  package: apt,
+
+  apt_repository: (task) => {
+    if (task.raw('repo').startsWith('ppa:'))
+      unsupported('only Launchpad has the key of a PPA', 'declare aptRepository() with its URL and key')
+    withoutUpdate(task)
+    task.expect('mode', '0644', '644', '420')
+    return call('aptSource', task.need('text', 'repo'), {
+      filename: task.read('text', 'filename'),
+      absent: isAbsent(task),
+    })
+  },
+
+  apt_key: (task) => {
+    task.expect('state', 'present')
+    if (!task.has('url')) unsupported('the key does not come from a URL', 'give aptRepository() the key as a file')
+    const isPinned = /^[\dA-F ]{40,}$/i.test(task.raw('id'))
+    if (!isPinned && (task.has('id') || task.raw('url').startsWith('http:')))
+      unsupported('it lacks the whole fingerprint of the key', 'give it to aptKey()')
+    const url = task.need('text', 'url')
+    const name = task.isComputed('url')
+      ? `${url}.replaceAll(/\\W+/g, '-')`
+      : literal(`${URL.parse(task.raw('url'))?.hostname}-${hash('sha256', url).slice(0, 6)}`)
+    if (!task.has('keyring')) task.note('the key gets a file of its own, because Debian 13 lacks apt-key')
+    const path = task.has('keyring') ? task.need('path', 'keyring') : text`/etc/apt/trusted.gpg.d/${name}.gpg`
+    return call('aptKey', path, { url, fingerprint: task.read('text', 'id') })
+  },
+
+  deb822_repository: (task) => {
+    task.expect('state', 'present')
+    task.expect('enabled', 'true')
+    task.expect('types', 'deb')
+    if (!/^[a-z\d-]+$|\{\{/.test(task.raw('name')))
+      unsupported('Ansible gives the file another name', 'declare aptRepository()')
+    task.note('the file has another layout, so each tool rewrites that of the other')
+    const name = task.need('text', 'name')
+    const isUrl = /^https:|^\{\{/.test(task.raw('signed_by'))
+    const path = isUrl ? text`/etc/apt/keyrings/${name}.gpg` : task.read('path', 'signed_by')
+    const repository = call('aptRepository', name, {
+      uris: task.need('list', 'uris'),
+      suites: task.need('list', 'suites'),
+      components: task.read('list', 'components'),
+      architectures: task.read('list', 'architectures'),
+      key: path && `{ path: ${path} }`,
+    })
+    return several(isUrl && call('aptKey', path, { url: task.need('text', 'signed_by') }), repository)
+  },
+
+  debconf: (task) => {
+    const types = ['string', 'boolean', 'select', 'multiselect', 'password', 'note', 'text']
+    const type = task.choose('vtype', '', Object.fromEntries(types.map((name) => [name, literal(name)])))
+    return call('debconf', task.need('text', 'question|selection|setting'), {
+      package: task.need('text', 'name|pkg'),
+      type,
+      value: task.need(task.raw('vtype') === 'password' ? 'secret' : 'answer', 'value|answer'),
+    })
+  },
+
+  dpkg_selections: (task) => {
+    const [name, selection] = [task.need('text', 'name'), task.need('text', 'selection')]
+    const unless = script`dpkg --get-selections ${name} | grep -q '[[:space:]]'${selection}'$'`
+    return guarded(task, script`echo ${name} ${selection} | dpkg --set-selections`, unless)
+  },
+
+  pip: (task) => {
+    if (!task.has('virtualenv'))
+      unsupported("it installs into the system's Python", 'declare a venv(), or a package of Debian')
+    if (task.has('virtualenv_command')) task.expect('virtualenv_command', 'python3 -m venv', '/usr/bin/python3 -m venv')
+    else task.note("Python's own venv replaces virtualenv")
+    const pinned = () => `[${text`${task.need('text', 'name')}==${task.need('text', 'version')}`}]`
+    const latest = task.choose('state', 'present', { present: 'false', latest: 'true' })
+    const venv = call('venv', task.need('path', 'virtualenv'), {
+      packages: task.has('version') ? pinned() : task.read('list', 'name'),
+      requirements: task.read('path', 'requirements'),
+      python: task.read('text', 'virtualenv_python'),
+      systemPackages: task.flag('virtualenv_site_packages'),
+      latest: latest === 'false' ? undefined : latest,
+      owner: task.read('text', '@become_user'),
+      env: task.read('env', '@environment'),
+    })
+    return several(call('packages', literal(['python3-venv'])), venv)
+  },
+}

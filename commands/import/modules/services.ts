@@ -1,0 +1,123 @@
+import { unsupported } from '../../../core/imported/stop.ts'
+import { type Code, call, type Entries, literal, script, several, text } from '../write/code.ts'
+import type { Mapping, Mappings, Options } from '../write/options.ts'
+import { fileOptions, guarded, isAbsent } from './common.ts'
+
+const NAME = 'name|service|unit'
+
+const daemonReload = (task: Options): Code => {
+  const [run, on] = [literal('systemctl daemon-reload'), task.changes()]
+  if (on !== undefined) return call('command', task.label(), { run, on, alreadyDone: 'true' })
+  return guarded(task, run, literal("! systemctl show --all -p NeedDaemonReload '*' | grep -q =yes"))
+}
+
+const inState = (task: Options, name: Code): Code => {
+  const [enabled, on] = [task.read('flag', 'enabled'), task.changes()]
+  const unit = (options: Entries) => call('service', name, { enabled, ...options })
+  const onlyEnabled = () => (enabled === undefined ? '' : unit({}))
+  const once = (verb: string) => () => {
+    const run = script`systemctl ${literal(verb)} ${name}`
+    if (on !== undefined) return several(onlyEnabled(), call('command', task.label(), { run, on, alreadyDone: 'true' }))
+    if (task.followsReply) return several(onlyEnabled(), call('always', task.label(), { run }))
+    return unsupported('it restarts or reloads in every run', 'give service() its files as restartOn or reloadOn')
+  }
+  if (on !== undefined && enabled !== undefined) task.note('enabled also holds without a change')
+  const states =
+    on === undefined
+      ? {
+          started: () => unit({ running: 'true' }),
+          stopped: () => unit({ running: 'false' }),
+          restarted: once('restart'),
+          reloaded: once('reload-or-restart'),
+        }
+      : {
+          restarted: () => unit({ restartOn: on }),
+          reloaded: () => unit({ reloadOn: on }),
+          started: once('start'),
+          stopped: once('stop'),
+        }
+  return task.choose('state', '', { ...states, '': onlyEnabled })
+}
+
+const service: Mapping = (task) => {
+  task.expect('scope', 'system')
+  task.expect('use', 'auto', 'systemd')
+  task.expect('no_block', 'false')
+  // Ansible ignores these under systemd
+  task.ignore('sleep', 'pattern', 'runlevel', 'arguments|args')
+  // service() itself reloads a unit whose file has changed
+  const reloads = task.flag('daemon_reload|daemon-reload') !== undefined && !task.has('state|enabled')
+  if (!task.has(NAME)) return several(reloads && daemonReload(task))
+  const name = task.need('text', NAME)
+  const mask = () =>
+    guarded(task, script`systemctl mask ${name}`, script`systemctl is-enabled ${name} | grep -qx masked`, 'mask')
+  const unmask = () =>
+    guarded(task, script`systemctl unmask ${name}`, script`! systemctl is-enabled ${name} | grep -qx masked`, 'unmask')
+  return several(
+    reloads && daemonReload(task),
+    task.has('masked') && task.either('masked', false, mask, unmask),
+    inState(task, name),
+  )
+}
+
+const scheduleOf = (task: Options): Code => {
+  const fields = ['minute', 'hour', 'day|dom', 'month', 'weekday|dow'].map((name) => task.readOr('text', name, '*'))
+  const usual = text(['', ' ', ' ', ' ', ' ', ''], ...fields)
+  const special = task.read('text', 'special_time')
+  if (special === undefined) return usual
+  return task.isComputed('special_time') ? `(${special} ? ${text`@${special}`} : ${usual})` : text`@${special}`
+}
+
+const cron: Mapping = (task) => {
+  fileOptions(task)
+  const name = task.need('text', 'name')
+  const table = {
+    user: task.read('text', 'user|@become_user'),
+    file: task.read('text', 'cron_file'),
+    absent: isAbsent(task),
+  }
+  const job = () =>
+    call('cron', name, {
+      at: scheduleOf(task),
+      run: task.read('text', 'job|value')?.concat(task.raw('job|value').endsWith('\n') ? '.trim()' : ''),
+      verbatim: /%|\{\{/.test(task.raw('job|value')) ? 'true' : undefined,
+      disabled: task.flag('disabled'),
+      ...table,
+    })
+  return task.either('env', false, () => cronvar(task), job)
+}
+
+const cronvar: Mapping = (task) =>
+  call('cron.variable', task.need('text', 'name'), {
+    value: task.read('content', 'value|job'),
+    after: task.read('text', 'insertafter'),
+    before: task.read('text', 'insertbefore'),
+    user: task.read('text', 'user|@become_user'),
+    file: task.read('text', 'cron_file'),
+    absent: isAbsent(task),
+  })
+
+const waitFor: Mapping = (task) => {
+  task.expect('state', 'started', 'present')
+  if (!task.has('path|port'))
+    unsupported('it only waits for a time', 'declare ready() with the condition that it waits for')
+  if (task.take('delay|sleep|connect_timeout')) task.note('the check starts at once, and is repeated twice a second')
+  if (task.changes()) task.note('the check also holds without a change')
+  const check = task.has('path')
+    ? script`test -e ${task.need('path', 'path')}`
+    : script`bash -c ': <"/dev/tcp/$0/$1"' ${task.readOr('text', 'host', '127.0.0.1')} ${task.need('text', 'port')}`
+  const seconds = task.readOr('number', 'timeout', 300)
+  return call('ready', task.label(), {
+    check,
+    within: task.isComputed('timeout') ? text`${seconds}s` : literal(`${seconds}s`),
+  })
+}
+
+export const SERVICES: Mappings = {
+  service,
+  systemd: service,
+  systemd_service: service,
+  cron,
+  cronvar,
+  wait_for: waitFor,
+}

@@ -1,0 +1,84 @@
+/** Modules that fetch or unpack something. */
+import { unsupported } from '../../../core/imported/stop.ts'
+import { type Code, call, script, text } from '../write/code.ts'
+import type { Mappings, Options } from '../write/options.ts'
+import { fileOptions, guarded, ownership } from './common.ts'
+
+const unpackOnHost = (task: Options, to: Code): Code => {
+  const from = task.need('path', 'src')
+  const more = task.readOr('list', 'extra_opts', [])
+  const run = task.raw('src').endsWith('.zip')
+    ? script`unzip -qo ${more} ${from} -d ${to}`
+    : script`tar -xf ${from} -C ${to} ${more}`
+  return guarded(task, run, call('exists', task.need('text', 'creates')))
+}
+
+export const SOURCES: Mappings = {
+  get_url: (task) => {
+    fileOptions(task)
+    task.expect('validate_certs', 'true')
+    if (task.take('timeout')) task.note('timeout is left out, and the download may take 600 s')
+    const checksum = task.has('sha256sum')
+      ? text`sha256:${task.need('text', 'sha256sum')}`
+      : task.read('text', 'checksum')
+    if (task.raw('checksum').includes('://'))
+      unsupported('the checksum comes from a URL', 'give download() the checksum itself')
+    if (checksum === undefined) {
+      task.expect('force', 'false')
+      task.note('without a checksum, only a missing file is downloaded')
+    }
+    task.ignore('force')
+    return call('download', task.need('destination', 'dest'), {
+      url: task.need('text', 'url'),
+      checksum,
+      ...ownership(task),
+    })
+  },
+
+  unarchive: (task) => {
+    if (/:\/\/|url/.test(task.raw('src')))
+      unsupported('it unpacks a URL without a checksum', 'give archive() the url and its sha256')
+    if (task.isComputed('remote_src|copy')) unsupported('remote_src is computed', 'declare archive()')
+    const isOnHost = [task.flag('remote_src'), task.flag('copy', false)].includes('true')
+    const to = task.need('path', 'dest')
+    if (isOnHost && task.has('creates') && !task.has('owner|group')) return unpackOnHost(task, to)
+    if (/^(\/var)?\/tmp\/?$/.test(task.raw('dest')))
+      unsupported('it unpacks into a public directory', 'give archive() a directory of its own')
+    const strip = /^--strip(?:-components)?[=, ](\d)$/.exec(task.raw('extra_opts'))?.[1]
+    if (strip !== undefined) task.ignore('extra_opts')
+    task.note('the owners in the archive are ignored, and a host of Ansible unpacks it once more')
+    const from = isOnHost
+      ? { path: task.need('path', 'src') }
+      : { source: task.method('file', task.need('text', 'src')) }
+    const archive = call('archive', to, {
+      ...from,
+      strip,
+      owner: task.read('text', 'owner|@become_user'),
+      group: task.read('text', 'group'),
+    })
+    return task.has('creates') ? `!${task.method('exists', task.need('path', 'creates'))} && ${archive}` : archive
+  },
+
+  git: (task) => {
+    for (const name of ['clone', 'recursive']) task.expect(name, 'true')
+    if (/^[\da-f]{7,39}$/.test(task.raw('version')))
+      unsupported('the commit id is abbreviated', 'give git() the whole id')
+    if (task.take('depth|single_branch')) task.note('depth and single_branch are left out, so the clone is whole')
+    if (task.flag('accept_hostkey|accept_newhostkey') && !/^(https?|git):/.test(task.raw('repo|name')))
+      task.note('accept_hostkey is left out: for SSH, give git() the hostKey')
+    const path = task.need('path', 'dest')
+    const checkout = call('git', path, {
+      repo: task.need('text', 'repo|name'),
+      ref: task.read('text', 'version'),
+      force: task.flag('force'),
+      owner: task.read('text', '@become_user'),
+      key: task.read('path', 'key_file'),
+    })
+    return task.either(
+      'update',
+      true,
+      () => checkout,
+      () => `!${task.method('exists', text`${path}/.git`)} && ${checkout}`,
+    )
+  },
+}

@@ -1,0 +1,88 @@
+/** Reads Jinja without rendering it. */
+import { MORE_FACTS } from '../../../core/imported/more-facts.ts'
+import { PLAY_NAMES } from '../../../core/imported/scope.ts'
+import { OF_PLAYS, providedNames, SETTINGS } from '../../../core/inventory/ansible/scope.ts'
+import { hasJinja } from '../../../core/inventory/ansible/value.ts'
+import { filterNamed } from '../../../core/templates/jinja/filters.ts'
+import { LOOKUPS } from '../../../core/templates/jinja/lookups.ts'
+import { parseJinja } from '../../../core/templates/jinja/parse.ts'
+import { shortName, testNamed } from '../../../core/templates/jinja/tests.ts'
+import type { Expression, Statement } from '../../../core/templates/jinja/tree.ts'
+import { fail, JinjaError } from '../../../core/templates/jinja/values.ts'
+
+export const parsed = (text: string): readonly Statement[] =>
+  parseJinja(text, { trimsBlocks: true, stripsIndentation: false, keepsBackslashes: false })
+
+/** `{{ port }}` → `port`. Undefined: it has more than one expression. */
+export const soleExpression = (text: string): string | undefined => {
+  const inner = /^\{\{-?(.*?)-?\}\}$/s.exec(text)?.[1]
+  return inner === undefined || hasJinja(inner) ? undefined : inner.trim()
+}
+
+/** `names`: the vars that it reads. `problem`: why Caravan cannot render it. */
+export type Uses = Readonly<{ names: readonly string[]; problem?: string }>
+
+const checkName = (name: string): void => {
+  const isKnown =
+    Object.hasOwn(PLAY_NAMES, name) ||
+    Object.hasOwn(MORE_FACTS, name.slice('ansible_'.length)) ||
+    providedNames().includes(name) ||
+    SETTINGS.test(name) ||
+    /^ansible_(packages|services|getent_\w+|lo|(eth|en[a-z]|br|bond|wg|tun|docker)\d\w*)$/.test(name)
+  if (name === 'ansible_keys') fail('ansible_facts cannot be listed')
+  if (!isKnown && (name.startsWith('ansible_') || OF_PLAYS.test(name))) fail(`Caravan does not have ${name}`)
+}
+
+const wordOf = (node: Readonly<{ type: string; value?: unknown }> | undefined): string =>
+  node?.type === 'Identifier' || node?.type === 'StringLiteral' ? String(node.value) : ''
+
+/** The parts of a node that are evaluated. @throws JinjaError */
+const partsOf = (node: Expression): readonly unknown[] => {
+  if (node.type === 'KeywordArgumentExpression') return [node.value]
+  if (node.type === 'FilterExpression') {
+    const { callee, args } = node.filter.type === 'CallExpression' ? node.filter : { callee: node.filter, args: [] }
+    const [, is, name = ''] = /^(is )?(?:not )?(.*)$/.exec(wordOf(callee)) ?? []
+    if (is) testNamed(name)
+    else filterNamed(name === 'map' && args[0]?.type === 'StringLiteral' ? args[0].value : name)
+    if (name === 'random' && args.length === 0) fail('random without a seed differs in each run')
+    return [node.operand, args]
+  }
+  if (node.type === 'MemberExpression') {
+    if (
+      wordOf(node.object) === 'ansible_facts' &&
+      wordOf(node.property) !== 'get' &&
+      (!node.computed || node.property.type === 'StringLiteral')
+    )
+      return [{ type: 'Identifier', value: `ansible_${wordOf(node.property)}` }]
+    return node.computed ? [node.object, node.property] : [node.object]
+  }
+  if (node.type === 'CallExpression' && /^(lookup|query|q)$/.test(wordOf(node.callee)))
+    if (!LOOKUPS.includes(shortName(wordOf(node.args[0])))) fail(`the lookup ${wordOf(node.args[0])} is not supported`)
+  return Object.values(node)
+}
+
+const namesIn = (node: unknown): readonly string[] => {
+  if (!(node instanceof Object)) return []
+  if (Array.isArray(node) || node instanceof Map) return [...node].flatMap(namesIn)
+  const expression = node as Expression
+  return expression.type === 'Identifier' ? [expression.value] : partsOf(expression).flatMap(namesIn)
+}
+
+const known = new Map<string, Uses>()
+
+export const usesOf = (text: string): Uses => {
+  const uses = known.get(text) ?? read(text)
+  known.set(text, uses)
+  return uses
+}
+
+const read = (text: string): Uses => {
+  try {
+    const names = hasJinja(text) ? [...new Set(namesIn(parsed(text)))] : []
+    names.forEach(checkName)
+    return { names }
+  } catch (error) {
+    if (!(error instanceof JinjaError || error instanceof RangeError)) throw error
+    return { names: [], problem: error.message }
+  }
+}

@@ -1,0 +1,47 @@
+/** Finds roles. Source: docs.ansible.com, "Storing and finding roles" */
+import { globSync, readdirSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { ansibleConfig } from '../../../core/inventory/ansible-config.ts'
+import { withHome } from '../../../core/local/directories.ts'
+import { isDirectory, isFile, yamlAt } from './yaml.ts'
+
+export const isRole = (directory: string): boolean =>
+  ['tasks', 'meta', 'handlers', 'defaults'].some((folder) => yamlAt(join(directory, folder, 'main')) !== undefined)
+
+const SKIPPED = /^(\.|node_modules$|molecule$|site-packages$)/
+
+/** The directory itself if it is a role, and else all roles below it. */
+export const rolesIn = (directory: string): readonly string[] => {
+  if (isRole(directory) && !isDirectory(join(directory, 'roles'))) return [directory]
+  return readdirSync(directory, { withFileTypes: true })
+    .filter((entry) => !SKIPPED.test(entry.name) && (entry.isDirectory() || isRole(join(directory, entry.name))))
+    .flatMap(({ name }) => rolesIn(join(directory, name)))
+    .sort()
+}
+
+const ancestorsOf = (directory: string): readonly string[] =>
+  dirname(directory) === directory ? [] : [directory, ...ancestorsOf(dirname(directory))]
+
+const configuredPaths = (from: string): readonly string[] => {
+  const project = ancestorsOf(from).find((directory) => isFile(join(directory, 'ansible.cfg')))
+  const { value = '~/.ansible/roles:/etc/ansible/roles', base = '.' } =
+    ansibleConfig(project).get('defaults.roles_path') ?? {}
+  return value.split(':').map((path) => resolve(base, withHome(path)))
+}
+
+/** `from`: the directory of the playbook, or that which holds the calling role. */
+export const findRole = (name: string, from: string): string | undefined => {
+  const inCollection = name.replace(/^(\w+)\.(\w+)\.(\w+)$/, 'collections/ansible_collections/$1/$2/roles/$3')
+  const around = ancestorsOf(from).filter((directory) => directory.endsWith('/roles'))
+  return [
+    ...[join(from, 'roles'), ...configuredPaths(from), from, ...around].map((base) => resolve(base, name)),
+    ...(inCollection === name ? [] : [from, withHome('~/.ansible')].map((base) => resolve(base, inCollection))),
+  ].find((path) => isRole(path) || ['tasks', 'vars'].some((folder) => isDirectory(join(path, folder))))
+}
+
+/** The files in these folders of a role. */
+export const filesOf = (role: string, ...folders: readonly string[]): readonly string[] =>
+  folders
+    .flatMap((folder) => globSync(`${folder}/**`, { cwd: role }).sort())
+    .map((name) => join(role, name))
+    .filter(isFile)

@@ -1,0 +1,64 @@
+import { existsSync, statSync } from 'node:fs'
+import { relative } from 'node:path'
+import { readText } from '../../../core/inventory/ansible/load.ts'
+import { type Value as Written, wrong } from '../../../core/inventory/ansible/value.ts'
+import { parseAnsibleYaml } from '../../../core/inventory/ansible/yaml.ts'
+import { isVault } from '../../../core/secrets/encryption.ts'
+import type { Value } from '../../../core/templates/jinja/values.ts'
+
+export type { Written }
+
+const MOST_BYTES = 2 * 1024 ** 2
+
+export const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile()
+export const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()
+
+export const shown = (path: string): string => relative(process.cwd(), path) || '.'
+
+/** The file with this name and any ending of YAML. */
+export const yamlAt = (path: string): string | undefined =>
+  ['.yml', '.yaml', '.json', ''].map((ending) => path + ending).find(isFile)
+
+export type YamlFile = Readonly<{ path: string; lines: readonly string[]; top: Written }>
+
+/** @throws InventoryError with file and line */
+export const readYaml = (path: string): YamlFile => {
+  if (statSync(path).size > MOST_BYTES) throw wrong(shown(path), 'it has over 2 MiB, which is the limit')
+  const text = readText(path)
+  if (isVault(text))
+    throw wrong(
+      `${shown(path)}:1`,
+      'it is encrypted, and its text would be in the code',
+      'move its secrets into vars, and decrypt it',
+    )
+  return { path, lines: text.split(/\r?\n/), top: parseAnsibleYaml(text, shown(path)) }
+}
+
+export const exactOf = ({ exact, value }: Written): Value => (exact === undefined ? (value as Value) : exact)
+
+/** Many keywords take one value or a list. */
+export const itemsOf = (written: Written | undefined): readonly Written[] =>
+  written === undefined || written.value === null ? [] : (written.items?.flatMap(itemsOf) ?? [written])
+
+export const textsOf = (written: Written | undefined): readonly string[] =>
+  itemsOf(written).map(({ value }) => String(value))
+
+/** All texts in a value, at any depth. */
+export const textsIn = (value: unknown): readonly string[] => {
+  if (typeof value === 'string') return [value]
+  return value instanceof Object && !('__ansible_unsafe' in value) ? Object.values(value).flatMap(textsIn) : []
+}
+
+export const isFalse = (written: Written | undefined): boolean => /^(false|no)$/i.test(String(written?.value))
+
+/** The lines of the item or entry that starts at this place, without their common indentation. */
+export const linesAt = ({ lines }: YamlFile, at: string): readonly string[] => {
+  const start = Number(at.split(':').at(-1)) - 1
+  const first = lines[start] ?? ''
+  const depth = first.search(/\S/)
+  let end = start + 1
+  const belongs = (line: string) => /^\s*(#|$)/.test(line) || line.search(/\S/) >= depth + Number(/^\s*-/.test(first))
+  while (end < lines.length && belongs(lines[end] ?? '')) end++
+  const own = lines.slice(start, end).map((line) => line.slice(Math.min(depth, line.search(/\S|$/))).trimEnd())
+  return own.slice(0, own.findLastIndex((line) => !/^\s*(#|$)/.test(line)) + 1)
+}

@@ -1,0 +1,56 @@
+import { unsupported } from '../../../core/imported/stop.ts'
+import { hasJinja } from '../../../core/inventory/ansible/value.ts'
+import { soleExpression } from '../read/jinja.ts'
+import type { Task } from '../read/tasks.ts'
+import { textsOf } from '../read/yaml.ts'
+import { type Code, literal, named } from './code.ts'
+import type { Draft } from './draft.ts'
+import { checkJinja } from './uses.ts'
+
+/** The text with its strings and brackets blanked, so that only its own operators remain. */
+const outline = (text: string): string => {
+  const blanked = text.replaceAll(/'[^']*'|"[^"]*"|\([^()'"]*\)/g, (part) => '_'.repeat(part.length))
+  return blanked === text ? text : outline(blanked)
+}
+
+const operandsOf = (given: string, operator: 'and' | 'or'): readonly string[] => {
+  const text = given.trim()
+  const shape = outline(text)
+  if (text.startsWith('(') && /^_+$/.test(shape)) return operandsOf(text.slice(1, -1), operator)
+  const found = new RegExp(`\\s${operator}\\s`).exec(shape)
+  if (found === null || /\sif\s|[{\\]/.test(shape) || (operator === 'and' && /\sor\s/.test(shape))) return [text]
+  return [text.slice(0, found.index), text.slice(found.index + found[0].length)].flatMap((part) =>
+    operandsOf(part, operator),
+  )
+}
+
+const bare = (condition: string): string => soleExpression(condition.trim()) ?? condition
+
+/** All must hold. */
+export const conditionsOf = ({ keywords }: Pick<Task, 'keywords'>, keyword = 'when'): readonly string[] =>
+  textsOf(keywords.get(keyword))
+    .flatMap((text) => operandsOf(bare(text), 'and'))
+    .filter(Boolean)
+
+export const asJinja = (condition: string): string => `{{ ${condition} }}`
+
+/** The names in `a is changed or b.changed`. Undefined: it is another condition. */
+export const changesIn = (condition: string, { origins }: Draft): readonly string[] | undefined => {
+  const names = operandsOf(condition, 'or').map(
+    (part) =>
+      /^(\w+)(?:\s+is\s+changed|\s*\|\s*changed|\.changed|\[.changed.\])(?:\s*==\s*[tT]rue|\s*\|\s*bool)?$/.exec(
+        part,
+      )?.[1] ?? '',
+  )
+  return names.every((name) => (origins.get(name) ?? 'reply') !== 'reply') ? names : undefined
+}
+
+/** @throws Unsupported */
+export const conditionCode = (given: string, vars: string, draft: Draft): Code => {
+  const condition = bare(given).trim()
+  if (hasJinja(condition)) unsupported('a condition has {{ }} inside', 'write it as one expression')
+  checkJinja([asJinja(condition)], draft)
+  const [, name, negation] = /^([\w.]+) is (not |un)?defined$/.exec(condition) ?? []
+  if (name !== undefined) return `${negation ? '!' : ''}${named(vars)}.has(${literal(name)})`
+  return `${named(vars)}.is(${literal(condition)})`
+}

@@ -1,0 +1,130 @@
+/** The file that a role or a playbook becomes, while it is written. */
+import { readFileSync, statSync } from 'node:fs'
+import type { Vars } from '../../../core/inventory/ansible/value.ts'
+import { isVault } from '../../../core/secrets/encryption.ts'
+import { filesOf } from '../read/roles.ts'
+import type { Task } from '../read/tasks.ts'
+import { readYaml, type Written } from '../read/yaml.ts'
+import type { Code } from './code.ts'
+import { RESERVED } from './names.ts'
+
+/** What became of a task. `need`: why a person has to edit it. */
+export type Outcome = Readonly<{
+  at: string
+  need?: string | undefined
+  notes: readonly string[]
+  isForDebian: boolean
+}>
+
+/** `reply`: from a task that only reads. `change`: the result of a resource. `hole`: from a task that is not written. */
+export type Origin = 'reply' | 'change' | 'hole' | 'skipped'
+
+export type Draft = Readonly<{
+  name: string
+  /** That of the role or of the playbook. */
+  directory: string
+  isRole: boolean
+  /** The text of its tasks, vars and templates. */
+  text: string
+  /** All values that its files of vars have for a name. */
+  values: ReadonlyMap<string, readonly Written[]>
+  /** By their file, and the keywords that their tasks inherit. */
+  functions: Map<string, { name: string; body: Code; isForDebian: boolean }>
+  /** The functions that other roles call. */
+  exported: Set<string>
+  /** The options of `importedRole`. */
+  definition: Record<string, Code | undefined>
+  /** The other roles that it names, under their names here. */
+  imports: Map<Draft, string>
+  /** The directories of the roles whose vars it sees. */
+  related: Set<string>
+  origins: Map<string, Origin>
+  notified: Set<string>
+  /** The last task that declares each thing without a condition. */
+  claims: Map<string, Readonly<{ state: string; at: string }>>
+  outcomes: Map<string, Outcome>
+  names: Set<string>
+  /** The statements before its functions. */
+  head: Code[]
+}>
+
+/** The handlers of a role, or of a play if it lacks `directory`. */
+export type Neighbour = Readonly<{ directory?: string; handlers: readonly Task[] }>
+
+/** The place of a task. */
+export type Place = Readonly<{
+  draft: Draft
+  /** Returns the top of a role, and writes its draft first if it is new. */
+  enter: (directory: string, from: Pick<Place, 'trail' | 'neighbours'>) => Place
+  /** The name of its `Vars` in the code. */
+  vars: string
+  /** The keywords of the blocks and imports around it. */
+  inherited: Vars
+  /** The files that lead to it. */
+  trail: readonly string[]
+  /** Each reads handlers that it may notify. Those of its own role come first. */
+  neighbours: readonly (() => Neighbour)[]
+  isForDebian: boolean
+  isConditional: boolean
+  followsChange: boolean
+  followsReply: boolean
+}>
+
+export const TOP = {
+  vars: 'vars',
+  inherited: new Map(),
+  isForDebian: true,
+  isConditional: false,
+  followsChange: false,
+  followsReply: false,
+} as const
+
+const MOST_BYTES = 1024 ** 2
+
+/** Empty for a vault or a large file. */
+export const plainTextOf = (path: string): string => {
+  const text = statSync(path).size > MOST_BYTES ? '' : readFileSync(path, 'utf8')
+  return isVault(text) ? '' : text
+}
+
+const valuesOf = (role: string): Draft['values'] => {
+  const files = filesOf(role, 'defaults', 'vars').filter((path) => /\.ya?ml$/.test(path) && plainTextOf(path) !== '')
+  const entries = files.flatMap((path) => [...(readYaml(path).top.entries ?? [])])
+  return new Map(
+    [...Map.groupBy(entries, ([name]) => name)].map(([name, own]) => [name, own.map(([, value]) => value)]),
+  )
+}
+
+/** `playbook`: its text, if it is not a role. */
+export const newDraft = (name: string, directory: string, playbook?: string): Draft => ({
+  name,
+  directory,
+  isRole: playbook === undefined,
+  text: [playbook, ...filesOf(directory, 'tasks', 'handlers', 'defaults', 'vars', 'templates').map(plainTextOf)].join(
+    '\n',
+  ),
+  values: playbook === undefined ? valuesOf(directory) : new Map(),
+  functions: new Map(),
+  exported: new Set(),
+  definition: {},
+  imports: new Map(),
+  related: new Set(),
+  origins: new Map(),
+  notified: new Set(),
+  claims: new Map(),
+  outcomes: new Map(),
+  names: new Set(RESERVED),
+  head: [],
+})
+
+/** A task that is reached twice keeps its worse outcome. */
+export const record = (
+  { draft, isForDebian }: Place,
+  at: string,
+  need?: string,
+  notes: readonly string[] = [],
+): void => {
+  const known = draft.outcomes.get(at)
+  if (known?.isForDebian && (!isForDebian || known.need !== undefined)) return
+  draft.outcomes.set(at, { at, need, notes, isForDebian })
+}

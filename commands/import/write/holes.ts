@@ -1,0 +1,73 @@
+import { relative } from 'node:path'
+import { CaravanError } from '../../../core/errors.ts'
+import { Unsupported } from '../../../core/imported/stop.ts'
+import { isComputed } from '../../../core/inventory/ansible/value.ts'
+import { JinjaError } from '../../../core/templates/jinja/values.ts'
+import { SCRIPT } from '../modules/commands.ts'
+import { leavesOf, type Task } from '../read/tasks.ts'
+import { isFalse, linesAt } from '../read/yaml.ts'
+import { type Code, call, literal } from './code.ts'
+import { type Place, record } from './draft.ts'
+import { holdsSecret } from './secrets.ts'
+
+/** The vars that a task sets. */
+export const assignedBy = ({ module, options, keywords }: Task): readonly string[] => [
+  ...(module === 'set_fact' ? options.keys() : []),
+  ...(keywords.has('register') ? [String(keywords.get('register')?.value)] : []),
+]
+
+export const isUnlogged = ({ keywords }: Task): boolean => keywords.has('no_log') && !isFalse(keywords.get('no_log'))
+
+/** With `no_log`, text without Jinja is itself what must not be shown. */
+export const hasSecret = (task: Task): boolean => {
+  const own = [...task.options, ...task.keywords].filter(
+    ([name]) => !['block', 'rescue', 'always'].includes(name) || task.module !== 'block',
+  )
+  const texts = own.filter(([name]) =>
+    task.module === 'set_fact'
+      ? task.options.has(name)
+      : `content|line|block|value|${SCRIPT}`.split('|').includes(name),
+  )
+  const isHidden =
+    (isUnlogged(task) && task.module !== 'include_vars') || task.options.get('vtype')?.value === 'password'
+  return (
+    own.some(([name, { value }]) => holdsSecret({ [name]: value })) ||
+    (isHidden && texts.some(([, { value }]) => typeof value === 'string' && !isComputed(value)))
+  )
+}
+
+/** The error as the reason of a hole. Others, such as broken YAML, end the import. */
+export const asReason = (error: unknown): CaravanError => {
+  if (error instanceof Unsupported) return error
+  if (error instanceof JinjaError) return new CaravanError(error.message)
+  throw error
+}
+
+/** `nginx/tasks/main.yml:12` */
+export const originOf = ({ file, at }: Pick<Task, 'file' | 'at'>, { draft }: Place): string =>
+  `${draft.isRole ? `${draft.name}/` : ''}${relative(draft.directory, file.path)}:${at.split(':').at(-1)}`
+
+export const holeAt = (origin: string, { message, details }: CaravanError, lines?: readonly string[]): Code =>
+  call('hole', literal(origin), {
+    reason: literal(message),
+    way: literal(details.hint ?? USUAL_WAY),
+    task: lines && literal(lines),
+  })
+
+const USUAL_WAY = 'declare it with the types of docs/resources.md, or leave that part out'
+
+const withDuties = ({ message, details: { hint = USUAL_WAY } }: CaravanError, { keywords }: Task): CaravanError => {
+  const duties = ['notify', 'register'].filter((name) => keywords.has(name)).map((name) => `${name}()`)
+  return new CaravanError(message, { hint: duties.length === 0 ? hint : `${hint}. Keep its ${duties.join(' and ')}` })
+}
+
+/** The expression for a task that a person has to write. */
+export const holeFor = (task: Task, reason: CaravanError, place: Place): Code => {
+  const leaves = leavesOf(task)
+  for (const leaf of leaves) {
+    record(place, leaf.at, reason.message)
+    for (const name of assignedBy(leaf)) place.draft.origins.set(name, 'hole')
+  }
+  const isWithheld = [task, ...leaves].some((own) => hasSecret(own) || isUnlogged(own))
+  return holeAt(originOf(task, place), withDuties(reason, task), isWithheld ? undefined : linesAt(task.file, task.at))
+}

@@ -1,0 +1,67 @@
+/** Finds the files that an include may name. */
+import { dirname, join, relative, resolve } from 'node:path'
+import { unsupported } from '../../../core/imported/stop.ts'
+import { hasJinja } from '../../../core/inventory/ansible/value.ts'
+import { soleExpression } from '../read/jinja.ts'
+import { filesOf } from '../read/roles.ts'
+import { DEBIAN, filledOn, SUPPORTED } from '../read/systems.ts'
+import { FREE_FORM, leavesOf, type Task, tasksIn } from '../read/tasks.ts'
+import { isFile, readYaml, textsIn } from '../read/yaml.ts'
+import type { Draft } from './draft.ts'
+import { mayMatch } from './handlers.ts'
+import { assignedBy } from './holes.ts'
+import { loopKeyword } from './wrapping.ts'
+
+export const isInclude = ({ module }: Task): boolean => /^(include|(include|import)_tasks)$/.test(module)
+
+export const includedName = ({ options }: Task): string =>
+  String((options.get('file') ?? options.get(FREE_FORM))?.value).replace(/^\{\{ *role_path *\}\}\//, '')
+
+export const includedPath = (name: string, task: Task, { directory }: Draft): string | undefined =>
+  [dirname(task.file.path), task.file.path.replace(/\/handlers\/.*/, '/tasks'), join(directory, 'tasks'), directory]
+    .map((base) => resolve(base, name))
+    .find(isFile)
+
+export type Candidate = Readonly<{ name: string; path: string; isForDebian: boolean }>
+
+/** The existing files that these names with Jinja may stand for. */
+export const candidatesFor = (names: readonly string[], task: Task, draft: Draft): readonly Candidate[] => {
+  const all = filesOf(draft.directory, 'tasks').filter(
+    (path) => path !== task.file.path && !/tasks\/main\.\w+$/.test(path),
+  )
+  const known = all.map((path) => relative(dirname(task.file.path), path))
+  const on = (systems: typeof DEBIAN) =>
+    names
+      .flatMap((name) => systems.map((system) => filledOn(system, name)))
+      .flatMap((name) => (hasJinja(name) ? known.filter((file) => mayMatch(name, file)) : name))
+  return [...new Set(on(SUPPORTED))].flatMap((name) => {
+    const path = includedPath(name, task, draft)
+    return path === undefined ? [] : { name, path, isForDebian: on(DEBIAN).includes(name) }
+  })
+}
+
+/** The names that an include may have. A var or an item that is the whole name stands for its written values. */
+export const includedNames = (task: Task, draft: Draft): readonly string[] => {
+  const name = includedName(task)
+  const variable = soleExpression(name)
+  if (variable === undefined) return [name]
+  const values = task.keywords.get(loopKeyword(task) ?? '')?.items ?? draft.values.get(variable) ?? []
+  const names = textsIn(values.map(({ value }) => value))
+  const isKnown = names.length > 0 && names.every((own) => soleExpression(own) === undefined)
+  return isKnown
+    ? names
+    : unsupported('a var decides which file is included', 'import that file as a role, and call it here')
+}
+
+/** The tasks below a block or an include, as far as their files are known. */
+const tasksBelow = (task: Task, draft: Draft, seen: Set<string>): readonly Task[] =>
+  leavesOf(task).flatMap((leaf) => {
+    const path = isInclude(leaf) ? includedPath(includedName(leaf), leaf, draft) : undefined
+    if (path === undefined || seen.has(path)) return [leaf]
+    seen.add(path)
+    const file = readYaml(path)
+    return tasksIn(file.top, file).flatMap((inner) => tasksBelow(inner, draft, seen))
+  })
+
+export const assignedBelow = (task: Task, draft: Draft): readonly string[] =>
+  tasksBelow(task, draft, new Set()).flatMap(assignedBy)

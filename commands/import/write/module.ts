@@ -1,0 +1,74 @@
+/** Makes the text of a file from a draft. */
+import { dirname, join, relative } from 'node:path'
+import { type Code, call, literal, named, namesIn, text, withoutMarks } from './code.ts'
+import type { Draft } from './draft.ts'
+import { IMPORTS } from './names.ts'
+
+const STRINGS_AND_COMMENTS = /"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`|^\/\/.*$/gm
+
+/** Without a name it is an expression. Linters reject a generator that yields nothing. */
+export const functionOf = (name: string, body: Code): Code => {
+  const yields = /\byield\b(?!:)/.test(body.replaceAll(STRINGS_AND_COMMENTS, ''))
+  const block = `{\n${body}${yields ? '' : '\nreturn []'}\n}`
+  const usesVars = namesIn(body).has('vars')
+  if (name !== '')
+    return `function${yields ? '*' : ''} ${name}(${usesVars ? '' : '_'}vars: ${named('Vars')}): ${named('Tasks')} ${block}`
+  const parameter = usesVars ? '(vars)' : '()'
+  return yields ? `function* ${parameter} ${block}` : `${parameter} => ${block}`
+}
+
+/** A path that holds wherever the repository is checked out. */
+export const directoryCode = (from: string, to: string): Code =>
+  from === to ? 'import.meta.dirname' : text`${'import.meta.dirname'}/${literal(relative(from, to))}`
+
+export const pathOf = ({ name, isRole }: Draft, project: string): string =>
+  isRole ? join(project, 'roles', name, 'index.ts') : join(project, 'playbooks', `${name}.plays.ts`)
+
+/** As Biome sorts imports: letter by letter, a capital before its small letter. */
+const inOrder = (names: readonly string[]): readonly string[] => {
+  const keyOf = (name: string) =>
+    name.replaceAll(/[a-z]/gi, (letter) => letter.toLowerCase() + (letter < 'a' ? 'a' : 'b'))
+  return names.toSorted((first, second) => keyOf(first).localeCompare(keyOf(second), 'en', { numeric: true }))
+}
+
+const importsOf = (draft: Draft, body: Code, project: string): readonly string[] => {
+  const used = namesIn(body)
+  const ofPackages = Object.entries(IMPORTS).flatMap(([from, all]) => {
+    const names = inOrder(all.filter((name) => used.has(name))).map((name) =>
+      /^[A-Z]/.test(name) ? `type ${name}` : name,
+    )
+    return names.length === 0 ? [] : `import { ${names} } from '${from}'`
+  })
+  const roles = new Map(
+    [...draft.imports].filter(([, local]) => used.has(local)).map((entry) => [entry[0].name, entry]),
+  )
+  const ofRoles = inOrder([...roles.keys()]).map((name) => {
+    const [role, local] = roles.get(name) as [Draft, string]
+    const functions = inOrder([...role.exported]).filter((own) => used.has(`${local}_${own}`))
+    const more = functions.length === 0 ? '' : `, { ${functions.map((own) => `${own} as ${local}_${own}`)} }`
+    return `import ${local}${more} from ${literal(relative(dirname(pathOf(draft, project)), pathOf(role, project)))}`
+  })
+  return [...ofPackages, ...ofRoles]
+}
+
+const roleOf = (draft: Draft, project: string): Code => {
+  const related = [...draft.related].map((directory) => relative(draft.directory, directory)).filter(Boolean)
+  const definition = {
+    directory: directoryCode(dirname(pathOf(draft, project)), draft.directory),
+    related: related.length === 0 ? undefined : literal(related),
+    ...draft.definition,
+  }
+  return `export default ${call('importedRole', literal(draft.name), definition)}`
+}
+
+export const textOf = async (draft: Draft, project: string): Promise<string> => {
+  const functions = [...draft.functions.values()].map(
+    ({ name, body }) => (draft.exported.has(name) ? 'export ' : '') + functionOf(name, body),
+  )
+  const body = [draft.head.join('') + (draft.isRole ? roleOf(draft, project) : ''), ...functions].join('\n\n')
+  const { format } = await import('prettier')
+  const code = withoutMarks(`${importsOf(draft, body, project).join('\n')}\n\n${body}`)
+  const style = { parser: 'babel-ts', printWidth: 120, semi: false, singleQuote: true }
+  // the line breaks of the first pass change how a chain of calls is laid out
+  return format(await format(code, style), style)
+}

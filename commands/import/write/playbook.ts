@@ -1,0 +1,165 @@
+/** Writes the plays of a playbook. Source: docs.ansible.com, "Playbook Keywords" */
+import { basename, dirname, join, resolve } from 'node:path'
+import { CaravanError } from '../../../core/errors.ts'
+import { hasJinja, type Vars, wrong } from '../../../core/inventory/ansible/value.ts'
+import { findRole } from '../read/roles.ts'
+import { shortName, type Task, tasksIn } from '../read/tasks.ts'
+import { exactOf, isDirectory, isFile, itemsOf, readYaml, textsOf, type Written, type YamlFile } from '../read/yaml.ts'
+import { type Code, call, comment, dataOf, literal, named, namesIn, object } from './code.ts'
+import { type Draft, newDraft, type Place, record, TOP } from './draft.ts'
+import { flatHandlers } from './handlers.ts'
+import { holeAt, originOf } from './holes.ts'
+import { tagsNote, unusual } from './keywords.ts'
+import { directoryCode, functionOf } from './module.ts'
+import { handlersCode, type Library, listedRole } from './role.ts'
+import { holdsSecret } from './secrets.ts'
+import { writeTasks } from './tasks.ts'
+
+/** `project`: where the code goes. */
+type Writing = Readonly<{ draft: Draft; library: Library; project: string; trail: readonly string[] }>
+
+const WRITTEN = ['name', 'hosts', 'roles', 'pre_tasks', 'tasks', 'post_tasks', 'handlers', 'vars', 'vars_files', 'tags']
+const INHERITED = ['become', 'become_user', 'environment', 'no_log', 'diff', 'ignore_errors', 'run_once', 'check_mode']
+/** Every run reads facts, and no failure loses a restart. */
+const NEEDLESS = ['gather_facts', 'gather_subset', 'gather_timeout', 'force_handlers']
+
+const needOf = (name: string, { value, items }: Written, play: Vars): readonly [string, string] | undefined => {
+  const text = String(value)
+  if (name === 'hosts' && hasJinja(text))
+    return ['hosts has Jinja', 'write the group as on, and narrow it with --limit']
+  if (name === 'hosts' && /^(localhost|127\.0\.0\.1)$/.test(text))
+    return ['the play is for this computer', 'write it with zx in the playbook']
+  if (name === 'vars' && holdsSecret(value))
+    return ['a secret is written in vars', 'move it into a file of vars, and import again']
+  if (name === 'vars' && Object.keys(Object(value)).some((key) => /^ansible_(?!python)/.test(key)))
+    return ['its vars change the connection', 'set them in the inventory']
+  if (name === 'vars_files' && items?.some((item) => item.items))
+    return ['vars_files has alternatives', 'name one file']
+  if (name === 'tags' && text.split(',').includes('never'))
+    return ['it has the tag never', 'move it into a playbook of its own']
+  if (name === 'serial' && !play.has('pre_tasks') && !play.has('post_tasks')) return undefined
+  if (name === 'serial')
+    return ['it takes each host through all tasks in turn', 'see the rolling deploy of docs/playbooks.md']
+  if (name === 'remote_user' || name === 'user' || [WRITTEN, INHERITED, NEEDLESS].flat().includes(name))
+    return undefined
+  return [`${name} of a play is not supported`, 'see the options of play() in docs/playbooks.md']
+}
+
+const NOTES: Readonly<Record<string, string>> = {
+  serial: 'serial holds for each role by itself, one host at a time',
+  remote_user: 'remote_user is left out: set ansible_user in the inventory, or give -u',
+  user: 'user is left out: set ansible_user in the inventory, or give -u',
+}
+
+const inlineRole = (name: string, body: Code, handlers?: Code): Code =>
+  call('importedRole', literal(name), { tasks: functionOf('', body), handlers })
+
+const holeIn = (file: YamlFile, at: string, [reason, hint]: readonly [string, string], place: Place): Code => {
+  record(place, at, reason)
+  return `yield ${holeAt(originOf({ file, at }, place), new CaravanError(reason, { hint }))}\n`
+}
+
+const holesOf = (play: Vars, file: YamlFile, place: Place, project: string): Code => {
+  const holes = [...unusual(play)].map(([name, written]) => {
+    const need = needOf(name, written, play)
+    return need === undefined ? '' : holeIn(file, written.at, need, place)
+  })
+  const directory = dirname(file.path)
+  const isRead = [project, join(project, 'playbooks')].includes(directory)
+  const unread = isRead ? undefined : ['group_vars', 'host_vars'].find((name) => isDirectory(join(directory, name)))
+  const need = [
+    `${unread} beside the playbook is not in the project`,
+    'delete this hole if it is beside the inventory, and else move it there',
+  ] as const
+  return holes.join('') + (unread ? holeIn(file, file.top.at, need, place) : '')
+}
+
+const roleEntry = (task: Task, place: Place): Code => {
+  const body = writeTasks([task], place)
+  const local = [...place.draft.imports.values()].find((name) => namesIn(body).has(name))
+  if (local === undefined)
+    return inlineRole(basename(String(task.options.get('role')?.value)).replaceAll(/[^\w.-]/g, ''), body)
+  const remarks = body.replace(`yield* ${named('vars')}.dependOn(${named(local)})\n`, '')
+  return /^(\/\/.*\n)*$/.test(remarks) ? remarks + named(local) : `[${named(local)}, ${functionOf('', body)}]`
+}
+
+const writePlay = (play: Vars, file: YamlFile, { draft, library, project }: Writing): Code => {
+  const directory = dirname(file.path)
+  const roles = itemsOf(play.get('roles')).map((entry) => listedRole(entry, file))
+  const found = roles.flatMap(({ options }) => findRole(String(options.get('role')?.value), directory) ?? [])
+  const handlers = flatHandlers(tasksIn(play.get('handlers'), file))
+  const place: Place = {
+    ...TOP,
+    enter: library.enter,
+    trail: [],
+    draft: { ...draft, directory, claims: new Map() },
+    inherited: new Map([...play].filter(([name]) => INHERITED.includes(name))),
+    neighbours: [() => ({ handlers }), ...found.toReversed().map(library.neighbour)],
+  }
+  const section = (name: string): readonly Code[] => {
+    draft.notified.clear()
+    const body = writeTasks(tasksIn(play.get(name), file), place)
+    return body === '' ? [] : [inlineRole(name, body, handlersCode(place))]
+  }
+  const holes = holesOf(play, file, place, project)
+  const parts = [
+    holes === '' ? [] : inlineRole('play', holes),
+    section('pre_tasks'),
+    roles.map((role) => roleEntry(role, place)),
+    section('tasks'),
+    section('post_tasks'),
+  ]
+  const usable = (name: string) =>
+    play.get(name)?.value && !needOf(name, play.get(name) as Written, play) ? play.get(name) : undefined
+  const vars = itemsOf(usable('vars')).flatMap(({ entries = [] }) => [...entries])
+  const options = object({
+    on: literal(textsOf(usable('hosts')).join(',') || 'all'),
+    serial: usable('serial') && 'true',
+    directory: directory === project ? undefined : directoryCode(join(project, 'playbooks'), directory),
+    vars: vars.length === 0 ? undefined : dataOf(new Map(vars.map(([name, written]) => [name, exactOf(written)]))),
+    varsFiles: usable('vars_files') && literal(textsOf(usable('vars_files'))),
+    roles: `[\n${parts.flat().join(',\n')}]`,
+  })
+  const title = [...textsOf(play.get('name')), ...tagsNote(play)].join(' ')
+  const notes = Object.entries(NOTES).flatMap(([name, note]) => (play.has(name) ? `Note: ${note}.` : []))
+  return `${[title, ...notes].filter(Boolean).map(comment).join('')}...${call('importedPlay', options)},\n`
+}
+
+const playsIn = (path: string, writing: Writing): Code => {
+  const file = readYaml(path)
+  if (file.top.items === undefined)
+    throw wrong(file.top.at, 'a playbook must be a list of plays', 'name a playbook, or the directory of a role')
+  const trail = [...writing.trail, path]
+  const plays = file.top.items.map(({ entries = new Map<string, Written>(), at }) => {
+    if (entries.has('hosts')) return writePlay(entries, file, writing)
+    const [key, written] = [...entries].find(([name]) => /^(import_playbook|include)$/.test(shortName(name))) ?? []
+    if (written === undefined)
+      throw wrong(at, 'this play lacks hosts', 'for a file of tasks, name the directory of its role')
+    const inner = resolve(dirname(path), String(written.value))
+    if (trail.includes(inner)) throw wrong(at, `the imports form a cycle: ${basename(inner)} leads back to itself`)
+    const refused = [...entries].filter(([name]) =>
+      name === key ? !isFile(inner) : name !== 'name' && name !== 'tags',
+    )
+    const asPlay = new Map([
+      ['hosts', { value: 'all', at }],
+      ...refused.map(([name, own]) => [`${name} in an import`, own] as const),
+    ])
+    const heading = comment([`From ${written.value}`, ...tagsNote(entries)].join(' '))
+    return (
+      heading +
+      (refused.length > 0 ? writePlay(asPlay, file, writing) : '') +
+      (isFile(inner) ? playsIn(inner, { ...writing, trail }) : '')
+    )
+  })
+  return plays.join('\n')
+}
+
+/** @throws InventoryError */
+export const writePlaybook = (path: string, library: Library, project: string): Draft => {
+  const name = basename(path)
+    .replace(/\.\w+$/, '')
+    .replaceAll(/[^\w-]+/g, '-')
+  const draft = newDraft(name, dirname(path), readYaml(path).lines.join('\n'))
+  draft.head.push(`export const plays = [\n${playsIn(path, { draft, library, project, trail: [] })}]\n`)
+  return draft
+}

@@ -1,0 +1,197 @@
+/** Writes a task that has a module. */
+import { existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { placesOf } from '../../../core/imported/reading.ts'
+import { unsupported } from '../../../core/imported/stop.ts'
+import { isComputed } from '../../../core/inventory/ansible/value.ts'
+import { readsResult } from '../modules/common.ts'
+import { IGNORE_ENVIRONMENT, INQUIRIES, isInquiry, RESOURCES, STATEMENTS, wayFor } from '../modules/index.ts'
+import type { Task } from '../read/tasks.ts'
+import { isFalse, isFile, textsIn, textsOf } from '../read/yaml.ts'
+import { claim } from './claims.ts'
+import { arrow, type Code, call, comment, literal, named, several } from './code.ts'
+import { asJinja, conditionCode, conditionsOf } from './conditions.ts'
+import { plainTextOf, record } from './draft.ts'
+import { checkHandlers } from './handlers.ts'
+import { assignedBy } from './holes.ts'
+import { refuseKeyword, unusual } from './keywords.ts'
+import { type Given, type Mapping, type Options, optionsOf } from './options.ts'
+import { checkJinja, deepUses, mayBeUnset, readsReply } from './uses.ts'
+import { aroundResources, aroundStatements, inScope, loopKeyword, type Wrapping } from './wrapping.ts'
+
+/** `texts`: all Jinja that the task renders. `doubts`: why the code may fail in a run. */
+type Writing = Given &
+  Readonly<{ task: Task; wrapping: Wrapping; notes: Set<string>; texts: string[]; doubts: string[] }>
+
+const CHANGES = 'the changes that it follows'
+
+const optionsFor = (writing: Writing): Options => {
+  const { task, used, texts } = writing
+  const { draft, vars, followsChange, followsReply } = writing.wrapping.place
+  const options = optionsOf(writing)
+  const find: Options['find'] = (folder, option) => {
+    if (options.isComputed(option)) return undefined
+    const bases = [draft.directory, ...draft.related, dirname(task.file.path), join(draft.directory, '../..')]
+    const found = placesOf(bases, folder, options.raw(option)).find(existsSync)
+    if (found === undefined) writing.doubts.push(`${folder}/${options.raw(option)} does not exist`)
+    else if (folder === 'templates' && isFile(found)) texts.push(plainTextOf(found))
+    return found
+  }
+  return {
+    ...options,
+    find,
+    followsReply,
+    roleText: draft.text,
+    note: (difference) => void writing.notes.add(difference),
+    label: (part) => options.method('label', literal([task.name ?? task.module, part ?? []].flat().join(': '))),
+    condition: (jinja) => conditionCode(jinja, vars, draft),
+    all: () => {
+      options.ignore(...task.options.keys())
+      return task.options
+    },
+    changes: () => {
+      used.add(CHANGES)
+      return followsChange ? `${named(vars)}.changes` : undefined
+    },
+  }
+}
+
+/** An option that is usually omitted is checked in each run. */
+const refuseUnused = ({ written, used, task }: Writing, options: Options): void => {
+  for (const [name, { value }] of written) {
+    if (used.has(name) || value === null) continue
+    if (name === '@environment' && typeof value === 'string') options.expect(name, '{}')
+    else if (name.startsWith('@')) refuseKeyword(name.slice(1))
+    else if (isComputed(value) && /\(omit\b/.test(String(value))) options.expect(name)
+    else unsupported(`the option ${name} of ${task.module} is not supported`)
+  }
+}
+
+const refuseAfterChange = (): never =>
+  unsupported('it is done only after a change', 'declare it without the condition, or write a command() with on')
+
+const asStatement = (writing: Writing, options: Options, mapping: Mapping): Code => {
+  const { task, wrapping, checks, texts } = writing
+  const { draft, followsChange, followsReply } = wrapping.place
+  const code = mapping(options)
+  options.ignore('@become', '@become_user', '@environment', '@changed_when')
+  if (code === '' || task.module === 'assert') options.ignore('@run_once', '@delegate_to')
+  refuseUnused(writing, options)
+  if (code === '') return ''
+  if (followsChange) refuseAfterChange()
+  if (followsReply || readsReply(texts, draft)) for (const name of assignedBy(task)) draft.origins.set(name, 'reply')
+  return aroundStatements(wrapping, [...checks, code].join('\n'))
+}
+
+const asInquiry = (writing: Writing, options: Options, mapping: Mapping): Code => {
+  const { task, wrapping, checks } = writing
+  const {
+    loops: [loop],
+    condition,
+    place,
+  } = wrapping
+  if (place.followsChange) refuseAfterChange()
+  const result = mapping(options)
+  const name = String(options.take('@register')?.value ?? 'result')
+  const failures = isFalse(options.take('@failed_when')) ? [] : conditionsOf(task, 'failed_when')
+  if (failures.length > 0 && (loop || options.has('@ignore_errors'))) refuseKeyword('failed_when')
+  if (readsResult(options, 'changed') && !isFalse(task.keywords.get('changed_when'))) refuseKeyword('changed_when')
+  const neverChanges =
+    isFalse(task.keywords.get('changed_when')) ||
+    !(options.has('@changed_when') || Object.hasOwn(RESOURCES, task.module))
+  if (neverChanges) options.ignore('@notify')
+  options.ignore('@ignore_errors', '@changed_when')
+  refuseUnused(writing, options)
+  if (checks.length > 0) unsupported('an option that is not supported may be set')
+  place.draft.origins.set(name, 'reply')
+  const each = condition === '' ? result : `${condition} ? ${result} : ${options.method('skipped')}`
+  const kept = `${named('vars')}.register(${literal(name)}, ${loop ? `${loop.code}.map(${arrow(loop.name, each)})` : each})`
+  const fails = [condition, ...failures.map(options.condition)].filter(Boolean).join(' && ')
+  const failure = `\nif (${fails}) ${options.method('fail', literal(`${task.name ?? name} failed`))}`
+  return inScope(wrapping, kept + (failures.length > 0 ? failure : ''))
+}
+
+/** `until: result is succeeded` only repeats a task that failed. */
+const withoutRetries = (options: Options): void => {
+  if (!/^(\w+ *(is |\|) *(succe(ss|eded)|not failed)|not \w+\.failed|\w+\.rc == 0)?$/.test(options.raw('@until')))
+    return
+  if (options.take('@until|@retries|@delay'))
+    options.note('until and retries are left out, so a failure is not repeated')
+}
+
+const handlersOf = ({ task, wrapping }: Writing, options: Options): Code | undefined => {
+  const changedWhen = options.take('@changed_when')
+  const names = textsOf(options.take('@notify'))
+  if (names.length === 0 || isFalse(changedWhen)) return undefined
+  const isCommand = task.module === 'command' || task.module === 'shell'
+  if (changedWhen !== undefined && !(isCommand && changedWhen.value === true)) refuseKeyword('changed_when')
+  checkHandlers(names, wrapping.place)
+  if (options.isComputed('@notify')) return options.readOr('list', '@notify', [])
+  return literal(names.length === 1 ? names[0] : names)
+}
+
+const asResource = (writing: Writing, options: Options, mapping: Mapping): Code => {
+  const { task, wrapping, checks, used } = writing
+  const { place } = wrapping
+  const code = mapping(options)
+  const handlers = handlersOf(writing, options)
+  const result = options.take('@register')?.value
+  if (IGNORE_ENVIRONMENT.includes(task.module)) options.ignore('@environment')
+  withoutRetries(options)
+  refuseUnused(writing, options)
+  if (code !== '' && place.followsChange && !used.has(CHANGES)) refuseAfterChange()
+  claim(task, options, place)
+  if (!/^(true)?$/.test(options.raw('@changed_when')) && readsResult(options, 'changed')) refuseKeyword('changed_when')
+  if (code === '' && readsResult(options, '(?!succe|not failed)')) refuseKeyword('register')
+  if (result !== undefined) place.draft.origins.set(String(result), 'change')
+  if (code === '') return ''
+  const resources = several(...new Set(checks), handlers === undefined ? code : call('notify', handlers, code))
+  return aroundResources(
+    wrapping,
+    resources,
+    (all) => `yield ${result === undefined ? all : call('register', literal(String(result)), all)}`,
+  )
+}
+
+const codeOf = (writing: Writing, options: Options): Code => {
+  const { module } = writing.task
+  if (Object.hasOwn(STATEMENTS, module)) return asStatement(writing, options, STATEMENTS[module] as Mapping)
+  if (isInquiry(module, options) && !(writing.wrapping.place.followsChange && Object.hasOwn(RESOURCES, module)))
+    return asInquiry(writing, options, INQUIRIES[module] as Mapping)
+  if (Object.hasOwn(RESOURCES, module)) return asResource(writing, options, RESOURCES[module] as Mapping)
+  return unsupported(`the module ${module} is not supported`, wayFor(module))
+}
+
+/** @throws Unsupported */
+export const writeTask = (task: Task, wrapping: Wrapping): Code => {
+  const { draft, vars } = wrapping.place
+  // `diff: false` keeps content off the screen as `no_log` does
+  const keywords = [...unusual(task.keywords)].map(
+    ([name, value]) => [`@${name === 'diff' ? 'no_log' : name}`, value] as const,
+  )
+  const rendered = [...task.options.values(), task.keywords.get('environment')]
+  const texts = task.module === 'debug' ? [] : [...textsIn(rendered.map((written) => written?.value))]
+  const writing: Writing = {
+    task,
+    wrapping,
+    vars,
+    texts,
+    checks: [],
+    doubts: [],
+    notes: new Set(),
+    used: new Set(),
+    written: new Map([...task.options, ...keywords]),
+    mayBeUnset: (expression) => mayBeUnset(expression, draft),
+  }
+  const options = optionsFor(writing)
+  if (options.has('@delegate_to') && !Object.hasOwn(STATEMENTS, task.module)) refuseKeyword('delegate_to')
+  checkJinja(texts, draft)
+  options.ignore('@when', '@vars', '@tags', '@listen', '@no_log', '@loop_control', `@${loopKeyword(task)}`)
+  if (isFalse(task.keywords.get('check_mode'))) options.ignore('@check_mode')
+  const code = codeOf(writing, options)
+  const around = [...textsIn(task.keywords.get(loopKeyword(task) ?? '')?.value), ...conditionsOf(task).map(asJinja)]
+  const [doubt = deepUses([...texts, ...around], draft).problem] = writing.doubts
+  record(wrapping.place, task.at, doubt, [...writing.notes])
+  const remarks = [...[...writing.notes].map((note) => `Note: ${note}.`), ...(doubt ? [`TODO: ${doubt}.`] : [])]
+  return remarks.map(comment).join('') + code
+}

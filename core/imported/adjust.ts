@@ -1,0 +1,61 @@
+/** Gives resources the meaning that their tasks have in Ansible, where that depends on other tasks. */
+import { amended } from '../declare/amended.ts'
+import { identityOf, type Resource, stamped } from '../declare/resource.ts'
+import { quote } from '../local/quote.ts'
+import { declaredOf } from '../resources/files/kept.ts'
+import { command } from '../resources/run/command.ts'
+
+const variants = new Map<Resource['type'], Resource['type']>()
+
+/** Any task can notify. A directory does so when it changes itself, and not for its content. */
+export const followable = (resource: Resource): Resource => {
+  const { type } = resource
+  const inputs = type.restarts?.inputs
+  if (inputs === stamped || (inputs !== undefined && type.name !== 'directory')) return resource
+  const variant = variants.get(type) ?? { ...type, restarts: { ...type.restarts, inputs: stamped }, variantOf: type }
+  variants.set(type, variant)
+  return amended(resource, { type: variant })
+}
+
+const withWant = (resource: Resource, more: object): Resource =>
+  amended(resource, { want: { ...resource.want, ...more } })
+
+const isWhole = ({ type }: Resource): boolean =>
+  type.name === 'directory' || (type.name === 'file' && type.restarts?.inputs !== stamped)
+
+/** The `permissions` of a path that the role has declared become a part of that resource, also in `declared`. */
+export const joinedTo = (declared: Resource[], resource: Resource): Resource => {
+  const { type, id, want } = resource
+  if (type.name !== 'permissions' || want.recursive) return resource
+  const given = Object.fromEntries(Object.entries(declaredOf(want)).filter(([, value]) => value !== undefined))
+  let joined = resource
+  for (const [index, owner] of declared.entries()) {
+    if (owner.id !== id || !isWhole(owner)) continue
+    const kept = owner.want.kept?.filter((key: string) => want[key] === undefined)
+    joined = withWant(owner, { ...given, ...(kept && { kept }) })
+    declared[index] = joined
+  }
+  return joined
+}
+
+/** Ansible accepts any drop-in. Its restart or reload also starts a unit, unless a task decides whether it runs. */
+const asService = (resource: Resource, decided: ReadonlySet<string>, label: (name: string) => string) => {
+  const { restartOn = [], reloadOn = [] } = resource.want
+  const unit = withWant(resource, { keep: ['*'] })
+  const on = [...restartOn, ...reloadOn]
+  if (on.length === 0 || decided.has(identityOf(resource))) return [unit]
+  const run = `systemctl start -- ${quote(resource.id)}`
+  return [unit, amended(command(label(`start ${resource.id}`), { run, on, alreadyDone: true }), { at: resource.at })]
+}
+
+/** `earlier`: the resources of the host's earlier roles. */
+export const adjusted = (
+  resources: readonly Resource[],
+  earlier: readonly Resource[],
+  label: (name: string) => string,
+): readonly Resource[] => {
+  const decided = new Set([...earlier, ...resources].filter(({ want }) => want.running !== undefined).map(identityOf))
+  return resources.flatMap((resource) =>
+    resource.type.name === 'service' ? asService(resource, decided, label) : resource,
+  )
+}

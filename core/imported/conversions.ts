@@ -1,0 +1,172 @@
+/**
+ * Turns a value of Ansible into an option of a resource. `caravan import` converts a constant at once, and `Vars` a value
+ * with Jinja in each run. Source: Ansible's module_utils/common/validation.py
+ */
+import { normalize } from 'node:path/posix'
+import { wordsOf } from '../inventory/ansible/python.ts'
+import { quote } from '../local/quote.ts'
+import { isStoredForm } from '../resources/accounts/user-script.ts'
+import { isSecret, Secret } from '../secrets/secret.ts'
+import { filterNamed } from '../templates/jinja/filters.ts'
+import { asDict, plain, str } from '../templates/jinja/python.ts'
+import { Hidden, type Value, withSecrets } from '../templates/jinja/values.ts'
+import { mariadbPrivileges, postgresAttributes } from './privileges.ts'
+import { unsupported } from './stop.ts'
+
+const mapped = (value: Value, map: (value: Value) => Value): string | Secret => {
+  const result = withSecrets([value], ([revealed = null]) => map(revealed))
+  return result instanceof Hidden ? Secret.of('of a var', String(result.value), result.secrets) : String(result)
+}
+
+const text = (value: Value): string => {
+  const result = mapped(value, str)
+  if (!isSecret(result)) return result
+  return unsupported('it is a secret, and plans would show it', 'if they may, write vars.secret(…).reveal()')
+}
+
+const secret = (value: Value): Secret => {
+  const result = mapped(value, str)
+  return isSecret(result) ? result : Secret.of('of a var', result)
+}
+
+/** With its last slash, which marks a directory. */
+const destination = (value: Value): string => {
+  const path = text(value).replace(/^~(root)?(?=\/|$)/, '/root')
+  if (!path.startsWith('/') || /\$[{A-Za-z_]/.test(path))
+    unsupported('only the host can complete this path', 'write the absolute path')
+  return normalize(path)
+}
+
+const flag = (value: Value): boolean => {
+  const word = str(plain(value)).trim().toLowerCase()
+  if (!/^(y|yes|on|1|true|t|n|no|off|0|false|f)$/.test(word)) unsupported('it is not true or false')
+  return /^(y|on|1|t)/.test(word)
+}
+
+const BITS: Readonly<Record<string, number>> = { r: 4, w: 2, x: 1 }
+
+/** A number is the mode itself, so YAML's 644 without a zero is 01204. */
+const mode = (value: Value): string => {
+  const given = plain(value)
+  const written = typeof given === 'bigint' ? given.toString(8) : str(given).trim()
+  if (/^(0o)?0*[0-7]{1,4}$/.test(written)) return written.replace('o', '').padStart(4, '0').slice(-4)
+  const digits = new Map<string, number>()
+  const relative = () => unsupported('the mode depends on the old one', "write it in octal digits, such as '0755'")
+  for (const clause of written.split(',')) {
+    const [, who = '', rights = ''] = /^([ugoa]+)=([rwx]*)$/.exec(clause) ?? relative()
+    const digit = [...rights].reduce((sum, right) => sum | (BITS[right] ?? 0), 0)
+    for (const party of who.replace('a', 'ugo')) digits.set(party, digit)
+  }
+  return `0${[...'ugo'].map((party) => digits.get(party) ?? relative()).join('')}`
+}
+
+const list = (value: Value): string[] =>
+  (Array.isArray(value) ? value.flat().map(text) : text(value).split(',')).map((item) => item.trim()).filter(Boolean)
+
+const FOR_ONE_LINE: Readonly<Record<string, string>> = { '\\A': '^', '\\Z': '$', '(?P<': '(?<', '{,': '{0,' }
+
+/** Python's regular expression for one line. */
+const pattern = (value: Value): RegExp => {
+  const [, ignoresCase, source = ''] = /^(\(\?i\))?(.*)$/s.exec(text(value)) ?? []
+  const foreign = () => unsupported('this regular expression has another meaning outside of Python', 'rewrite it')
+  if (/\[:\w+:\]|\n|\\n/.test(source)) foreign()
+  try {
+    return new RegExp(
+      source.replaceAll(/\\.|\(\?P<|\{,/g, (piece) => FOR_ONE_LINE[piece] ?? piece),
+      ignoresCase && 'i',
+    )
+  } catch {
+    return foreign()
+  }
+}
+
+/** As in Python's expandvars and expanduser, also inside quotes. A variable that is not set stays as it is. */
+const expanding = (word: string): string =>
+  word
+    .split(/(^~[\w-]*(?:\/|$)|\$[A-Za-z_]\w*|\$\{[A-Za-z_]\w*\})/)
+    .map((part, index) => {
+      if (index % 2 === 0) return part && quote(part)
+      return part.startsWith('~') ? part : `"\${${part.replaceAll(/\W/g, '')}-${part.replaceAll(/[$}]/g, '\\$&')}}"`
+    })
+    .join('') || "''"
+
+const wordsIn = (value: Value): readonly string[] => {
+  if (Array.isArray(value)) return value.map(str)
+  const command = str(value)
+  try {
+    return wordsOf(command, '')
+  } catch {
+    return unsupported('a quote is not closed')
+  }
+}
+
+const line = (value: Value): string => {
+  const own = str(value).replace(/\n$/, '')
+  return own.includes('\n') ? unsupported('it has several lines', 'declare a block()') : own
+}
+
+const asJson = (value: Value): Value => filterNamed('to_json')([value], new Map())
+
+export const CONVERSIONS = {
+  /** Plain text. A secret is rejected. */
+  text,
+  /** Text, or a secret if it holds one. A list or map becomes JSON. */
+  content: (value: Value) => mapped(value, (own) => (own instanceof Object ? asJson(own) : str(own))),
+  /** Like `content`, for one line. */
+  line: (value: Value) => mapped(value, line),
+  secret,
+  flag,
+  number: (value: Value): number =>
+    /^-?\d+$/.test(str(plain(value)).trim()) ? Number(plain(value)) : unsupported('it is not a whole number'),
+  mode,
+  /** A list, or text with commas. */
+  list,
+  /** An absolute path in its shortest form. */
+  path: (value: Value): string => destination(value).replace(/(?<=.)\/$/, ''),
+  destination,
+  pattern,
+  /** The script for a line of the module `command`, in which no shell syntax counts. */
+  command: (value: Value) => mapped(value, (own) => wordsIn(own).map(expanding).join(' ')),
+  /** The script for a `validate` with `%s`. */
+  validator: (value: Value): string =>
+    wordsIn(text(value))
+      .map((word) => word.split('%s').map((part) => part && quote(part)))
+      .map((parts) => parts.join('"$1"') || "''")
+      .join(' '),
+  /** The `value` of `debconf`. */
+  answer: (value: Value) =>
+    typeof value === 'boolean' ? value : mapped(value, (own) => [own].flat().map(str).sort().join(', ')),
+  /** Environment variables. */
+  env: (value: Value): Record<string, string | Secret> =>
+    Object.fromEntries(
+      [value]
+        .flat()
+        .flatMap((part) => [...asDict(part)])
+        .map(([name, item]) => [str(plain(name)), mapped(item, str)]),
+    ),
+  /** A hash for /etc/shadow. `user` would take any other text for the password itself. */
+  hash: (value: Value): Secret =>
+    value !== '' && isStoredForm(secret(value)) ? secret(value) : unsupported('it is not the hash of a password'),
+  /** Public SSH keys, one a line. */
+  keys: (value: Value): string[] => {
+    const lines = str(plain(value)).split(/\r?\n/)
+    if (/^(https?|file):|PRIVATE KEY/.test(lines[0] ?? ''))
+      unsupported('it is not a public key', 'put the key into a var')
+    return lines.map((key) => key.trim()).filter((key) => key !== '' && !key.startsWith('#'))
+  },
+  /** The `priv` of `mysql_user`. */
+  privileges: (value: Value) =>
+    mariadbPrivileges(
+      value instanceof Map ? [...value].map((pair) => pair.map(text).join(':')) : text(value).split('/'),
+    ),
+  /** The `role_attr_flags` of `postgresql_user`. */
+  attributes: (value: Value) => postgresAttributes(list(value)),
+}
+
+export type Kind = keyof typeof CONVERSIONS
+
+export type Converted<Own extends Kind> = ReturnType<(typeof CONVERSIONS)[Own]>
+
+/** Whether Ansible takes this value for an option that is not set. */
+export const isUnset = (kind: Kind, value: Value): boolean =>
+  value === null || (value === '' && !['content', 'line', 'list', 'hash'].includes(kind))

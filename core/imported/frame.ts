@@ -1,0 +1,103 @@
+/** The state of imported roles while they declare the resources of one host. */
+import type { HostWithFacts } from '../declare/host.ts'
+import type { Resource } from '../declare/resource.ts'
+import type { RoleInput } from '../declare/role.ts'
+import { type Vars as Layer, UNSAFE, type Value as Written } from '../inventory/ansible/value.ts'
+import { fromData, type Value } from '../templates/jinja/values.ts'
+import { callSiteLater } from '../text/call-site.ts'
+
+export type Data = Readonly<Record<string, unknown>>
+
+/** As in Ansible, it passes from a role to the later roles of its host. */
+export type Memory = Readonly<{
+  /** From `set_fact` and `register`. */
+  facts: Map<string, Written>
+  /** From `include_vars`. */
+  loaded: Map<string, Written>
+  /** The resources of each `register`. */
+  results: Map<string, readonly Resource[]>
+  /** The roles that have run in each play, with their parameters. */
+  finished: Map<PlayScope, Set<string>>
+  /** How often each label was given. */
+  labels: Map<string, number>
+  resources: Resource[]
+}>
+
+const memories = new WeakMap<object, Memory>()
+
+export const memoryOf = ({ compilation = {} }: HostWithFacts): Memory => {
+  const memory = memories.get(compilation) ?? {
+    facts: new Map(),
+    loaded: new Map(),
+    results: new Map(),
+    finished: new Map(),
+    labels: new Map(),
+    resources: [],
+  }
+  memories.set(compilation, memory)
+  return memory
+}
+
+/** The vars that all roles of a play see. `roles` has their directories. */
+export type PlayScope = Readonly<{ directory: string; vars: Layer; files: readonly string[]; roles: readonly string[] }>
+
+/** A handler with the vars of its role. */
+type Listener = Readonly<{
+  names: () => readonly Value[]
+  run: (changes: readonly Resource[]) => void
+  /** The changes that it has yet to follow. */
+  changes: Resource[]
+}>
+
+/** One role of a play, with the roles that it includes. */
+export type Declaring = Readonly<{
+  name: string
+  input: RoleInput<unknown>
+  play: PlayScope
+  memory: Memory
+  resources: Resource[]
+  listeners: Map<string, Listener>
+}>
+
+/** The place of a task. A later item of each list wins. */
+export type Frame = Readonly<{
+  declaring: Declaring
+  /** The directories of the roles that lead to the task. */
+  roles: readonly string[]
+  /** The directories of further roles whose vars it sees. */
+  related: readonly string[]
+  /** The `vars` of blocks and tasks. */
+  vars: readonly Layer[]
+  /** The parameters of roles and includes, and the items of loops. */
+  params: readonly Layer[]
+  /** Those of `vars` and `params` that its role was called with. */
+  outer: readonly Layer[]
+  /** The innermost loop. */
+  loop?: Readonly<{ name: string; item: Value }>
+  /** The resources that a handler follows. */
+  changes: readonly Resource[]
+}>
+
+/** Vars whose text is Jinja. */
+export const layerOf = (data: Data): Layer => {
+  const place = callSiteLater()
+  const writtenAs = (exact: Value): Written => ({
+    value: undefined,
+    exact,
+    get at() {
+      return place()
+    },
+  })
+  return new Map(Object.entries(data).map(([name, value]) => [name, writtenAs(fromData(value, name))]))
+}
+
+/** A value whose text is not rendered again. */
+export const final = (value: Value): Written => ({ value: undefined, exact: new Map([[UNSAFE, value]]), at: '' })
+
+/** A name that no other resource of the host has, because a task may be reached several times. */
+export const labelIn = ({ name: role, memory: { labels } }: Declaring, name: string): string => {
+  const label = name === '' ? role : `${role}: ${name}`
+  const times = (labels.get(label) ?? 0) + 1
+  labels.set(label, times)
+  return times === 1 ? label : `${label} (${times})`
+}

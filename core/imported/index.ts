@@ -1,0 +1,11 @@
+// `caravan/ansible`: what the roles of `caravan import` need besides the resource types. See docs/import.md.
+export { aptPackages, aptSource } from './apt.ts'
+export { copies } from './copies.ts'
+export { download } from './download.ts'
+export { replace } from './replace.ts'
+export { handler, importedPlay, importedRole } from './role.ts'
+export { always, exists, hidden, scriptIn, sh } from './scripts.ts'
+export { hole } from './stop.ts'
+export { sysctlLine } from './sysctl-line.ts'
+export { defined, notify, register, type Tasks } from './tasks.ts'
+export type { Vars } from './vars.ts'

@@ -1,0 +1,44 @@
+import { hash } from 'node:crypto'
+import type { Inquiry, Reply } from '../declare/inquiry.ts'
+import { declare, type ResourceType, Unknown } from '../declare/resource.ts'
+import { DeclarationError } from '../errors.ts'
+import { hostFunctions } from '../local/host-script.ts'
+import { unseenShell } from '../remote/shell.ts'
+import { eachProbe } from '../resources/common/each.ts'
+import { callSite } from '../text/call-site.ts'
+import { type Declaring, labelIn } from './frame.ts'
+
+export const inquiries = hostFunctions('imported/inquiry.sh')
+
+const MOST_CHARACTERS = 1_000_000
+
+const replyIn = (output: string): Reply | Unknown => {
+  if (output.length > MOST_CHARACTERS) return new Unknown(`it printed over ${MOST_CHARACTERS} characters`)
+  const parts = output.split('\0')
+  return { status: Number(parts.pop()), stderr: parts.pop() ?? '', stdout: parts.join('\0') }
+}
+
+const inquiryType: ResourceType<Inquiry, Reply> = {
+  name: 'inquiry',
+  ...eachProbe<Inquiry, Reply>(
+    'inquiry',
+    (_, { script }) => `${inquiries.call('print_reply')} ${unseenShell(script)}`,
+    replyIn,
+  ),
+  diff: () => [],
+  apply: () => ':',
+  inquires: true,
+}
+
+/**
+ * Declares a read-only script at this place of the role, and returns its reply.
+ * @throws DeclarationError until the host has replied
+ */
+export const replyTo = (declaring: Declaring, name: string, script: string, { isConstant = false } = {}): Reply => {
+  const described = `${name} [${hash('sha256', script).slice(0, 12)}]`
+  const id = isConstant ? described : labelIn(declaring, described)
+  declaring.resources.push(declare(inquiryType, id, { script }))
+  const reply = declaring.input.host.replies?.get(id)
+  if (reply === undefined) throw new DeclarationError(`the host has not replied to ${name}`, { at: callSite() })
+  return reply
+}

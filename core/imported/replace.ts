@@ -1,0 +1,37 @@
+import { declare, pathIdentity, type Resource, type ResourceType } from '../declare/resource.ts'
+import { hostFunctions } from '../local/host-script.ts'
+import { checkFilePath } from '../resources/common/declared.ts'
+import { fromScripts } from '../resources/run/own-type.ts'
+import { unsupported } from './stop.ts'
+
+const sh = hostFunctions('imported/replace.sh')
+
+type Want = Readonly<{ path: string; regexp: string; by: string; forPerl: readonly [string, string] }>
+
+// A path has no empty part, so it never holds this.
+const SEPARATOR = ' // '
+
+const replaceType: ResourceType<Want, boolean> = {
+  ...fromScripts<Want, boolean>({
+    name: 'replace',
+    probe: (_, { path, forPerl }) => sh.call('compare_replaced', path, ...forPerl),
+    parse: (output) => output !== '',
+    diff: ({ regexp, by }, differs) => (differs ? [{ property: 'text', from: regexp, to: by }] : []),
+    apply: (_, { path, forPerl }) => sh.call('write_replaced', path, ...forPerl),
+  }),
+  owners: { partOf: (id) => pathIdentity(id.slice(0, id.indexOf(SEPARATOR))) },
+  paths: { writes: (_, { path }) => [{ path, becomes: 'a file', edits: true, follows: true }] },
+}
+
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '\\': '\\\\' }
+
+/** The module `replace`, with Python's syntax. A second run must change nothing. */
+export const replace = (path: string, { regexp, by = '' }: Readonly<{ regexp: string; by?: string }>): Resource => {
+  const pattern = regexp.replaceAll(/\\./g, (piece) => (piece === '\\Z' ? '\\z' : piece))
+  const replacement = by.replaceAll(/\\(?:g<(\d+)>|([1-9]\d?)|(.))/gs, (whole, named, number, sign) => {
+    if (sign === undefined) return `\\{${named ?? number}}`
+    return ESCAPES[sign] ?? (/\w/.test(sign) ? unsupported(`${whole} is not supported in a replacement`) : `\\${whole}`)
+  })
+  const id = `${checkFilePath('replace', path)}${SEPARATOR}${regexp}`
+  return declare(replaceType, id, { path, regexp, by, forPerl: [pattern, replacement] })
+}

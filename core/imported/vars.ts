@@ -1,0 +1,130 @@
+import { resolve } from 'node:path'
+import { inspect } from 'node:util'
+import type { Resource } from '../declare/resource.ts'
+import { DeclarationError } from '../errors.ts'
+import { hasJinja } from '../inventory/ansible/value.ts'
+import { isSecret, type Secret } from '../secrets/secret.ts'
+import { callSite } from '../text/call-site.ts'
+import { askingAt } from './asking.ts'
+import { collect, flushHandlers } from './collect.ts'
+import { type Data, type Frame, labelIn, layerOf } from './frame.ts'
+import { type LoopOptions, loopFrames } from './loops.ts'
+import { filesAt, readingAt } from './reading.ts'
+import { about, rendered, type Source } from './scope.ts'
+import { holeType } from './stop.ts'
+import type { Tasks } from './tasks.ts'
+
+export type TaskList = (vars: Vars) => Tasks
+
+/** `names`: its own and those of `listen`. They may have Jinja. */
+export type Handler = Readonly<{ names: readonly string[]; tasks: TaskList }>
+
+export type Definition = Readonly<{
+  /** The Ansible role, which has the vars, templates and files. Default: none, as for the tasks of a play. */
+  directory?: string
+  /** Other roles whose vars it sees, relative to `directory`. */
+  related?: readonly string[]
+  dependencies?: TaskList
+  tasks: TaskList
+  handlers?: readonly Handler[]
+  /** Runs again if a play names it twice with the same parameters. */
+  allowDuplicates?: boolean
+}>
+
+type Includable = Readonly<{ definition: Definition }>
+
+type Nesting = Readonly<{
+  /** Adds the `vars` of a task or block. Texts may have Jinja. */
+  with: (vars: Data) => Vars
+  /** Like `with`, for the parameters of a role or an include, which also win over `set`. */
+  withParams: (params: Data) => Vars
+  /** The vars for each item. */
+  loop: (source: Source, options?: LoopOptions) => readonly Vars[]
+  /** The vars whose `changes` are the resources of these `register` names. The list is empty if there are none. */
+  after: (...results: readonly string[]) => readonly Vars[]
+  /** The resources that a handler follows, for `restartOn`, `reloadOn` or `on`. */
+  changes: readonly Resource[]
+  /** `include_role`, with another of its functions for `tasks_from`. */
+  include: (role: Includable, tasks?: TaskList) => Tasks
+  /** Like `include`, but once in a play for the same parameters. */
+  dependOn: (role: Includable, tasks?: TaskList) => Tasks
+  /** Whether one of these vars is missing, and a hole that may set it was reached. */
+  awaits: (...names: readonly string[]) => boolean
+  /** Declares the handlers now, and not at the end of the role. */
+  flushHandlers: () => void
+  /** A name for a command, which is unique on the host. */
+  label: (name: string) => string
+  /** Fails the host. */
+  fail: (message: string | Secret) => never
+}>
+
+/** The vars of a task. A reader takes an expression, as in `vars.text('port + 1')`, or text with `{{ }}`. */
+export type Vars = Nesting & ReturnType<typeof readingAt> & ReturnType<typeof filesAt> & ReturnType<typeof askingAt>
+
+export const varsAt = (frame: Frame): Vars => ({
+  ...readingAt(frame),
+  ...filesAt(frame),
+  ...askingAt(frame),
+  with: (vars) => varsAt({ ...frame, vars: [...frame.vars, layerOf(vars)] }),
+  withParams: (params) => varsAt({ ...frame, params: [...frame.params, layerOf(params)] }),
+  loop: (source, options = {}) => about(source, () => loopFrames(frame, source, options)).map(varsAt),
+  after: (...results) => {
+    const changes = results.flatMap((name) => frame.declaring.memory.results.get(name) ?? [])
+    return changes.length === 0 ? [] : [varsAt({ ...frame, changes })]
+  },
+  awaits: (...names) => {
+    const { memory, resources } = frame.declaring
+    return (
+      [...memory.resources, ...resources].some(({ type }) => type === holeType) &&
+      !names.every((name) => memory.facts.has(name))
+    )
+  },
+  changes: frame.changes,
+  include: ({ definition }, tasks) => tasksOf(definition, frame, tasks),
+  dependOn: ({ definition }, tasks) => (isRepeated(definition, frame) ? [] : tasksOf(definition, frame, tasks)),
+  flushHandlers: () => flushHandlers(frame.declaring),
+  label: (name) =>
+    labelIn(frame.declaring, typeof frame.loop?.item === 'string' ? `${name} (${frame.loop.item})` : name),
+  fail: (message) => {
+    throw new DeclarationError(isSecret(message) ? 'a check failed, and its message holds a secret' : message.trim(), {
+      at: callSite(),
+    })
+  },
+})
+
+const isRepeated = ({ directory, allowDuplicates }: Definition, { declaring, vars, params, outer }: Frame): boolean => {
+  if (directory === undefined || allowDuplicates) return false
+  const own = [...vars, ...params].filter((layer) => !outer.includes(layer))
+  const values = own.flatMap((layer) => [...layer].map(([name, { exact }]) => [name, exact]))
+  const key = inspect([resolve(directory), values], { depth: null, maxArrayLength: null, maxStringLength: null })
+  const finished = declaring.memory.finished.get(declaring.play) ?? new Set()
+  if (finished.has(key)) return true
+  declaring.memory.finished.set(declaring.play, finished.add(key))
+  return false
+}
+
+/** Those of the role itself come last. */
+export const directoriesOf = ({ directory, related = [] }: Definition): readonly string[] =>
+  directory === undefined ? [] : [...related, '.'].map((path) => resolve(directory, path))
+
+function* tasksOf(definition: Definition, caller: Frame, tasks = definition.tasks): Tasks {
+  const { declaring } = caller
+  const directories = directoriesOf(definition)
+  const frame: Frame = {
+    ...caller,
+    roles: [...caller.roles, ...directories.slice(-1)],
+    related: [...caller.related, ...directories],
+    outer: [...caller.vars, ...caller.params],
+  }
+  yield* definition.dependencies?.(varsAt(frame)) ?? []
+  for (const handler of definition.handlers ?? []) {
+    const names = () => handler.names.map((name) => (hasJinja(name) ? rendered(frame, name) : name))
+    const key = inspect([handler.names, names()], { depth: 1 })
+    declaring.listeners.set(key, {
+      changes: declaring.listeners.get(key)?.changes ?? [],
+      names,
+      run: (changes) => collect(declaring, handler.tasks(varsAt({ ...frame, changes }))),
+    })
+  }
+  yield* tasks(varsAt(frame))
+}
