@@ -1,6 +1,5 @@
 import { existsSync, globSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { createTwoFilesPatch } from 'diff'
 import { UsageError } from '../../core/errors.ts'
 import { caravanRoot, projectRoot } from '../../core/local/project.ts'
 import { writeWholeSync } from '../../core/local/write-whole.ts'
@@ -31,11 +30,12 @@ export const template = {
     runCommand(usage, async ({ positionals: [name], keep }) => {
       if (name === undefined) return void process.stdout.write(`${names().join('\n')}\n`)
       if (!names().includes(name)) throw new UsageError(`unknown template ${name}${didYouMean(name, names())}`)
-      process.stdout.write(take(name, keep))
+      process.stdout.write(await take(name, keep))
     }),
 }
 
-const take = (name: string, keep: boolean): string => {
+const take = async (name: string, keep: boolean): Promise<string> => {
+  const { createTwoFilesPatch } = await import('diff')
   const own = join(projectRoot, 'templates', name)
   const original = readFileSync(join(caravanRoot, 'templates', name), 'utf8')
   const text = existsSync(own) ? readFileSync(own, 'utf8') : undefined

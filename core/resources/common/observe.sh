@@ -54,8 +54,7 @@ print_files() {
       echo "$sum"
     else
       printf '%s ' "$sum"
-      # the file was just read within a time limit
-      base64 -w 0 -- "$path" || :
+      timeout 10 base64 -w 0 -- "$path" || :
       echo
     fi
   done
