@@ -28,7 +28,7 @@ test('each playbook in the docs exists and accepts the documented flags', async 
   )
   // these are examples to copy
   const playbooks = [...new Set(commands.map(({ playbook }) => playbook))].filter(
-    (name) => !['uptime', 'plays', 'web'].includes(name),
+    (name) => !['uptime', 'plays', 'web', 'play-site'].includes(name),
   )
   const helps = new Map(
     await Promise.all(
@@ -49,7 +49,7 @@ test('each playbook in the docs exists and accepts the documented flags', async 
       .map((flag) => `${page}: ${playbook} ${flag}`),
   )
   t.deepEqual(wrong, [])
-  const commandsOfCaravan = ['init', 'doctor', 'template', 'vars', 'docs', 'completion']
+  const commandsOfCaravan = ['init', 'import', 'doctor', 'template', 'vars', 'docs', 'completion']
   const more = await Promise.all(commandsOfCaravan.map((name) => helpOf('commands/caravan.mjs', name)))
   const known = [...helps.values(), ...more].join()
   const alone = found(/`(--[a-z][a-z-]+)/g).filter(({ match: [, flag] }) => !known.includes(`  ${flag} `))

@@ -18,6 +18,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'docs/playbooks',
     'docs/facts',
     'docs/ansible',
+    'docs/import',
     'docs/jinja',
   ],
   'Deploy applications': ['docs/nomad-job', 'docs/postgres-and-uploads', 'docs/publish', 'docs/certificates'],

@@ -24,7 +24,7 @@ export const permissionsOf = (path: Code, given: Entries): Code | undefined => {
   const codes = Object.values(given).filter((code) => code !== undefined)
   if (codes.length === 0) return undefined
   const declared = call('permissions', path, object(given))
-  return codes.every(isOptional) ? `(${codes.join(' ?? ')}) !== undefined && ${declared}` : declared
+  return codes.every(isOptional) ? `(${codes.join(' ?? ')}) === undefined ? [] : ${declared}` : declared
 }
 
 /** The options that all modules for files share. SELinux is off on Debian. */
@@ -44,7 +44,7 @@ export const guarded = (task: Options, run: Code, unless: Code, part?: string): 
   call('command', task.label(part), { run, unless, shell: literal('sh') })
 
 export const ifSet = (value: Code | undefined, resource: (value: Code) => Code): Code | undefined =>
-  value && (isOptional(value) ? `(${value}) !== undefined && ${resource(value)}` : resource(value))
+  value && (isOptional(value) ? `(${value}) === undefined ? [] : ${resource(value)}` : resource(value))
 
 /** `no_log` keeps the text out of plans. */
 export const unlogged = (task: Options, code: Code): Code => (task.has('@no_log') ? call('hidden', code) : code)

@@ -56,7 +56,7 @@ export const SOURCES: Mappings = {
       owner: task.read('text', 'owner|@become_user'),
       group: task.read('text', 'group'),
     })
-    return task.has('creates') ? `!${task.method('exists', task.need('path', 'creates'))} && ${archive}` : archive
+    return task.has('creates') ? `${task.method('exists', task.need('path', 'creates'))} ? [] : ${archive}` : archive
   },
 
   git: (task) => {
@@ -78,7 +78,7 @@ export const SOURCES: Mappings = {
       'update',
       true,
       () => checkout,
-      () => `!${task.method('exists', text`${path}/.git`)} && ${checkout}`,
+      () => `${task.method('exists', text`${path}/.git`)} ? [] : ${checkout}`,
     )
   },
 }

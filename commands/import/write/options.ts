@@ -1,11 +1,13 @@
 /** Gives a mapping the options of its task as code, and records which of them it has used. */
 import { CONVERSIONS, isUnset, type Kind } from '../../../core/imported/conversions.ts'
 import { Unsupported, unsupported } from '../../../core/imported/stop.ts'
+import { resolved } from '../../../core/inventory/ansible/resolve.ts'
 import { isComputed, unmarked, type Vars } from '../../../core/inventory/ansible/value.ts'
-import { fromData, type Value } from '../../../core/templates/jinja/values.ts'
+import type { Value } from '../../../core/templates/jinja/values.ts'
 import { soleExpression } from '../read/jinja.ts'
 import { exactOf, type Written } from '../read/yaml.ts'
 import { argumentsOf, type Code, dataOf, isOptional, literal, named, object, optional } from './code.ts'
+import { refuseSecret } from './secrets.ts'
 
 export type Given = Readonly<{
   /** A keyword has `@` before its name. */
@@ -23,8 +25,7 @@ export type Given = Readonly<{
 export const sourceOf = (written: Written): Code =>
   typeof written.value === 'string' ? literal(soleExpression(written.value) ?? written.value) : dataOf(exactOf(written))
 
-const constantOf = (written: Written): Value =>
-  written.value instanceof Object ? fromData(unmarked(written.value), 'the option') : exactOf(written)
+const constantOf = (written: Written): Value => resolved('the option', written, () => undefined, refuseSecret)
 
 const about = (name: string, work: () => Code): Code => {
   try {

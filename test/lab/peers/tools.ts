@@ -24,16 +24,22 @@ export type Site = Readonly<{
 }>
 
 export const PEERS = ['ansible-core==2.18.19', 'mitogen==0.3.54', 'pyinfra==3.10.0']
+export const COLLECTIONS = 'ansible==11.13.0'
 const python = join(cacheDirectory(), 'peers')
 
 export const run = (program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) =>
   promisify(execFile)(program, args, { env: { ...process.env, ...env }, maxBuffer: 1e8 })
 
-/** Builds Caravan's package, and installs the peers outside of the repository. */
-export const installTools = async (more: readonly string[]): Promise<void> => {
-  await run(process.execPath, ['packaging/build.ts'])
+/** Installs the peers outside of the repository, and returns the directory of their programs. */
+export const installPeers = async (more: readonly string[]): Promise<string> => {
   await run('python3', ['-m', 'venv', python])
   await run(`${python}/bin/pip`, ['install', '--quiet', ...PEERS, ...more])
+  return `${python}/bin`
+}
+
+export const installTools = async (more: readonly string[]): Promise<void> => {
+  await run(process.execPath, ['packaging/build.ts'])
+  await installPeers(more)
 }
 
 /** Runs a site with the inventories in `room`. Returns the names of what the tool reports as changed. */

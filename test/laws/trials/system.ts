@@ -124,8 +124,10 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
         member: [user('shop', { uid: 4100, shell: '/bin/bash', groups: ['web'] })],
         password: [user('shop', { uid: 4100, shell: '/bin/sh', password: Secret.of('password', 'open sesame') })],
         absent: [user('shop', { absent: true })],
+        daemon: [user('shop', { uid: 4100, shell: '/bin/sh', system: true, createHome: true })],
       },
       effects: {
+        daemon: logsIn('/bin/sh'),
         plain: logsIn('/bin/sh'),
         member: all(logsIn('/bin/bash'), works(`${as('shop', 'id -Gn')} | grep -w web`)),
         password: all(logsIn('/bin/sh'), {
@@ -145,6 +147,7 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
           'absent',
           bytes('/home/shop/mine', 'mine\n'),
         ],
+        ['daemon'],
       ],
       edits: {
         'another shell': 'usermod -s /bin/false shop',

@@ -1,4 +1,5 @@
 /** Equal work: examples/web-and-database, and the same site for Ansible and pyinfra. */
+
 import { deepEqual, notDeepEqual } from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -6,7 +7,7 @@ import { nodeNamed } from '../../../../lab/index.ts'
 import { DB, IDENTITY, INVENTORY, prepareExample, REPO, room, serveShop, WEB } from '../../example.ts'
 import { on } from '../../machines.ts'
 import { type Case, type Converge, newMachines, onAll } from '../case.ts'
-import { run, type Site } from '../tools.ts'
+import { COLLECTIONS, run, type Site } from '../tools.ts'
 
 const PROJECT = resolve('dist/examples/web-and-database')
 process.once('exit', () => rmSync(room, { recursive: true }))
@@ -63,7 +64,7 @@ const fresh = () => {
 }
 
 /** Has the collections for PostgreSQL. */
-export const packages = ['ansible==11.13.0']
+export const packages = [COLLECTIONS]
 
 export const cases = (): Readonly<Record<string, Case>> => ({
   same: {

@@ -1,0 +1,89 @@
+import test from 'ava'
+import { names, resourcesOf, textOf } from '../../../testing/index.ts'
+import fc from '../../property.ts'
+import { type Files, importedApp } from './project.ts'
+
+/** A task that shows a value as the name of a file. */
+const show = (text: string) => `copy: { content: '', dest: "/${text}" }`
+
+const OTHER = { '../other/tasks/main.yml': `- ${show('other-{{ n }}')}`, '../other/defaults/main.yml': 'n: 0' }
+
+// biome-ignore format: one case a line
+const CASES: readonly (readonly [title: string, tasks: string, shown: string, files?: Files])[] = [
+  ['flattens with_items once', `- { ${show('{{ item }}')}, with_items: [[a, b], 8.0], when: item != 'a' }`, 'b 8.0'],
+  ['keeps the order and type of keys', `- { ${show('{{ i }}-{{ item.key + 1 }}')}, with_dict: { 443: a, 80: b }, loop_control: { index_var: i } }`, '0-444 1-81'],
+  ['loops over subelements', `- { ${show('{{ item.0.n }}{{ item.1 }}')}, with_subelements: [[{ n: a, k: [1, 2] }, { n: b }], k, { skip_missing: true }] }`, 'a1 a2'],
+  ['loops over files', `- { ${show('{{ item | basename }}')}, with_fileglob: '*.conf' }`, 'a.conf', { 'files/a.conf': '', 'files/b': '' }],
+  ['skips an undefined list under a false condition', `- { ${show('{{ item }}')}, loop: "{{ list }}", when: list is defined }`, ''],
+  ['evaluates set_fact at once', `- set_fact: { n: "{{ n + item }}" }\n  loop: [1, 2]\n- ${show('{{ n }}')}`, '4', { 'vars/main.yml': 'n: 1' }],
+  ['ranks include_vars above the vars of a task', `- include_vars: "{{ item }}"\n  with_first_found: ["{{ nope }}.yml", "{{ ansible_os_family }}.yml"]\n- { ${show('{{ a }}{{ b }}')}, vars: { a: 1, b: 1 } }`, '21', { 'vars/Debian.yml': 'a: 2' }],
+  ['checks the condition of a block for each task', `- when: n is not defined\n  block: [${show('a')}, set_fact: n=1, ${show('b')}]`, 'a'],
+  ['checks the condition of an include once', '- { include_tasks: more.yml, when: n is not defined }', 'b', { 'tasks/more.yml': `- set_fact: n=1\n- ${show('b')}` }],
+  ['chooses an include in each run', '- include_tasks: "with-{{ item }}.yml"\n  loop: [b, a]', 'b a', { 'tasks/with-a.yml': `- ${show('a')}`, 'tasks/with-b.yml': `- ${show('b')}` }],
+  ['gives a dependency its parameters, and its defaults to the role', `- ${show('app-{{ n }}')}`, 'other-1 other-0 app-0', { ...OTHER, 'meta/main.yml': 'dependencies: [{ role: other, n: 1 }, other, other]' }],
+  ['includes other tasks of a role', '- include_role: name=other tasks_from=file', 'file-0', { ...OTHER, '../other/tasks/file.yml': `- ${show('file-{{ n }}')}` }],
+  ['reads CRLF and a byte order mark', `\uFEFF---\r\n- name: a\r\n  ${show('a')}\r\n`, 'a'],
+]
+
+for (const [title, tasks, shown, files] of CASES)
+  test(title, async (t) => {
+    const { role } = await importedApp(t, tasks, files)
+    t.is(names(resourcesOf(role)).join(' ').replaceAll('file /', ''), shown)
+  })
+
+test('names a task for another system as left out', async (t) => {
+  const { code, needs } = await importedApp(
+    t,
+    `- { name: Use dnf, dnf: name=a, when: "a and ansible_os_family == 'RedHat'" }`,
+  )
+  t.regex(code, /Left out, because it is for another system: Use dnf/)
+  t.deepEqual(needs, [])
+})
+
+for (const task of ['- fail: msg="port {{ 1 + 1 }}"', '- assert: { that: [true, 1 > 2], msg: port 2 }'])
+  test(`fails with the line of ${task}`, async (t) => {
+    const { role } = await importedApp(t, task)
+    t.regex(Object(t.throws(() => resourcesOf(role), { message: 'port 2' })).details.at, /app\/index.ts:\d+$/)
+  })
+
+test('declares handlers in their order at a flush and at the end, also that of another role', async (t) => {
+  const tasks = `- { file: path=/srv/data state=directory, notify: [restart app, topic] }
+- meta: flush_handlers
+- { group: name=ops, notify: topic }
+- { ${show('quiet')}, notify: topic, changed_when: false }`
+  const { role } = await importedApp(t, tasks, {
+    'handlers/main.yml': '- { name: build, command: make, listen: topic }',
+    '../other/handlers/main.yml': '- { name: restart app, service: name=app state=restarted }',
+  })
+  const resources = resourcesOf(role)
+  t.deepEqual(
+    resources.flatMap(({ id, want: { on, restartOn = on } }) => (restartOn ? `${id} on ${names(restartOn)}` : [])),
+    [
+      'app: build on directory /srv/data',
+      'app.service on directory /srv/data',
+      'app: start app.service on directory /srv/data',
+      'app: build (2) on group ops',
+    ],
+  )
+})
+
+test('keeps any text of a role as text', async (t) => {
+  const pieces = fc.constantFrom(
+    ...('`$\\\'"\n\r\t\u2028\uE000\uE001é😀 '.match(/./gsu) ?? []),
+    '$'.concat('{a}'),
+    '*/',
+    '@ts-nocheck',
+    'yield',
+    "$'",
+    'vars',
+  )
+  const texts = fc.sample(fc.string({ unit: pieces, minLength: 1 }), 60)
+  const tasks = texts.map(
+    (text, index) => `- ${JSON.stringify({ name: text, copy: { dest: `/${index}`, content: text } })}`,
+  )
+  const resources = resourcesOf((await importedApp(t, tasks.join('\n'))).role)
+  t.deepEqual(
+    texts.map((_, index) => textOf(resources, `/${index}`)),
+    texts,
+  )
+})

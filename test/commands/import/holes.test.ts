@@ -1,0 +1,94 @@
+import test from 'ava'
+import { names, resourcesOf } from '../../../testing/index.ts'
+import { importedApp } from './project.ts'
+
+const FILE = '- copy: dest=/a content=x\n'
+
+// biome-ignore format: one case a line
+const HOLES: readonly (readonly [tasks: string, reason: RegExp])[] = [
+  ['- snap: name=lxd', /^the module snap is not/],
+  ['- acme.tools.copy: dest=/a content=x', /^the module acme.tools.copy is not/],
+  ['- copy: dest=/a content=x attributes=+i', /^the option attributes of copy/],
+  ['- file: src=/b dest=/a state=hard', /^state: hard is not/],
+  ['- file: path=~ada/a state=directory', /^path: only the host/],
+  ['- copy: dest=/a content=x mode=o-r', /^mode: the mode depends/],
+  ['- lineinfile: path=/a regexp=[[:space:]] line=x', /^regexp: .* another meaning/],
+  ['- command: make', /^the command runs in every run/],
+  ['- { command: migrate, changed_when: false, register: out }', /may change the host/],
+  ['- { shell: "cat /a >/b", register: out }', /may change the host/],
+  ['- { command: cat /etc/shadow, register: out }', /output may be a secret/],
+  ['- service: name=app state=restarted', /restarts or reloads in every run/],
+  ['- apt_repository: repo=ppa:a/b', /Launchpad/],
+  [`- copy: dest=/a content={{ lookup('pipe', 'id') }}`, /^the lookup pipe/],
+  ['- copy: dest=/a content={{ ansible_date_time.date }}', /not have ansible_date_time/],
+  ['- copy: dest=/a content={{ 1 | shuffle }}', /^the filter shuffle/],
+  [`${FILE}  with_lines: ls`, /^with_lines/],
+  [`${FILE}  when: a == {{ b }}`, /^a condition has/],
+  [`${FILE}  notify: nobody`, /"nobody" was not found/],
+  [`${FILE}  register: out\n- copy: dest=/b content={{ out.checksum }}`, /the result of a change/],
+  [`${FILE}  register: out\n- { file: path=/srv/b state=absent, when: out is changed }`, /only after a change/],
+  [`${FILE}- lineinfile: path=/a line=y`, /main.yml:1 gives the same thing another state/],
+  ['- { block: [ping: ], rescue: [ping: ] }', /^rescue/],
+  ['- { block: [ping: ], when: ansible_mounts }', /not have ansible_mounts/],
+  ['- { block: [copy: dest=/a content=x], become_user: ada }', /^become_user/],
+  ['- include_tasks: missing.yml', /^missing.yml does not exist/],
+  ['- include_tasks: "{{ hook }}"', /^a var decides/],
+  ['- include_role: name=missing', /^the role missing was not found/],
+  ...['delegate_to: db', 'run_once: true', 'ignore_errors: true', 'failed_when: false', 'async: 5', 'become: false', 'check_mode: true', 'until: ready', 'throttle: 1', 'wehn: true'].map(
+    (keyword) => [`${FILE}  ${keyword}`, new RegExp(`^${keyword.split(':')[0]} is not supported`)] as const,
+  ),
+]
+
+for (const [tasks, reason] of HOLES)
+  test(`makes a hole of ${tasks.replaceAll(/\s+/g, ' ')}`, async (t) => {
+    const { role, needs } = await importedApp(t, tasks)
+    const [hole, ...others] = resourcesOf(role)
+    t.regex(hole?.want.reason, reason)
+    t.deepEqual([needs.map((need) => need.reason), others], [[hole?.want.reason], []])
+    t.true(tasks.includes(hole?.want.task.join('\n')))
+    t.truthy(hole?.want.way)
+  })
+
+for (const task of [
+  'mysql_user: name=shop password=hunter2',
+  'git: repo=https://ada:hunter2@example.com/a dest=/srv/a',
+  '{ command: login hunter2 creates=/a, no_log: true }',
+  '{ snap: name=a, vars: { api_token: hunter2 } }',
+  'block: [set_fact: { word: !vault hunter2 }]',
+  'debconf: name=app question=app/root vtype=password value=hunter2',
+])
+  test(`keeps the secret of ${task} out of the code`, async (t) => {
+    const { code, needs } = await importedApp(t, `- ${task}`)
+    t.is(needs.length, 1)
+    t.notRegex(code + needs[0]?.reason, /hunter2/)
+  })
+
+test('reaches the holes after a task that needs a hole, and none under a false condition', async (t) => {
+  const tasks = `- { command: make, register: out }
+- copy: dest=/a content={{ out.stdout }}
+- { snap: name=a, when: wanted | default(false) }
+- snap: name=b`
+  const { role, needs } = await importedApp(t, tasks)
+  t.deepEqual(names(resourcesOf(role)), ['hole app/tasks/main.yml:1', 'hole app/tasks/main.yml:4'])
+  t.is(needs[1]?.reason, 'it needs out, which a hole sets')
+})
+
+for (const [task, reason] of [
+  ['apt: name=curl state={{ odd }}', 'odd: the role is written only for present, latest, absent'],
+  ['group: name=ops local={{ odd | default(omit) }}', 'odd | default(omit): this value of local is not supported'],
+  ['user: name=ada password={{ odd }}', 'odd: it is not the hash of a password'],
+])
+  test(`makes a hole in the run of ${task}`, async (t) => {
+    const { role } = await importedApp(t, `- ${task}`, { 'defaults/main.yml': 'odd: fixed' })
+    t.deepEqual(
+      resourcesOf(role).map(({ want }) => want.reason),
+      [reason],
+    )
+  })
+
+test('counts a template that Caravan cannot render as a task to edit', async (t) => {
+  const files = { 'templates/a': '{{ word }}', 'defaults/main.yml': `word: "{{ lookup('password', 'a') }}"` }
+  const { code, needs } = await importedApp(t, '- template: src=a dest=/a', files)
+  t.regex(code, /TODO: the lookup password is not supported/)
+  t.is(needs.length, 1)
+})

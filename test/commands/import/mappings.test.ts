@@ -1,0 +1,113 @@
+// test/lab/import.test.ts gives such tasks to the real Ansible.
+import { readFileSync } from 'node:fs'
+import test from 'ava'
+import { INQUIRIES, RESOURCES, STATEMENTS } from '../../../commands/import/modules/index.ts'
+import { describe, type Resource } from '../../../core/declare/resource.ts'
+import * as c from '../../../core/index.ts'
+import { revealed } from '../../../core/secrets/secret.ts'
+import { resourcesOf } from '../../../testing/index.ts'
+import { importedApp } from './project.ts'
+
+const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl ci'
+const FILES = {
+  'defaults/main.yml': `{ port: 80, bits: 0640, nothing: ~, word: hush, key: ${KEY}, wanted: latest, odd: "a b; c" }`,
+  'templates/site.conf': 'port {{ port }}\n',
+  'files/tree/note': 'hello',
+  'files/app.tar': 'tar',
+}
+const kept = { keepPermissions: true }
+const password = c.Secret.of('password', 'hush')
+
+/** Text is the script of a command, or else the name of a resource. */
+type Expected = Resource | string | readonly Resource[]
+
+// biome-ignore format: one case a line
+const CASES: readonly (readonly [task: string, ...expected: Expected[]])[] = [
+  ['template: src=site.conf dest=/etc//site', c.file('/etc/site', { content: 'port 80\n', worldReadable: true, ...kept })],
+  ['template: { src: site.conf, dest: /etc/app.d, mode: "{{ bits }}", owner: "{{ nothing }}" }', c.file('/etc/app.d/site.conf', { content: 'port 80\n', mode: '0640', worldReadable: true, ...kept })],
+  ['copy: { content: { a: 1.0 }, dest: /a, mode: "u=rw,go=", validate: "check -f %s" }', c.file('/a', { content: '{"a": 1.0}', mode: '0600', validate: 'check -f "$1"', ...kept })],
+  ['copy: src=tree dest=/srv', c.directory('/srv/tree', kept), 'file /srv/tree/note'],
+  ['copy: src=tree/ dest=/srv/www', 'install -d -o root -g root -m 0755 /srv/www', 'file /srv/www/note'],
+  ['copy: src=tree/note dest=/a mode=a+x', c.file('/a', { content: 'hello', ...kept }), 'chmod -- a+x /a'],
+  ['file: path=/srv/a/ state=directory mode=0750', c.directory('/srv/a', { mode: '0750', ownParents: true, ...kept })],
+  ['file: { path: /a, mode: 644 }', c.permissions('/a', { mode: '1204' })],
+  ['file: path=/srv/a owner=ada recurse=yes', 'directory /srv/a', 'chown -hR ada /srv/a'],
+  ['file: src=/b dest=/a state=link owner=ada', c.symlink('/a', '/b'), c.permissions('/b', { owner: 'ada' })],
+  ['file: path=/srv/a state=absent', c.absent('/srv/a', { recursive: true })],
+  ['file: path=/a state=touch', c.file('/a', { content: '', onlyCreate: true })],
+  ['lineinfile: { path: /a, regexp: "(?i)^port", line: "Port {{ port }}", insertafter: EOF }', c.line('/a', { match: /^port/i, line: 'Port 80', occurrence: 'last' })],
+  ['lineinfile: path=/a regexp=^x line=y state=absent', c.line('/a', { match: /^x/, absent: true })],
+  ['blockinfile: path=/a block=x', c.block('/a', { marker: '# {mark} ANSIBLE MANAGED BLOCK', content: 'x' })],
+  [`blockinfile: { path: /a, block: "{{ '' }}", marker: "#{mark}" }`, c.block('/a', { marker: '#{mark}', absent: true })],
+  ['ini_file: path=/a section=web option=port value={{ port }}', c.ini('/a', { section: 'web', settings: { port: '80' }, separator: ' = ', create: true })],
+  ['replace: path=/a regexp=old replace=new', 'replace /a // old'],
+  ['get_url: url=https://example.com/tool dest=/usr/local/bin mode=0755', 'download /usr/local/bin/tool', 'permissions /usr/local/bin/tool'],
+  ['git: repo=/srv/app.git dest=/srv/app version=v1', c.git('/srv/app', { repo: '/srv/app.git', ref: 'v1' })],
+  ['unarchive: src=/a.tgz dest=/opt remote_src=yes creates=/opt/a', 'tar -xf /a.tgz -C /opt'],
+  ['unarchive: { src: /a.tgz, dest: /opt/a, copy: no, extra_opts: [--strip-components=1] }', c.archive('/opt/a', { path: '/a.tgz', strip: 1 })],
+  ['apt: name=curl,git=1:2.* update_cache=yes', c.packages(['curl', { name: 'git', version: '1:2.*' }])],
+  ['apt: name=nano state=absent purge=yes', c.packages.absent(['nano']), 'DEBIAN_FRONTEND=noninteractive dpkg --purge nano'],
+  ['package: { name: [curl], state: "{{ wanted }}", install_recommends: no }', c.packages([{ name: 'curl', latest: true, minimal: true }])],
+  ['apt_key: url=https://example.com/key keyring=/etc/apt/keyrings/a.gpg', c.aptKey('/etc/apt/keyrings/a.gpg', { url: 'https://example.com/key' })],
+  ['apt_repository: repo="deb [arch=amd64]  https://example.com/apt a main"', c.line('/etc/apt/sources.list.d/example_com_apt.list', { line: 'deb [arch=amd64] https://example.com/apt a main', create: true })],
+  ['deb822_repository: name=shop uris=https://example.com suites=a components=main signed_by=/k.gpg', c.aptRepository('shop', { uris: ['https://example.com'], suites: ['a'], components: ['main'], key: { path: '/k.gpg' } })],
+  ['debconf: { name: app, question: app/on, vtype: boolean, value: yes }', c.debconf('app/on', { type: 'boolean', value: true })],
+  ['dpkg_selections: name=curl selection=hold', 'echo curl hold | dpkg --set-selections'],
+  ['pip: name=flask version=3.0 virtualenv=/opt/venv', c.packages(['python3-venv']), c.venv('/opt/venv', { packages: ['flask==3.0'] })],
+  ['command: echo "{{ odd }}" > * creates=/a', `echo 'a b; c' '>' '*'`],
+  ['shell: echo a=b  >/a; false removes=/b', 'echo a=b  >/a; false'],
+  ['service: name=app state=started enabled=yes', c.service('app', { running: true, enabled: true, keep: ['*'] })],
+  ['systemd: name=app masked=yes', 'systemctl mask app'],
+  ['systemd_service: daemon_reload=yes', 'systemctl daemon-reload'],
+  ['cron: name=tidy minute=5 job="date +%F" user=ada', c.cron('tidy', { at: '5 * * * *', run: 'date +%F', verbatim: true, user: 'ada' })],
+  ['cronvar: name=MAILTO value=ops', c.cron.variable('MAILTO', { value: 'ops' })],
+  ['wait_for: path=/a timeout=5', c.ready('app: wait_for', { check: 'test -e /a', within: '5s' })],
+  ['user: name=ada system=yes groups=adm append=yes', c.user('ada', { system: true, createHome: true, groups: ['adm'] })],
+  ['user: name=ada groups=adm comment={{ odd }}', 'user ada', `usermod --comment 'a b; c' ada`, 'usermod --groups adm ada'],
+  ['group: name=ops gid={{ gid | default(omit) }} system=yes', c.group('ops', { system: true })],
+  ['authorized_key: user=ada key={{ key }} key_options=no-pty', c.authorizedKey('ada', `no-pty ${KEY}`)],
+  ['mysql_db: name=shop encoding=utf8mb4', c.mariadbDatabase('shop', { charset: 'utf8mb4' })],
+  ['mysql_user: name=shop password={{ word }} priv=shop.*:ALL,GRANT', c.mariadbUser('shop', { password, privileges: { 'shop.*': ['ALL', 'GRANT OPTION'] } })],
+  ['postgresql_db: name=shop owner=ada', c.postgresDatabase('shop', { owner: 'ada' })],
+  ['postgresql_ext: name=citext db=shop', c.postgresDatabase('shop', { extensions: ['citext'] })],
+  ['postgresql_privs: db=shop roles=ada privs=SELECT objs=ALL_IN_SCHEMA', c.postgresGrant('ada', { database: 'shop', on: 'tables', privileges: ['SELECT'] })],
+  ['postgresql_user: name=ada password={{ word }} role_attr_flags=CREATEDB', c.postgresUser('ada', { password, attributes: ['login', 'createdb'] })],
+  ['alternatives: name=editor path=/bin/ed', 'update-alternatives --set editor /bin/ed'],
+  ['apache2_module: name=ssl', 'a2enmod ssl'],
+  ['hostname: name=mail', c.hostname('mail')],
+  ['locale_gen: name=de_DE.UTF-8', `line=$(grep -m 1 ^de_DE.UTF-8' ' /usr/share/i18n/SUPPORTED) && sed -i "s/^# *$line/$line/" /etc/locale.gen && locale-gen`],
+  ['modprobe: name=dummy persistent=present', c.kernelModule('dummy')],
+  ['mount: path=/mnt/a src=tmpfs fstype=tmpfs opts=nosuid,nodev state=mounted', c.mount('/mnt/a', { source: 'tmpfs', fsType: 'tmpfs', options: ['nosuid', 'nodev'] })],
+  ['sysctl: { name: vm.a, value: yes }', c.line('/etc/sysctl.conf', { match: /^\s*vm\.a\s*=/, line: 'vm.a=1', occurrence: 'all', create: true }), 'sysctl -w vm.a=1'],
+  ['timezone: name=Europe/Berlin', 'timedatectl set-timezone Europe/Berlin'],
+  ['ufw: rule=allow port={{ port }} proto=tcp state=enabled', 'ufw allow from any to any port 80 proto tcp', 'ufw --force enable'],
+  ['debug: var=missing'],
+  ['ping:'],
+  ['setup: filter=ansible_*'],
+  ['gather_facts:'],
+]
+
+const whole = (resource: Resource) => [describe(resource), revealed(resource.want)]
+const brief = (resource: Resource) => (resource.type.name === 'command' ? resource.want.run : describe(resource))
+
+for (const [task, ...expected] of CASES)
+  test(`maps ${task}`, async (t) => {
+    const { role, needs } = await importedApp(t, `- ${task}`, FILES)
+    const all = expected.flat()
+    t.deepEqual(needs, [])
+    t.deepEqual(
+      resourcesOf(role).map((resource, index) => (typeof all[index] === 'string' ? brief : whole)(resource)),
+      all.map((resource) => (typeof resource === 'string' ? resource : whole(resource))),
+    )
+  })
+
+test('has a case and a place in the docs for each module', (t) => {
+  const elsewhere = ['flow', 'runs'].map((name) => readFileSync(`test/commands/import/${name}.test.ts`, 'utf8'))
+  const tasks = [...CASES.map(([task]) => `- ${task}`), ...elsewhere].join('\n')
+  const docs = readFileSync('docs/import.md', 'utf8')
+  const modules = Object.keys({ ...RESOURCES, ...INQUIRIES, ...STATEMENTS })
+  t.deepEqual(
+    modules.filter((name) => !tasks.includes(`- ${name}:`) || !docs.includes(`\`${name}\``)),
+    [],
+  )
+})
