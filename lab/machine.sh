@@ -74,11 +74,12 @@ boot() {
   if [ -d "/lib/modules/$(uname -r)" ]; then set -- --bind-ro=/lib/modules; else set --; fi
   # /var/lib/docker is a plain directory because Docker's overlay2 does not work on an overlay.
   # SYSTEMD_NSPAWN_LOCK: a machine without power leaves its lock files behind, and the supervisor is lock enough.
+  # CAP_SYS_TIME: the clock is this computer's, and even a new time zone can move it (settimeofday(2), "warp clock").
   export SYSTEMD_NSPAWN_LOCK=0
   exec systemd-nspawn --quiet --boot --register=no --keep-unit --link-journal=no --resolv-conf=off --timezone=off \
     --machine="$PREFIX-$NAME" --hostname="$NAME" --directory="$DIR/root" --network-namespace-path="/run/netns/$namespace" \
     --bind="$DIR/docker:/var/lib/docker" "$@" \
-    --capability=all --system-call-filter='add_key keyctl bpf perf_event_open'
+    --capability=all --drop-capability=CAP_SYS_TIME --system-call-filter='add_key keyctl bpf perf_event_open'
 }
 
 pull_plug() {

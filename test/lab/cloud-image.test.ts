@@ -226,7 +226,7 @@ slow('warns about the clock when chrony runs without a source', async (t) => {
   await on(
     NODE,
     `mkdir -p /etc/systemd/system/chrony.service.d; : >/etc/no-sources.conf
-printf '[Service]\\nType=simple\\nExecStart=\\nExecStart=!/usr/sbin/chronyd -n -x -f /etc/no-sources.conf\\n' >/etc/systemd/system/chrony.service.d/lab.conf`,
+printf '[Unit]\\nConditionCapability=\\n[Service]\\nType=simple\\nExecStart=\\nExecStart=!/usr/sbin/chronyd -n -x -f /etc/no-sources.conf\\n' >/etc/systemd/system/chrony.service.d/lab.conf`,
   )
   await apt('install chrony')
   const check = async () => warningsOf(await site(['--check', '--roles', 'base']))

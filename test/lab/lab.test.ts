@@ -46,6 +46,12 @@ test.before(async () => {
   await labReset({ nodes: nodes.length, log })
 })
 
+test.serial("a machine lacks the capability to set this computer's clock", async (t) => {
+  const capabilities = await on(one, 'setpriv --dump')
+  t.regex(capabilities, /sys_admin/)
+  t.notRegex(capabilities, /sys_time/)
+})
+
 test.serial('every machine has booted Debian 12 with nothing failed', async (t) => {
   for (const node of nodes) {
     t.is(await on(node, 'systemctl --failed --no-legend --plain; systemctl is-system-running || :'), 'running')
