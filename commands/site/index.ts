@@ -21,6 +21,7 @@ import { ownTemplates, unusedTemplates } from '../../core/templates/template-pat
 import { type CommonOptions, commandOf } from '../../core/terminal/cli.ts'
 import type { Ui } from '../../core/terminal/ui.ts'
 import { didYouMean } from '../../core/text/nearest.ts'
+import { safeLine } from '../../core/text/safe.ts'
 import { installedOn } from '../shared/installed.ts'
 import { withKept } from '../shared/kept-releases.ts'
 import { saveSecrets, secretsInputOf } from '../shared/opening-secrets.ts'
@@ -229,7 +230,8 @@ const refuseUnknownNames = ({ role, on, except, where }: Play, inventory: Invent
 /** `--yes` covers only the plan that was shown, not later changes to it. */
 export const approval =
   ({ options, ui }: Readonly<{ options: Pick<CommonOptions, 'yes'>; ui: Ui }>): RunInput['approve'] =>
-  async (question) => {
+  async (question, sequel) => {
+    if (sequel !== undefined && !options.yes) await ui.handOver(async () => ui.printWrapped(...sequel.map(safeLine)))
     if (question === 'plan') return options.yes || (await ui.confirm('Apply these changes?'))
     return ui.canAsk && (await ui.confirm('It changed since the plan. Apply that too?'))
   }

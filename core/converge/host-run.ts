@@ -52,8 +52,8 @@ export type RunInput = Readonly<{
   emit: Emit
   /** Set by `run`. After a call, `emit` redacts the secrets in this value. */
   conceal?: (value: unknown) => void
-  /** Asks the user to approve the plan, or a host's changed plan. */
-  approve: (question: 'plan' | 'changed since the plan') => Promise<boolean>
+  /** Asks the user to approve the plan, or a host's changed plan. `sequel`: the lines of a plan's later part. */
+  approve: (question: 'plan' | 'changed since the plan', sequel?: readonly string[]) => Promise<boolean>
   /** Aborted when the user stops the run. Running changes finish, and no new ones start. */
   stop: AbortSignal
 }>

@@ -43,9 +43,9 @@ export const run = async (asked: RunInput): Promise<Exit> => {
   const began = Date.now()
   // Time spent at a prompt does not count.
   let promptMs = 0
-  const approve: RunInput['approve'] = async (question) => {
+  const approve: RunInput['approve'] = async (question, sequel) => {
     const since = Date.now()
-    return asked.approve(question).finally(() => {
+    return asked.approve(question, redact(sequel)).finally(() => {
       promptMs += Date.now() - since
     })
   }

@@ -60,6 +60,10 @@ export type Resource<Want = any> = Readonly<{
   step?: number
   /** The other roles that have a later step of it. See `withLaterRoles`. */
   laterRoles?: readonly string[]
+  /** @internal Further stamps that a run rewrites before it changes the thing. See `signalling`. */
+  signals?: readonly string[]
+  /** @internal As an input, it stands for this stamp alone. */
+  signal?: string
 }>
 
 /** A declaration at its place. `position` is its index among all declarations of its host. */
@@ -214,8 +218,6 @@ export type ResourceType<Want, Have> = Readonly<{
   prominent?: true
   /** @internal True: it is an inquiry, and its observation is a reply. See inquiry.ts. */
   inquires?: true
-  /** @internal The type from which it differs only in that it records its changes. */
-  variantOf?: object
   /** Advice about the observed state. Each plan prints it, and it changes nothing. */
   warnings?: (want: Want, have: Have) => readonly Warning[]
   /** Whether the thing works, which is more than being as declared. `status` reports each finding as a check. */

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { join } from 'node:path/posix'
+import { amended } from './amended.ts'
 import { type Resource, stamped, writtenBy } from './resource.ts'
 
 /** The directory of the change stamps. A missing stamp is not part of any digest. */
@@ -14,9 +15,22 @@ export const typedStampOf = ({ type, id }: Resource): string =>
  * of an older Caravan, so the records there stay valid.
  */
 export const inputsOf = (resource: Resource): readonly string[] => {
+  if (resource.signal !== undefined) return [resource.signal]
   const inputs = resource.type.restarts?.inputs
   const paths = inputs?.(resource.id, resource.want) ?? []
   return inputs === stamped ? [...paths, typedStampOf(resource)] : paths
+}
+
+/**
+ * Lets any resource notify as in Ansible, where only a change by a run counts. All resources with one name share a stamp.
+ * @returns the resource to declare, and that for `restartOn`, `reloadOn` or `on`
+ */
+export const signalling = (resource: Resource, name: string): Readonly<Record<'declared' | 'input', Resource>> => {
+  const signal = `${STAMPS}/${hash('sha256', `signal ${name}`).slice(0, 32)}`
+  return {
+    declared: amended(resource, { signals: [...(resource.signals ?? []), signal] }),
+    input: amended(resource, { signal }),
+  }
 }
 
 /** An empty file that is older than every change that Caravan has made on a host. */

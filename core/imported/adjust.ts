@@ -1,21 +1,10 @@
 /** Gives resources the meaning that their tasks have in Ansible, where that depends on other tasks. */
 import { amended } from '../declare/amended.ts'
 import { identityOf, type Resource, stamped } from '../declare/resource.ts'
+import { signalling } from '../declare/stamps.ts'
 import { quote } from '../local/quote.ts'
 import { declaredOf } from '../resources/files/kept.ts'
 import { command } from '../resources/run/command.ts'
-
-const variants = new Map<Resource['type'], Resource['type']>()
-
-/** Any task can notify. A directory does so when it changes itself, and not for its content. */
-export const followable = (resource: Resource): Resource => {
-  const { type } = resource
-  const inputs = type.restarts?.inputs
-  if (inputs === stamped || (inputs !== undefined && type.name !== 'directory')) return resource
-  const variant = variants.get(type) ?? { ...type, restarts: { ...type.restarts, inputs: stamped }, variantOf: type }
-  variants.set(type, variant)
-  return amended(resource, { type: variant })
-}
 
 const withWant = (resource: Resource, more: object): Resource =>
   amended(resource, { want: { ...resource.want, ...more } })
@@ -38,6 +27,9 @@ export const joinedTo = (declared: Resource[], resource: Resource): Resource => 
   return joined
 }
 
+const commandOn = (on: readonly Resource[], name: string, run: string, { at }: Resource): Resource =>
+  amended(command(name, { run, on, alreadyDone: true }), { at })
+
 /** Ansible accepts any drop-in. Its restart or reload also starts a unit, unless a task decides whether it runs. */
 const asService = (resource: Resource, decided: ReadonlySet<string>, label: (name: string) => string) => {
   const { restartOn = [], reloadOn = [] } = resource.want
@@ -45,7 +37,16 @@ const asService = (resource: Resource, decided: ReadonlySet<string>, label: (nam
   const on = [...restartOn, ...reloadOn]
   if (on.length === 0 || decided.has(identityOf(resource))) return [unit]
   const run = `systemctl start -- ${quote(resource.id)}`
-  return [unit, amended(command(label(`start ${resource.id}`), { run, on, alreadyDone: true }), { at: resource.at })]
+  return [unit, commandOn(on, label(`start ${resource.id}`), run, resource)]
+}
+
+/** A service whose loaded definition is older than its file counts as drift. */
+const withReload = (resource: Resource, label: (name: string) => string): readonly Resource[] => {
+  if (!['file', 'line', 'ini', 'block', 'replace', 'absent'].includes(resource.type.name)) return [resource]
+  if (!/^\/(etc|lib|usr\/lib)\/systemd\/system\/|^\/etc\/init\.d\//.test(resource.id)) return [resource]
+  const name = label(`load ${resource.id}`)
+  const { declared, input } = signalling(resource, name)
+  return [declared, commandOn([input], name, 'systemctl daemon-reload', resource)]
 }
 
 /** `earlier`: the resources of the host's earlier roles. */
@@ -56,6 +57,6 @@ export const adjusted = (
 ): readonly Resource[] => {
   const decided = new Set([...earlier, ...resources].filter(({ want }) => want.running !== undefined).map(identityOf))
   return resources.flatMap((resource) =>
-    resource.type.name === 'service' ? asService(resource, decided, label) : resource,
+    resource.type.name === 'service' ? asService(resource, decided, label) : withReload(resource, label),
   )
 }

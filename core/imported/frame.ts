@@ -43,6 +43,8 @@ export type PlayScope = Readonly<{ directory: string; vars: Layer; files: readon
 
 /** A handler with the vars of its role. */
 type Listener = Readonly<{
+  /** Its name on the host. */
+  signal: string
   names: () => readonly Value[]
   run: (changes: readonly Resource[]) => void
   /** The changes that it has yet to follow. */
@@ -57,7 +59,7 @@ export type Declaring = Readonly<{
   memory: Memory
   resources: Resource[]
   listeners: Map<string, Listener>
-}>
+}> & { /** How often the handlers were declared so far. */ flushes: number }
 
 /** The place of a task. A later item of each list wins. */
 export type Frame = Readonly<{

@@ -39,7 +39,7 @@ const resourceFor = (thrown: unknown, declaring: Declaring): Resource => {
 
 const resourcesOf = (name: string, tasks: TaskList, scope: PlayScope, input: RoleInput<unknown>) => {
   const memory = memoryOf(input.host)
-  const declaring: Declaring = { name, input, play: scope, memory, resources: [], listeners: new Map() }
+  const declaring: Declaring = { name, input, play: scope, memory, resources: [], listeners: new Map(), flushes: 0 }
   const { resources } = declaring
   try {
     collect(

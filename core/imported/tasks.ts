@@ -2,7 +2,7 @@
 import type { Resource } from '../declare/resource.ts'
 
 /** Resources whose changes a handler or a later task follows. */
-export type Followed = Readonly<{ task: Task; handlers?: readonly string[]; result?: string }>
+export type Followed = Readonly<{ task: Task; handlers: readonly string[] } | { task: Task; result: string }>
 
 /** One resource or several. `false` and `undefined` declare nothing. */
 export type Task = Resource | Followed | false | undefined | readonly Task[]

@@ -121,7 +121,7 @@ function* tasksOf(definition: Definition, caller: Frame, tasks = definition.task
     const names = () => handler.names.map((name) => (hasJinja(name) ? rendered(frame, name) : name))
     const key = inspect([handler.names, names()], { depth: 1 })
     declaring.listeners.set(key, {
-      changes: declaring.listeners.get(key)?.changes ?? [],
+      ...(declaring.listeners.get(key) ?? { changes: [], signal: labelIn(declaring, `handler ${handler.names[0]}`) }),
       names,
       run: (changes) => collect(declaring, handler.tasks(varsAt({ ...frame, changes }))),
     })

@@ -37,7 +37,10 @@ const command =
     // Ansible has no time limit, and a play of Caravan ends after an hour
     const options = { shell: literal('sh'), ...surroundingsOf(task), within: literal('3600s') }
     if (on && unless) unsupported('it needs both a change and a missing file', 'give command() either on or unless')
-    if (on || unless) return call('command', task.label(), { run, unless, on, alreadyDone: on && 'true', ...options })
+    // a command that is only checked again would notify too
+    const after = unless && task.has('@notify|@register') && !task.has('removes') ? '[]' : undefined
+    if (on || unless)
+      return call('command', task.label(), { run, unless, after, on, alreadyDone: on && 'true', ...options })
     if (task.followsReply && !readsResult(task, 'std|rc')) return call('always', task.label(), { run, ...options })
     if (task.has('@register'))
       unsupported(

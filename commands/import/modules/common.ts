@@ -43,6 +43,10 @@ export const isAbsent = (task: Options): Code | undefined => {
 export const guarded = (task: Options, run: Code, unless: Code, part?: string): Code =>
   call('command', task.label(part), { run, unless, shell: literal('sh') })
 
+/** Like `guarded`, for a guard that no earlier task undoes. A command that is only checked again would notify too. */
+export const lasting = (task: Options, run: Code, unless: Code, part?: string): Code =>
+  call('command', task.label(part), { run, unless, after: '[]', shell: literal('sh') })
+
 export const ifSet = (value: Code | undefined, resource: (value: Code) => Code): Code | undefined =>
   value && (isOptional(value) ? `(${value}) === undefined ? [] : ${resource(value)}` : resource(value))
 

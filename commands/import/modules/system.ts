@@ -1,7 +1,7 @@
 import { unsupported } from '../../../core/imported/stop.ts'
 import { type Code, call, literal, script, several } from '../write/code.ts'
 import type { Mapping, Mappings, Options } from '../write/options.ts'
-import { guarded } from './common.ts'
+import { guarded, lasting } from './common.ts'
 
 /** The setting stays in Ansible's file, which would otherwise override that of `sysctl()` at boot. */
 const sysctl: Mapping = (task) => {
@@ -33,18 +33,18 @@ const ufwRule = (task: Options): Code => {
     ...[...pair('proto', 'proto|protocol'), ...pair('app', 'name|app'), ...pair('comment', 'comment')],
   ]
   const unless = script`found=$(LC_ALL=C ufw --dry-run ${`[${words}]`}) && ! echo "$found" | grep -qv ^Skipping`
-  return guarded(task, script`ufw ${`[${words}]`}`, unless)
+  return lasting(task, script`ufw ${`[${words}]`}`, unless)
 }
 
 const ufwPolicy = (task: Options): Code => {
   const chain = task.choose('direction', 'incoming', { incoming: '"INPUT"', outgoing: '"OUTPUT"', routed: '"FORWARD"' })
   const target = task.choose('default|policy', '', { allow: '"ACCEPT"', deny: '"DROP"', reject: '"REJECT"' })
   const run = script`ufw default ${task.need('text', 'default|policy')} ${task.readOr('text', 'direction', 'incoming')}`
-  return guarded(task, run, script`grep -q ^DEFAULT_${chain}_POLICY=.${target} /etc/default/ufw`, 'policy')
+  return lasting(task, run, script`grep -q ^DEFAULT_${chain}_POLICY=.${target} /etc/default/ufw`, 'policy')
 }
 
 const ufwState = (task: Options, verb: string, status: string) => () =>
-  guarded(task, literal(`ufw --force ${verb}`), literal(`LC_ALL=C ufw status | grep -qx 'Status: ${status}'`), verb)
+  lasting(task, literal(`ufw --force ${verb}`), literal(`LC_ALL=C ufw status | grep -qx 'Status: ${status}'`), verb)
 
 export const SYSTEM: Mappings = {
   sysctl,
@@ -56,7 +56,7 @@ export const SYSTEM: Mappings = {
 
   timezone: (task) => {
     const zone = task.need('text', 'name')
-    return guarded(
+    return lasting(
       task,
       script`timedatectl set-timezone ${zone}`,
       script`[ "$(timedatectl show -p Timezone --value)" = ${zone} ]`,
@@ -66,12 +66,12 @@ export const SYSTEM: Mappings = {
   locale_gen: (task) => {
     task.expect('state', 'present')
     const run = script`line=$(grep -m 1 ^${'name'}' ' /usr/share/i18n/SUPPORTED) && sed -i "s/^# *$line/$line/" /etc/locale.gen && locale-gen`
-    return `${task.need('list', 'name')}.map((name) => ${guarded(task, run, script`[ -z "$(LC_ALL=${'name'} locale 2>&1 >/dev/null)" ]`)})`
+    return `${task.need('list', 'name')}.map((name) => ${lasting(task, run, script`[ -z "$(LC_ALL=${'name'} locale 2>&1 >/dev/null)" ]`)})`
   },
 
   modprobe: (task) => {
     const name = task.need('text', 'name')
-    const loaded = () => guarded(task, script`modprobe ${name}`, script`test -e "/sys/module/$(echo ${name} | tr - _)"`)
+    const loaded = () => lasting(task, script`modprobe ${name}`, script`test -e "/sys/module/$(echo ${name} | tr - _)"`)
     return task.choose('state', 'present', {
       present: () =>
         task.choose('persistent', 'disabled', { disabled: loaded, present: () => call('kernelModule', name) }),
@@ -98,7 +98,7 @@ export const SYSTEM: Mappings = {
     const [name, path] = [task.need('text', 'name'), task.need('path', 'path')]
     const install = () => {
       const run = script`update-alternatives --install ${task.need('path', 'link')} ${name} ${path} ${task.readOr('text', 'priority', '50')}`
-      return guarded(task, run, script`update-alternatives --list ${name} | grep -qxF ${path}`, 'install')
+      return lasting(task, run, script`update-alternatives --list ${name} | grep -qxF ${path}`, 'install')
     }
     const unless = script`[ "$(readlink /etc/alternatives/${name})" = ${path} ]`
     return several(
@@ -111,7 +111,7 @@ export const SYSTEM: Mappings = {
     const name = task.need('text', 'name')
     task.ignore('identifier', 'ignore_configcheck')
     return task.choose('state', 'present', {
-      present: () => guarded(task, script`a2enmod ${name}`, script`test -e /etc/apache2/mods-enabled/${name}.load`),
+      present: () => lasting(task, script`a2enmod ${name}`, script`test -e /etc/apache2/mods-enabled/${name}.load`),
       absent: () => guarded(task, script`a2dismod ${name}`, script`test ! -e /etc/apache2/mods-enabled/${name}.load`),
     })
   },

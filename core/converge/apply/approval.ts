@@ -51,11 +51,8 @@ const coversChanges = (approved: Planned, { kind, changes, resource }: Planned):
 
 /** The changes after an inquiry continue the plan, so `--yes` covers them. */
 const askForSequel = async (hostRun: HostRun, sequel: readonly Planned[], input: RunInput): Promise<void> => {
-  for (const { resource, changes } of sequel) {
-    const message = `the plan continues with ${describe(resource)}: ${listed(changes).slice(0, 1000)}`
-    input.emit({ event: 'warning', host: hostRun.host.name, message })
-  }
-  if (await input.approve('plan')) return
+  const lines = sequel.map(({ resource, changes }) => `  ~ ${describe(resource)}  ${listed(changes).slice(0, 1000)}`)
+  if (await input.approve('plan', [`${hostRun.host.name}: the plan continues`, ...lines])) return
   leaveRun(hostRun, new ChangedSincePlanError('stopped by you', { hint: 'run it again to resume' }), input.emit)
 }
 

@@ -6,7 +6,8 @@ import { STAMPS, typedStampOf } from '../../declare/stamps.ts'
  * restart on it.
  */
 export const stamping = (resources: readonly Resource[]): string => {
-  const stamps = resources.filter(({ type }) => type.restarts?.inputs === stamped).map(typedStampOf)
+  const own = resources.filter(({ type }) => type.restarts?.inputs === stamped).map(typedStampOf)
+  const stamps = [...new Set([...own, ...resources.flatMap(({ signals = [] }) => signals)])]
   if (stamps.length === 0) return ''
   return `mkdir -p ${STAMPS}; date +%s.%N | tee ${stamps.join(' ')} >/dev/null; sync -f ${STAMPS}\n`
 }

@@ -102,8 +102,16 @@ const entriesOf = (site: readonly Placed[], { merged, parts, wanted }: Things): 
   const declared = [...merged.values()].map(({ resource }) => resource)
   const isDeclared = (input: Resource) => merged.has(identityOf(input)) || parts.has(identityOf(input))
   const steps = inSteps(site, (identity) => (merged.get(identity) as Entry).resource)
-  return steps.map(({ play, role, resource: step }) => {
-    const resource = adapted(step, declared)
+  const signalling = Map.groupBy(
+    site.filter(({ resource, isSelected }) => isSelected && resource.signals),
+    ({ resource }) => thingOf(resource),
+  )
+  return steps.map(({ play, role, position, resource: step }) => {
+    // a step may do the work of later declarations too
+    const signals = signalling
+      .get(thingOf(step))
+      ?.flatMap((own) => (own.position < position ? [] : (own.resource.signals ?? [])))
+    const resource = adapted(signals ? amended(step, { signals }) : step, declared)
     const undeclared = namedBy(resource).filter((input) => !isDeclared(input))
     return {
       play,
@@ -163,9 +171,6 @@ const resourcesOf = ({ role, cluster }: Play, input: RoleInput<unknown>): readon
 }
 
 const mergeResources = (first: Resource, second: Resource): Resource | undefined => {
-  const recording = [first, second].find(({ type }) => type.variantOf === first.type || type.variantOf === second.type)
-  if (recording)
-    return mergeResources(amended(first, { type: recording.type }), amended(second, { type: recording.type }))
   // a variant of a type, such as the directory of a volume, has its name and its own rule to merge
   const isVariant = first.type.name === second.type.name && [first, second].every(({ type }) => type.owners?.merge)
   if ((first.type !== second.type && !isVariant) || first.id !== second.id) return undefined

@@ -61,7 +61,13 @@ const stateOf = (on: readonly Resource[]): string => {
 /** A record on the host holds the state of the inputs at the last success, so a run that is cut off loses nothing. */
 export const following = (records: string, on: readonly Resource[], unless: string | Secret, alreadyDone = false) => {
   const isRecorded = `[ "${stateOf(on)}" = "$(cat ${records}.ran 2>/dev/null)" ]`
-  const isTakenOver = `{ [ ! -e ${records}.ran ] && ${areUntouched(pathsOf(on))}; }`
+  const isUntouched =
+    on.length > 0 && on.every(({ signal }) => signal)
+      ? pathsOf(on)
+          .map((path) => `[ ! -e ${path} ]`)
+          .join(' && ')
+      : areUntouched(pathsOf(on))
+  const isTakenOver = `{ [ ! -e ${records}.ran ] && ${isUntouched}; }`
   const text = `${isRecorded} || ${alreadyDone ? isTakenOver : 'false'} || exit 1\n(\n${revealed(unless)}\n)`
   return isSecret(unless) ? Secret.of(unless.name, text, [unless]) : text
 }

@@ -116,3 +116,17 @@ test('follows a change of a directory, and not its content', async (t) => {
   const { run, read } = await siteWith(t, [tasks])
   t.deepEqual([(await run()).errors, (await run()).errors, read('data/log')], [[], [], 'ran\n'])
 })
+
+test('follows a deletion across an inquiry, and does not run again when a task is no longer declared', async (t) => {
+  const tasks = `- find: paths=DIR patterns=*.old
+  register: old
+- file: path={{ item }} state=absent
+  loop: "{{ old.files | map(attribute='path') | list + [dirs[inventory_hostname] + '/never'] }}"
+  register: removed
+- stat: path=DIR
+- shell: echo ran >>DIR/log
+  when: removed.changed`
+  const { run, read, path } = await siteWith(t, [tasks])
+  writeFileSync(path('a.old'), '')
+  t.deepEqual([(await run()).errors, (await run()).errors, read('log')], [[], [], 'ran\n'])
+})

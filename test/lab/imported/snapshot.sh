@@ -2,11 +2,12 @@
 # Prints the state of a machine, without what differs between any two machines.
 cd / || exit
 own='/(\.ansible|\.git|netplan|machine-id|hosts|ssh_host_.*|g?shadow|.*-|.*snakeoil.*|[0-9a-f]{8}\.0|.*\.db)'
+for_ansible='distro-info-data|iso-codes|lsb-release|python-apt-common|python3-apt'
 paths() { find /etc /home /opt /root /srv /usr/local /var/www -regextype egrep -regex ".*$own" -prune -o "$@" 2>/dev/null; }
 {
   paths -printf '%p %M %u:%g %l\n'
   paths -type f -size -200k -exec grep -IHn '' {} + | grep -v '^/etc/ssl/'
-  dpkg-query -Wf '${Package} ${Version} ${db:Status-Abbrev}\n'
+  dpkg-query -Wf '${Package} ${Version} ${db:Status-Abbrev}\n' | grep -vE "^($for_ansible) "
   systemctl list-unit-files --no-legend --type=service,timer,socket | tr -s ' '
   ss -Hlnt | awk '{ print "listens on", $4 }'
   cut -d : -f 1,2 /etc/shadow | grep -vF '$'

@@ -42,7 +42,7 @@
     dest: "{{ top }}/seen"
     content: >
       {{ found.files | map(attribute='path') | list }} {{ link.stat.lnk_source }} {{ link.stat.mode }} {{ getent_passwd.ada }}
-      {{ ansible_facts.packages.git[0].version }} {{ services['cron.service'] | dictsort }}
+      {{ ansible_facts.packages.git[0].version }} {{ services['cron.service'] | dictsort | to_json }}
       {{ ansible_processor_cores }} {{ ansible_processor_count }} {{ ansible_python_version }} {{ ansible_fips }}
       {{ ansible_selinux.status }} {{ ansible_swaptotal_mb }} {{ ansible_virtualization_type }} {{ ansible_env.HOME }}
       {{ query('nested', [1, 2], ['a']) }} {{ query('together', [1, 2], ['a']) }} {{ lookup('vars', 'word') }}
