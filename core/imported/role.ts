@@ -58,8 +58,10 @@ const resourcesOf = (name: string, tasks: TaskList, scope: PlayScope, input: Rol
   return result
 }
 
-const roleIn = (scope: PlayScope, name: string, tasks: TaskList): Role =>
-  defineRole(name, z.strictObject({}), (input) => resourcesOf(name, tasks, scope, input), { yieldsName: true })
+const roleIn = (scope: PlayScope, name: string, tasks: TaskList): Role => ({
+  ...defineRole(name, z.strictObject({}), (input) => resourcesOf(name, tasks, scope, input), { yieldsName: true }),
+  readsAnyVar: true,
+})
 
 const WITHOUT_PLAY: PlayScope = { directory: resolve(projectRoot), vars: new Map(), files: [], roles: [] }
 

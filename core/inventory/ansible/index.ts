@@ -60,7 +60,8 @@ export const readAnsible = (file: string, options: AnsibleOptions): ReadAnsible 
   const hosts = loaded.map((host, index) =>
     hostOf(host, site, cluster.network, used, options, options.lab?.hosts[index]),
   )
-  const isRead = (name: string) => used.has(name) || isSetting(name)
+  const readsAll = options.roles.some((role) => role.readsAnyVar)
+  const isRead = (name: string) => readsAll || used.has(name) || isSetting(name)
   const { lab } = options
   const inventory: Inventory = {
     ...{ file, hosts, groups, ansible: { written, isUnnamed: isUnnamed && !lab }, home: homeOf(lab?.file ?? file) },
