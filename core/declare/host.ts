@@ -111,8 +111,8 @@ export type HostWithFacts = Host &
     factsOf?: FactsOf
     /** @internal */
     replies?: Replies
-    /** @internal The same object for all roles that may pass vars to each other. */
-    compilation?: object
+    /** @internal The schemas of the roles that may pass vars to each other, as the same list for each. */
+    compilation?: readonly object[]
   }>
 
 /** The vars of a role on a host. Jinja in them can use facts once the host has them. */

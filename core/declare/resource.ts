@@ -62,6 +62,8 @@ export type Resource<Want = any> = Readonly<{
   laterRoles?: readonly string[]
   /** @internal Further stamps that a run rewrites before it changes the thing. See `signalling`. */
   signals?: readonly string[]
+  /** @internal True: it may change anything, so the rest of its play is observed again. See converge/apply/parts.ts. */
+  endsPart?: true
   /** @internal As an input, it stands for this stamp alone. */
   signal?: string
 }>

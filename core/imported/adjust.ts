@@ -1,10 +1,12 @@
 /** Gives resources the meaning that their tasks have in Ansible, where that depends on other tasks. */
+import { hash } from 'node:crypto'
 import { amended } from '../declare/amended.ts'
 import { identityOf, type Resource, stamped } from '../declare/resource.ts'
 import { signalling } from '../declare/stamps.ts'
 import { quote } from '../local/quote.ts'
 import { declaredOf } from '../resources/files/kept.ts'
 import { command } from '../resources/run/command.ts'
+import { pathsOf } from '../resources/systemd/observe.ts'
 
 const withWant = (resource: Resource, more: object): Resource =>
   amended(resource, { want: { ...resource.want, ...more } })
@@ -31,13 +33,14 @@ const commandOn = (on: readonly Resource[], name: string, run: string, { at }: R
   amended(command(name, { run, on, alreadyDone: true }), { at })
 
 /** Ansible accepts any drop-in. Its restart or reload also starts a unit, unless a task decides whether it runs. */
-const asService = (resource: Resource, decided: ReadonlySet<string>, label: (name: string) => string) => {
+const asService = (resource: Resource, decided: ReadonlySet<string>) => {
   const { restartOn = [], reloadOn = [] } = resource.want
   const unit = withWant(resource, { keep: ['*'] })
   const on = [...restartOn, ...reloadOn]
   if (on.length === 0 || decided.has(identityOf(resource))) return [unit]
   const run = `systemctl start -- ${quote(resource.id)}`
-  return [unit, commandOn(on, label(`start ${resource.id}`), run, resource)]
+  const name = `start ${resource.id} [${hash('sha256', pathsOf(on).join()).slice(0, 8)}]`
+  return [unit, commandOn(on, name, run, resource)]
 }
 
 /** A service whose loaded definition is older than its file counts as drift. */
@@ -56,7 +59,9 @@ export const adjusted = (
   label: (name: string) => string,
 ): readonly Resource[] => {
   const decided = new Set([...earlier, ...resources].filter(({ want }) => want.running !== undefined).map(identityOf))
-  return resources.flatMap((resource) =>
-    resource.type.name === 'service' ? asService(resource, decided, label) : withReload(resource, label),
-  )
+  return resources
+    .map((resource) => (resource.type.name === 'command' ? amended(resource, { endsPart: true }) : resource))
+    .flatMap((resource) =>
+      resource.type.name === 'service' ? asService(resource, decided) : withReload(resource, label),
+    )
 }

@@ -73,11 +73,17 @@ type FindOptions = Readonly<{
 }>
 
 const find = (declaring: Declaring, paths: readonly string[], options: FindOptions): Data => {
-  const { patterns = ['*'], excludes = [], type = 'f', contains, recurse, hidden } = options
+  const { patterns = [], excludes = [], type = 'f', contains, recurse, hidden } = options
   if (!paths.every((path) => path.startsWith('/'))) unsupported('a path is relative', 'write the absolute path')
   const named = (names: readonly string[]) => ['(', '-false', ...names.flatMap((name) => ['-o', '-name', name]), ')']
   const depth = ['-mindepth', '1', ...(recurse ? [] : ['-maxdepth', '1'])]
-  const tests = ['-type', type, ...named(patterns), '!', ...named(hidden ? excludes : [...excludes, '.*'])]
+  const tests = [
+    '-type',
+    type,
+    ...named(patterns.length === 0 ? ['*'] : patterns),
+    '!',
+    ...named(hidden ? excludes : [...excludes, '.*']),
+  ]
   if (contains !== undefined) tests.push('-exec', 'grep', '-qP', `^(?:${contains})`, '{}', ';')
   const script = paths.length === 0 ? ':' : words(['find', '-H', ...paths, ...depth, ...tests, '-print0'])
   const found = replyTo(declaring, `find ${paths.join(' ')}`, script)
@@ -132,6 +138,7 @@ export const askingAt = ({ declaring, loop }: Frame) => {
     register: (name: string, given: Dict | Dict[]): void => {
       const failed = [given].flat().some((own) => own.get('failed'))
       const whole = Array.isArray(given) ? result({ failed }).set('results', given) : given
+      declaring.memory.results.delete(name)
       declaring.memory.facts.set(name, final(whole))
     },
     packageFacts: () => keep('packages', packages(declaring)),

@@ -5,6 +5,7 @@ import { DeclarationError } from '../errors.ts'
 import { Missing } from '../templates/jinja/values.ts'
 import { joinedTo } from './adjust.ts'
 import { type Declaring, final, labelIn } from './frame.ts'
+import { notified } from './handlers.ts'
 import { holeType } from './stop.ts'
 import type { Task, Tasks } from './tasks.ts'
 
@@ -20,21 +21,19 @@ const followed = (resources: readonly Resource[], signal: string, changes: Resou
   })
 
 const notifying = (declaring: Declaring, resources: readonly Resource[], name: string): readonly Resource[] => {
-  const listeners = [...declaring.listeners.values()].filter(({ names }) => names().includes(name))
+  const listeners = notified(declaring, name)
   if (listeners.length === 0 && resources.length > 0)
     throw new DeclarationError(`the handler "${name}" does not exist`, { at: resources[0]?.at })
-  return listeners.reduce(
-    (own, { signal, changes }) => followed(own, `${signal} ${declaring.flushes}`, changes),
-    resources,
-  )
+  return listeners.reduce((own, { signal, changes }) => followed(own, signal, changes), resources)
 }
 
 const registered = (declaring: Declaring, resources: readonly Resource[], name: string): readonly Resource[] => {
   const changes: Resource[] = []
   const unknown = new Missing('failed', `${name} is the result of a change, which a plan does not have`)
-  declaring.memory.results.set(name, changes)
+  const cause = labelIn(declaring, `after ${name}`)
+  declaring.memory.results.set(name, { cause, changes })
   declaring.memory.facts.set(name, final(unknown))
-  return followed(resources, labelIn(declaring, `result ${name}`), changes)
+  return followed(resources, cause, changes)
 }
 
 const resourcesOf = (declaring: Declaring, task: Task): readonly Resource[] => {
@@ -48,15 +47,4 @@ const resourcesOf = (declaring: Declaring, task: Task): readonly Resource[] => {
 
 export const collect = (declaring: Declaring, tasks: Tasks): void => {
   for (const task of tasks) for (const resource of resourcesOf(declaring, task)) declaring.resources.push(resource)
-}
-
-/** Handlers are declared in the order of their definition, and may notify each other. */
-export const flushHandlers = (declaring: Declaring): void => {
-  const waiting = new Set(declaring.listeners.values())
-  const next = () => [...waiting].find(({ changes }) => changes.length > 0)
-  for (let listener = next(); listener !== undefined; listener = next()) {
-    waiting.delete(listener)
-    listener.run(listener.changes.splice(0))
-  }
-  declaring.flushes++
 }

@@ -32,7 +32,7 @@ const secret = (value: Value): Secret => {
 /** With its last slash, which marks a directory. */
 const destination = (value: Value): string => {
   const path = text(value).replace(/^~(root)?(?=\/|$)/, '/root')
-  if (!path.startsWith('/') || /\$[{A-Za-z_]/.test(path))
+  if (!path.startsWith('/') || /\$[{A-Za-z_]|\/\.\.(\/|$)/.test(path))
     unsupported('only the host can complete this path', 'write the absolute path')
   return normalize(path)
 }
@@ -65,6 +65,9 @@ const list = (value: Value): string[] =>
 
 const FOR_ONE_LINE: Readonly<Record<string, string>> = { '\\A': '^', '\\Z': '$', '(?P<': '(?<', '{,': '{0,' }
 
+/** In Ansible this also matches the line break. */
+const LAST_SPACE = /(?<!\\)\\s\+?(?=(\.\*)?\$?$)/
+
 /** Python's regular expression for one line. */
 const pattern = (value: Value): RegExp => {
   const [, ignoresCase, source = ''] = /^(\(\?i\))?(.*)$/s.exec(text(value)) ?? []
@@ -72,7 +75,7 @@ const pattern = (value: Value): RegExp => {
   if (/\[:\w+:\]|\n|\\n/.test(source)) foreign()
   try {
     return new RegExp(
-      source.replaceAll(/\\.|\(\?P<|\{,/g, (piece) => FOR_ONE_LINE[piece] ?? piece),
+      source.replaceAll(/\\.|\(\?P<|\{,/g, (piece) => FOR_ONE_LINE[piece] ?? piece).replace(LAST_SPACE, '(?:$&|$)'),
       ignoresCase && 'i',
     )
   } catch {
@@ -125,8 +128,14 @@ export const CONVERSIONS = {
   path: (value: Value): string => destination(value).replace(/(?<=.)\/$/, ''),
   destination,
   pattern,
-  /** The script for a line of the module `command`, in which no shell syntax counts. */
-  command: (value: Value) => mapped(value, (own) => wordsIn(own).map(expanding).join(' ')),
+  /** The script for a line of the module `command`, in which no shell syntax counts. The shell's `echo` would read backslashes. */
+  command: (value: Value) =>
+    mapped(value, (own) =>
+      wordsIn(own)
+        .map(expanding)
+        .join(' ')
+        .replace(/^echo .*\\/s, 'exec $&'),
+    ),
   /** The script for a `validate` with `%s`. */
   validator: (value: Value): string =>
     wordsIn(text(value))

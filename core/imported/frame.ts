@@ -15,7 +15,8 @@ export type Memory = Readonly<{
   /** From `include_vars`. */
   loaded: Map<string, Written>
   /** The resources of each `register`. */
-  results: Map<string, readonly Resource[]>
+  results: Map<string, Readonly<{ cause: string; changes: readonly Resource[] }>>
+  handlers: Map<PlayScope, Handlers>
   /** The roles that have run in each play, with their parameters. */
   finished: Map<PlayScope, Set<string>>
   /** How often each label was given. */
@@ -25,11 +26,12 @@ export type Memory = Readonly<{
 
 const memories = new WeakMap<object, Memory>()
 
-export const memoryOf = ({ compilation = {} }: HostWithFacts): Memory => {
+export const memoryOf = ({ compilation = [] }: HostWithFacts): Memory => {
   const memory = memories.get(compilation) ?? {
     facts: new Map(),
     loaded: new Map(),
     results: new Map(),
+    handlers: new Map(),
     finished: new Map(),
     labels: new Map(),
     resources: [],
@@ -42,24 +44,32 @@ export const memoryOf = ({ compilation = {} }: HostWithFacts): Memory => {
 export type PlayScope = Readonly<{ directory: string; vars: Layer; files: readonly string[]; roles: readonly string[] }>
 
 /** A handler with the vars of its role. */
-type Listener = Readonly<{
-  /** Its name on the host. */
-  signal: string
-  names: () => readonly Value[]
-  run: (changes: readonly Resource[]) => void
-  /** The changes that it has yet to follow. */
-  changes: Resource[]
+export type Listener = Readonly<{
+  rank: number
+  /** Its own name, and then its topics. */
+  names: (declaring: Declaring) => readonly string[]
+  run: (at: Pick<Frame, 'declaring' | 'changes' | 'cause'>) => void
 }>
 
-/** One role of a play, with the roles that it includes. */
+export type Handlers = Readonly<{
+  /** The name of their play. */
+  owner: string
+  listeners: Listener[]
+  /** By name, the changes that each has yet to follow, and how often it was declared. */
+  pending: Map<string, Resource[]>
+  runs: Map<string, number>
+}>
+
+/** One role of a play, with the roles that it includes. `rank` is its position in the play. */
 export type Declaring = Readonly<{
   name: string
+  rank: number
   input: RoleInput<unknown>
   play: PlayScope
   memory: Memory
+  handlers: Handlers
   resources: Resource[]
-  listeners: Map<string, Listener>
-}> & { /** How often the handlers were declared so far. */ flushes: number }
+}>
 
 /** The place of a task. A later item of each list wins. */
 export type Frame = Readonly<{
@@ -78,6 +88,8 @@ export type Frame = Readonly<{
   loop?: Readonly<{ name: string; item: Value }>
   /** The resources that a handler follows. */
   changes: readonly Resource[]
+  /** The name of these changes. A command that follows them is named after it, because its record must fit them. */
+  cause?: string
 }>
 
 /** Vars whose text is Jinja. */
@@ -97,8 +109,11 @@ export const layerOf = (data: Data): Layer => {
 export const final = (value: Value): Written => ({ value: undefined, exact: new Map([[UNSAFE, value]]), at: '' })
 
 /** A name that no other resource of the host has, because a task may be reached several times. */
-export const labelIn = ({ name: role, memory: { labels } }: Declaring, name: string): string => {
-  const label = name === '' ? role : `${role}: ${name}`
+export const labelIn = (
+  { name: role, memory: { labels } }: Pick<Declaring, 'name' | 'memory'>,
+  name: string,
+): string => {
+  const label = name === '' || role.includes(`: ${name}`) ? role : `${role}: ${name}`
   const times = (labels.get(label) ?? 0) + 1
   labels.set(label, times)
   return times === 1 ? label : `${label} (${times})`

@@ -2,6 +2,7 @@
 export { aptPackages, aptSource } from './apt.ts'
 export { copies } from './copies.ts'
 export { download } from './download.ts'
+export { onlyGroups } from './only-groups.ts'
 export { replace } from './replace.ts'
 export { handler, importedPlay, importedRole } from './role.ts'
 export { always, exists, hidden, scriptIn, sh } from './scripts.ts'

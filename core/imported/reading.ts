@@ -29,10 +29,27 @@ const required = (kind: Kind, value: Value) =>
 
 type Result<Choice> = Choice extends () => infer Value ? Value : Choice
 
+const BARE_NAME = /(?<=(?:^|\b(?:and|or|not)\b)[\s(]*)[A-Za-z_][\w.]*(?=[\s)]*(?:$|\b(?:and|or)\b))/g
+
+/** Releases of Ansible take such a text for true, for false, or for an error. */
+const refuseFalseText = (frame: Frame, condition: string): void => {
+  for (const name of condition.match(BARE_NAME) ?? []) {
+    const value = evaluated(frame, `${name} is string and ${name} | trim | lower in ['false', 'no']`)
+    if (value === true) unsupported(`${name} is text that looks like false`, `write ${name} | bool`)
+  }
+}
+
+/** Source: plugins/action/set_fact.py of Ansible 2.18 */
+const asFact = (value: Value): Value =>
+  typeof value === 'string' && /^(true|false|yes|no)$/i.test(value) ? /^[ty]/i.test(value) : value
+
 export const readingAt = (frame: Frame) => {
   // in a statement, a backslash means what it does in Ansible's `when`
   const is = (condition: string): boolean =>
-    about(condition, () => plain(rendered(frame, `{% if ${condition} %}yes{% endif %}`)) === 'yes')
+    about(condition, () => {
+      refuseFalseText(frame, condition)
+      return plain(rendered(frame, `{% if ${condition} %}yes{% endif %}`)) === 'yes'
+    })
   const wordOf = (source: Source): string => {
     const value = plain(evaluated(frame, source))
     return typeof value === 'boolean' ? String(value) : str(value ?? '')
@@ -102,7 +119,7 @@ export const filesAt = (frame: Frame) => {
     /** `set_fact`. Texts may have Jinja. */
     set: (facts: Data): void => {
       const values = about(facts, () => whole(rendered(frame, facts))) as Map<string, Value>
-      for (const [name, value] of values) declaring.memory.facts.set(name, final(value))
+      for (const [name, value] of values) declaring.memory.facts.set(name, final(asFact(value)))
     },
   }
 }

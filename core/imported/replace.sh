@@ -6,8 +6,11 @@
 # In the replacement, \{1} is a group and \\ is a backslash.
 print_replaced() {
   pattern="$2" replacement="$3" perl -0777 -pe '
-    sub filled { my @groups = @_; $ENV{replacement} =~ s/\\(?:\{(\d+)\}|\\)/defined $1 ? $groups[$1] : "\\"/ger }
-    s/$ENV{pattern}/filled("$&", map { "$_" } @{^CAPTURE})/gme' <"$1"
+    our ($pattern, $text) = @ENV{qw(pattern replacement)}; my $is_utf8 = utf8::decode($_);
+    if ($is_utf8) { utf8::decode($pattern); utf8::decode($text) }
+    sub filled { my @groups = @_; $text =~ s/\\(?:\{(\d+)\}|\\)/defined $1 ? $groups[$1] : "\\"/ger }
+    s/$pattern/filled("$&", map { "$_" } @{^CAPTURE})/gme;
+    utf8::encode($_) if $is_utf8' <"$1"
 }
 
 # compare_replaced PATH PATTERN REPLACEMENT

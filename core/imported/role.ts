@@ -9,10 +9,11 @@ import { CaravanError } from '../errors.ts'
 import { projectRoot } from '../local/project.ts'
 import { placeIn } from '../text/call-site.ts'
 import { adjusted } from './adjust.ts'
-import { collect, flushHandlers } from './collect.ts'
-import { type Data, type Declaring, labelIn, layerOf, memoryOf, type PlayScope } from './frame.ts'
+import { collect } from './collect.ts'
+import { type Data, type Declaring, type Frame, labelIn, layerOf, memoryOf, type PlayScope } from './frame.ts'
+import { flushHandlers, RANKS } from './handlers.ts'
 import { hole, holeType, restAfter, restType, Unsupported } from './stop.ts'
-import { type Definition, directoriesOf, type Handler, type TaskList, varsAt } from './vars.ts'
+import { addHandlers, type Definition, directoriesOf, frameIn, type Handler, type TaskList, varsAt } from './vars.ts'
 
 export type ImportedRole = Role & Readonly<{ definition: Definition }>
 
@@ -27,7 +28,7 @@ const resourceFor = (thrown: unknown, declaring: Declaring): Resource => {
   if (!(thrown instanceof CaravanError) || thrown instanceof FactsRequiredError) throw thrown
   const { resources, memory } = declaring
   const error = thrown.with({ at: placeIn(thrown.stack ?? '') })
-  const name = labelIn(declaring, '')
+  const name = labelIn({ name: `the role ${declaring.name}`, memory }, '')
   const mayPass = resources.some(({ type }) => type.inquires) || memory.resources.some(({ type }) => type === restType)
   if (error instanceof Unsupported)
     return amended(hole(`in ${name}`, { reason: error.message, way: error.details.hint }), {
@@ -37,16 +38,39 @@ const resourceFor = (thrown: unknown, declaring: Declaring): Resource => {
   return restAfter(name, error, mayPass)
 }
 
-const resourcesOf = (name: string, tasks: TaskList, scope: PlayScope, input: RoleInput<unknown>) => {
+/** A role in a play. Its schema of vars is what identifies it in a run. */
+type Member = Readonly<{ name: string; definition: Definition; tasks: TaskList; schema: z.ZodType }>
+
+type WholePlay = PlayScope & Readonly<{ name: string; members: readonly Member[]; handlers: readonly Handler[] }>
+
+const topOf = (member: Member, whole: WholePlay, input: RoleInput<unknown>): Frame => {
   const memory = memoryOf(input.host)
-  const declaring: Declaring = { name, input, play: scope, memory, resources: [], listeners: new Map(), flushes: 0 }
-  const { resources } = declaring
+  const known = memory.handlers.get(whole)
+  const handlers = known ?? {
+    owner: labelIn({ name: whole.name, memory }, ''),
+    listeners: [],
+    pending: new Map(),
+    runs: new Map(),
+  }
+  memory.handlers.set(whole, handlers)
+  const name = member.definition.directory === undefined ? handlers.owner : member.name
+  const declaring = { name, rank: whole.members.indexOf(member), input, play: whole, memory, handlers, resources: [] }
+  const top = { declaring, roles: [], related: [], vars: [], params: [], outer: [], changes: [] }
+  if (known !== undefined) return top
+  for (const [rank, { definition }] of whole.members.entries())
+    addHandlers(frameIn(definition, top), rank, definition.handlers)
+  addHandlers(top, RANKS.ofPlay, whole.handlers)
+  return top
+}
+
+const resourcesOf = (member: Member, whole: WholePlay, input: RoleInput<unknown>) => {
+  const top = topOf(member, whole, input)
+  const { declaring } = top
+  const { resources, memory, rank } = declaring
+  const isLastSelected = !whole.members.slice(rank + 1).some(({ schema }) => input.host.compilation?.includes(schema))
   try {
-    collect(
-      declaring,
-      tasks(varsAt({ declaring, roles: [], related: [], vars: [], params: [], outer: [], changes: [] })),
-    )
-    flushHandlers(declaring)
+    collect(declaring, member.tasks(varsAt(top)))
+    if (isLastSelected) flushHandlers(declaring)
   } catch (error) {
     resources.push(resourceFor(error, declaring))
   }
@@ -58,19 +82,36 @@ const resourcesOf = (name: string, tasks: TaskList, scope: PlayScope, input: Rol
   return result
 }
 
-const roleIn = (scope: PlayScope, name: string, tasks: TaskList): Role => ({
-  ...defineRole(name, z.strictObject({}), (input) => resourcesOf(name, tasks, scope, input), { yieldsName: true }),
+const roleIn = (whole: WholePlay, member: Member): Role => ({
+  ...defineRole(member.name, member.schema, (input) => resourcesOf(member, whole, input), { yieldsName: true }),
   readsAnyVar: true,
 })
 
-const WITHOUT_PLAY: PlayScope = { directory: resolve(projectRoot), vars: new Map(), files: [], roles: [] }
+const memberOf = (
+  { name, definition }: Pick<Member, 'name' | 'definition'>,
+  tasks: TaskList = (vars) => vars.dependOn({ definition }),
+): Member => ({ name, definition, tasks, schema: z.strictObject({}) })
 
 /** A role whose vars, templates and files are those of an Ansible role. Pass it to `play` or `importedPlay`. */
-export const importedRole = (name: string, definition: Definition): ImportedRole =>
-  Object.freeze({ ...roleIn(WITHOUT_PLAY, name, (vars) => vars.dependOn({ definition })), definition })
+export const importedRole = (name: string, definition: Definition): ImportedRole => {
+  const member = memberOf({ name, definition })
+  const alone = {
+    name,
+    directory: resolve(projectRoot),
+    vars: new Map(),
+    files: [],
+    roles: [],
+    members: [member],
+    handlers: [],
+  }
+  return Object.freeze({ ...roleIn(alone, member), definition })
+}
 
 type ImportedPlayOptions = PlayOptions &
   Readonly<{
+    /** Hosts record its handlers under this name, so give each play its own. */
+    name: string
+    handlers?: readonly Handler[]
     /** That of the Ansible playbook. Default: the project. */
     directory?: string
     vars?: Data
@@ -80,13 +121,19 @@ type ImportedPlayOptions = PlayOptions &
     roles: readonly (ImportedRole | readonly [ImportedRole, TaskList])[]
   }>
 
-/** A play for each role. The roles share the vars of the play, and see each other's defaults. */
+/** A play for each role. The roles share vars, defaults and handlers, which follow the last of them. */
 export const importedPlay = (options: ImportedPlayOptions): readonly Play[] => {
-  const { directory = projectRoot, vars = {}, varsFiles: files = [], roles, ...others } = options
-  const entries = roles.map((entry): readonly [ImportedRole, TaskList] =>
-    'definition' in entry ? [entry, (own) => own.dependOn(entry)] : entry,
-  )
-  const directories = new Set(entries.flatMap(([{ definition }]) => directoriesOf(definition)))
-  const scope = { directory: resolve(directory), vars: layerOf(vars), files, roles: [...directories] }
-  return entries.map(([{ name }, tasks]) => play(roleIn(scope, name, tasks), others))
+  const { name, directory = projectRoot, vars = {}, varsFiles: files = [], handlers = [], roles, ...others } = options
+  const members = roles.map((entry) => ('definition' in entry ? memberOf(entry) : memberOf(...entry)))
+  const directories = [...new Set(members.flatMap(({ definition }) => directoriesOf(definition)))]
+  const whole = {
+    name,
+    directory: resolve(directory),
+    vars: layerOf(vars),
+    files,
+    roles: directories,
+    members,
+    handlers,
+  }
+  return members.map((member) => play(roleIn(whole, member), others))
 }

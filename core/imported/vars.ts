@@ -6,8 +6,9 @@ import { hasJinja } from '../inventory/ansible/value.ts'
 import { isSecret, type Secret } from '../secrets/secret.ts'
 import { callSite } from '../text/call-site.ts'
 import { askingAt } from './asking.ts'
-import { collect, flushHandlers } from './collect.ts'
+import { collect } from './collect.ts'
 import { type Data, type Frame, labelIn, layerOf } from './frame.ts'
+import { flushHandlers, RANKS } from './handlers.ts'
 import { type LoopOptions, loopFrames } from './loops.ts'
 import { filesAt, readingAt } from './reading.ts'
 import { about, rendered, type Source } from './scope.ts'
@@ -27,6 +28,8 @@ export type Definition = Readonly<{
   dependencies?: TaskList
   tasks: TaskList
   handlers?: readonly Handler[]
+  /** Copies of other roles' handlers, for a play without these roles. */
+  borrowed?: readonly Handler[]
   /** Runs again if a play names it twice with the same parameters. */
   allowDuplicates?: boolean
 }>
@@ -50,7 +53,7 @@ type Nesting = Readonly<{
   dependOn: (role: Includable, tasks?: TaskList) => Tasks
   /** Whether one of these vars is missing, and a hole that may set it was reached. */
   awaits: (...names: readonly string[]) => boolean
-  /** Declares the handlers now, and not at the end of the role. */
+  /** Declares the handlers now, and not at the end of the play. */
   flushHandlers: () => void
   /** A name for a command, which is unique on the host. */
   label: (name: string) => string
@@ -69,8 +72,11 @@ export const varsAt = (frame: Frame): Vars => ({
   withParams: (params) => varsAt({ ...frame, params: [...frame.params, layerOf(params)] }),
   loop: (source, options = {}) => about(source, () => loopFrames(frame, source, options)).map(varsAt),
   after: (...results) => {
-    const changes = results.flatMap((name) => frame.declaring.memory.results.get(name) ?? [])
-    return changes.length === 0 ? [] : [varsAt({ ...frame, changes })]
+    const found = results
+      .flatMap((name) => frame.declaring.memory.results.get(name) ?? [])
+      .filter(({ changes }) => changes.length > 0)
+    const cause = found.map((result) => result.cause).join(', ')
+    return found.length === 0 ? [] : [varsAt({ ...frame, cause, changes: found.flatMap(({ changes }) => changes) })]
   },
   awaits: (...names) => {
     const { memory, resources } = frame.declaring
@@ -80,11 +86,15 @@ export const varsAt = (frame: Frame): Vars => ({
     )
   },
   changes: frame.changes,
-  include: ({ definition }, tasks) => tasksOf(definition, frame, tasks),
-  dependOn: ({ definition }, tasks) => (isRepeated(definition, frame) ? [] : tasksOf(definition, frame, tasks)),
+  include: ({ definition }, tasks) => tasksOf(definition, frame, RANKS.included, tasks),
+  dependOn: ({ definition }, tasks) =>
+    isRepeated(definition, frame) ? [] : tasksOf(definition, frame, frame.declaring.rank, tasks),
   flushHandlers: () => flushHandlers(frame.declaring),
   label: (name) =>
-    labelIn(frame.declaring, typeof frame.loop?.item === 'string' ? `${name} (${frame.loop.item})` : name),
+    labelIn(
+      { ...frame.declaring, name: frame.cause ?? frame.declaring.name },
+      typeof frame.loop?.item === 'string' ? `${name} (${frame.loop.item})` : name,
+    ),
   fail: (message) => {
     throw new DeclarationError(isSecret(message) ? 'a check failed, and its message holds a secret' : message.trim(), {
       at: callSite(),
@@ -107,24 +117,32 @@ const isRepeated = ({ directory, allowDuplicates }: Definition, { declaring, var
 export const directoriesOf = ({ directory, related = [] }: Definition): readonly string[] =>
   directory === undefined ? [] : [...related, '.'].map((path) => resolve(directory, path))
 
-function* tasksOf(definition: Definition, caller: Frame, tasks = definition.tasks): Tasks {
-  const { declaring } = caller
-  const directories = directoriesOf(definition)
-  const frame: Frame = {
-    ...caller,
-    roles: [...caller.roles, ...directories.slice(-1)],
-    related: [...caller.related, ...directories],
-    outer: [...caller.vars, ...caller.params],
-  }
-  yield* definition.dependencies?.(varsAt(frame)) ?? []
-  for (const handler of definition.handlers ?? []) {
-    const names = () => handler.names.map((name) => (hasJinja(name) ? rendered(frame, name) : name))
-    const key = inspect([handler.names, names()], { depth: 1 })
-    declaring.listeners.set(key, {
-      ...(declaring.listeners.get(key) ?? { changes: [], signal: labelIn(declaring, `handler ${handler.names[0]}`) }),
-      names,
-      run: (changes) => collect(declaring, handler.tasks(varsAt({ ...frame, changes }))),
+export const frameIn = (definition: Definition, caller: Frame): Frame => ({
+  ...caller,
+  roles: [...caller.roles, ...directoriesOf(definition).slice(-1)],
+  related: [...caller.related, ...directoriesOf(definition)],
+  outer: [...caller.vars, ...caller.params],
+})
+
+/** As in Ansible, a name whose Jinja fails matches nothing. */
+const nameAt = (frame: Frame, name: string): string => {
+  const value = hasJinja(name) ? rendered(frame, name) : name
+  return typeof value === 'string' ? value : name
+}
+
+export const addHandlers = (frame: Frame, rank: number, handlers: readonly Handler[] = []): void => {
+  for (const { names, tasks } of handlers)
+    frame.declaring.handlers.listeners.push({
+      rank,
+      names: (declaring) => names.map((name) => nameAt({ ...frame, declaring }, name)),
+      run: (at) => collect(at.declaring, tasks(varsAt({ ...frame, ...at }))),
     })
-  }
+}
+
+function* tasksOf(definition: Definition, caller: Frame, rank: number, tasks = definition.tasks): Tasks {
+  const frame = frameIn(definition, caller)
+  yield* definition.dependencies?.(varsAt(frame)) ?? []
+  addHandlers(frame, RANKS.borrowed, definition.borrowed)
+  addHandlers(frame, rank, definition.handlers)
   yield* tasks(varsAt(frame))
 }

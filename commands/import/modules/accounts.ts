@@ -1,4 +1,4 @@
-import { type Code, call, isOptional, literal, script, several, text } from '../write/code.ts'
+import { type Code, call, literal, script, several, text } from '../write/code.ts'
 import type { Mappings, Options } from '../write/options.ts'
 import { guarded, ifSet, isAbsent } from './common.ts'
 
@@ -9,12 +9,7 @@ const comment = (task: Options, name: Code) =>
   })
 
 /** Without `append`, Ansible takes the user out of all other groups. */
-const onlyGroups = (task: Options, name: Code) =>
-  ifSet(task.read('list', 'groups'), (groups) => {
-    const joined = (separator: string) => `${groups}${isOptional(groups) ? '?' : ''}.join(${literal(separator)})`
-    const unless = script`! id -Gn ${name} | tr ' ' '\\n' | tail -n +2 | grep -qvxF -e ${joined('\n')}`
-    return guarded(task, script`usermod --groups ${joined(',')} ${name}`, unless, 'no other groups')
-  })
+const onlyGroups = (task: Options, name: Code) => ifSet(task.read('list', 'groups'), () => call('onlyGroups', name))
 
 const sshKey = (task: Options, name: Code): Code => {
   const type = task.readOr('text', 'ssh_key_type', 'rsa')

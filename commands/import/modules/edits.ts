@@ -24,7 +24,8 @@ const position = (task: Options): Entries => {
 }
 
 const lineIn = (task: Options, path: Code): Code => {
-  task.expect('backrefs', 'false')
+  if (task.flag('backrefs'))
+    unsupported('backrefs is not supported', 'declare replace() with a regexp for the whole line')
   const match = task.read('pattern', 'regexp|regex')
   const validate = task.read('validator', 'validate')
   const line = () => unlogged(task, task.need('line', 'line|value'))

@@ -15,6 +15,7 @@ import {
   keptOwnership,
   ownership,
   permissionsOf,
+  readsResult,
   unlogged,
 } from './common.ts'
 import { withRelativeMode } from './relative-mode.ts'
@@ -103,7 +104,7 @@ const link = (task: Options, path: Code): Code => {
 
 const touch = (task: Options, path: Code): Code => {
   if (task.raw('modification_time') !== 'preserve') {
-    if (task.has('@notify|@register'))
+    if (task.has('@notify') || readsResult(task, 'changed'))
       unsupported('it changes the time of the file in every run', 'use always() with touch')
     task.note('an existing file keeps its time')
   }

@@ -28,6 +28,18 @@ export const RESOURCES: Mappings = {
 /** These start no program that reads `environment`. */
 export const IGNORE_ENVIRONMENT = Object.keys({ ...ACCOUNTS, ...EDITS, ...FILES, ...SERVICES, ...SYSTEM })
 
+/** A plan prints the options of these, so they cannot honour `no_log`. */
+export const SHOW_THEIR_TEXT = [
+  ...Object.keys({ ...SOURCES, ...SYSTEM }),
+  'replace',
+  'cron',
+  'cronvar',
+  'apt_repository',
+  'apt_key',
+  'deb822_repository',
+  'pip',
+]
+
 const WAYS: readonly (readonly [RegExp, string])[] = [
   [/^docker_/, 'describe the containers in a Compose file, and declare compose()'],
   [/^uri$/, 'declare ready() for a check, or http() for a thing behind an API'],

@@ -119,7 +119,7 @@ export const PACKAGES: Mappings = {
     return call('debconf', task.need('text', 'question|selection|setting'), {
       package: task.need('text', 'name|pkg'),
       type,
-      value: task.need(task.raw('vtype') === 'password' ? 'secret' : 'answer', 'value|answer'),
+      value: task.need(task.raw('vtype') === 'password' || task.has('@no_log') ? 'secret' : 'answer', 'value|answer'),
     })
   },
 

@@ -5,7 +5,7 @@ import { isComputed } from '../../../core/inventory/ansible/value.ts'
 import { JinjaError } from '../../../core/templates/jinja/values.ts'
 import { SCRIPT } from '../modules/commands.ts'
 import { leavesOf, type Task } from '../read/tasks.ts'
-import { isFalse, linesAt } from '../read/yaml.ts'
+import { isFalse, linesAt, textsIn } from '../read/yaml.ts'
 import { type Code, call, literal } from './code.ts'
 import { type Place, record } from './draft.ts'
 import { holdsSecret } from './secrets.ts'
@@ -30,7 +30,9 @@ export const hasSecret = (task: Task): boolean => {
   )
   const isHidden =
     (isUnlogged(task) && task.module !== 'include_vars') || task.options.get('vtype')?.value === 'password'
+  const loops = own.filter(([name]) => texts.length > 0 && /^(loop$|with_|vars$)/.test(name))
   return (
+    (isHidden && !loops.flatMap(([, { value }]) => textsIn(value)).every(isComputed)) ||
     own.some(([name, { value }]) => holdsSecret({ [name]: value })) ||
     (isHidden && texts.some(([, { value }]) => typeof value === 'string' && !isComputed(value)))
   )

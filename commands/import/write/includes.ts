@@ -64,4 +64,8 @@ const tasksBelow = (task: Task, draft: Draft, seen: Set<string>): readonly Task[
   })
 
 export const assignedBelow = (task: Task, draft: Draft): readonly string[] =>
-  tasksBelow(task, draft, new Set()).flatMap(assignedBy)
+  tasksBelow(task, draft, new Set()).flatMap((leaf) => [
+    ...assignedBy(leaf),
+    ...(leaf === task ? [] : (leaf.keywords.get('vars')?.entries?.keys() ?? [])),
+    ...(loopKeyword(leaf) ? ['item'] : []),
+  ])

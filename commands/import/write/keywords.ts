@@ -43,6 +43,7 @@ const WAYS: Readonly<Record<string, string>> = {
   failed_when: 'let its script decide, or put it under a condition',
   changed_when: 'give the command a guard that tells whether it is needed',
   environment: 'write a command() with env, or configure the program in a file',
+  no_log: 'keep the secret in a file(), because a plan shows the options of this resource',
   until: 'declare ready() for the condition',
   async: 'start it as a service()',
   rescue: 'check first with validate or precondition(), because a failure ends the run on its host',

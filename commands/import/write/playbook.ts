@@ -11,7 +11,7 @@ import { flatHandlers } from './handlers.ts'
 import { holeAt, originOf } from './holes.ts'
 import { tagsNote, unusual } from './keywords.ts'
 import { directoryCode, functionOf } from './module.ts'
-import { handlersCode, type Library, listedRole } from './role.ts'
+import { borrowedHandlers, type Library, listedRole, ownHandlers } from './role.ts'
 import { holdsSecret } from './secrets.ts'
 import { writeTasks } from './tasks.ts'
 
@@ -51,8 +51,8 @@ const NOTES: Readonly<Record<string, string>> = {
   user: 'user is left out: set ansible_user in the inventory, or give -u',
 }
 
-const inlineRole = (name: string, body: Code, handlers?: Code): Code =>
-  call('importedRole', literal(name), { tasks: functionOf('', body), handlers })
+const inlineRole = (name: string, body: Code, borrowed?: Code): Code =>
+  call('importedRole', literal(name), { tasks: functionOf('', body), borrowed })
 
 const holeIn = (file: YamlFile, at: string, [reason, hint]: readonly [string, string], place: Place): Code => {
   record(place, at, reason)
@@ -83,6 +83,15 @@ const roleEntry = (task: Task, place: Place): Code => {
   return /^(\/\/.*\n)*$/.test(remarks) ? remarks + named(local) : `[${named(local)}, ${functionOf('', body)}]`
 }
 
+/** Handlers also run after `pre_tasks`, and before `post_tasks`. */
+const sectionOf = (name: string, play: Vars, file: YamlFile, place: Place): readonly Code[] => {
+  place.draft.notified.clear()
+  const tasks = writeTasks(tasksIn(play.get(name), file), place)
+  const flush = `${named('vars')}.flushHandlers()\n`
+  const body = [name === 'post_tasks' && flush, tasks, name === 'pre_tasks' && flush].filter(Boolean).join('\n')
+  return tasks === '' ? [] : [inlineRole(name, body, borrowedHandlers(place))]
+}
+
 const writePlay = (play: Vars, file: YamlFile, { draft, library, project }: Writing): Code => {
   const directory = dirname(file.path)
   const roles = itemsOf(play.get('roles')).map((entry) => listedRole(entry, file))
@@ -96,29 +105,26 @@ const writePlay = (play: Vars, file: YamlFile, { draft, library, project }: Writ
     inherited: new Map([...play].filter(([name]) => INHERITED.includes(name))),
     neighbours: [() => ({ handlers }), ...found.toReversed().map(library.neighbour)],
   }
-  const section = (name: string): readonly Code[] => {
-    draft.notified.clear()
-    const body = writeTasks(tasksIn(play.get(name), file), place)
-    return body === '' ? [] : [inlineRole(name, body, handlersCode(place))]
-  }
   const holes = holesOf(play, file, place, project)
   const parts = [
     holes === '' ? [] : inlineRole('play', holes),
-    section('pre_tasks'),
+    sectionOf('pre_tasks', play, file, place),
     roles.map((role) => roleEntry(role, place)),
-    section('tasks'),
-    section('post_tasks'),
+    sectionOf('tasks', play, file, place),
+    sectionOf('post_tasks', play, file, place),
   ]
   const usable = (name: string) =>
     play.get(name)?.value && !needOf(name, play.get(name) as Written, play) ? play.get(name) : undefined
   const vars = itemsOf(usable('vars')).flatMap(({ entries = [] }) => [...entries])
   const options = object({
+    name: literal(`${basename(file.path)} ${textsOf(play.get('name') ?? play.get('hosts'))}`),
     on: literal(textsOf(usable('hosts')).join(',') || 'all'),
     serial: usable('serial') && 'true',
     directory: directory === project ? undefined : directoryCode(join(project, 'playbooks'), directory),
     vars: vars.length === 0 ? undefined : dataOf(new Map(vars.map(([name, written]) => [name, exactOf(written)]))),
     varsFiles: usable('vars_files') && literal(textsOf(usable('vars_files'))),
     roles: `[\n${parts.flat().join(',\n')}]`,
+    handlers: ownHandlers(place),
   })
   const title = [...textsOf(play.get('name')), ...tagsNote(play)].join(' ')
   const notes = Object.entries(NOTES).flatMap(([name, note]) => (play.has(name) ? `Note: ${note}.` : []))

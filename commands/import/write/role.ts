@@ -25,32 +25,31 @@ export const listedRole = (written: Written, file: YamlFile): Task => {
   return { name: undefined, module: LISTED_ROLE, options: options.set('role', name), keywords, file, at: written.at }
 }
 
-/** The handlers that the tasks so far notify, and those that these notify. */
-export const handlersCode = (place: Place): Code | undefined => {
-  const { draft, neighbours } = place
+const handlerCode = (handler: Task, place: Place): Code => {
+  const [first = '', ...topics] = namesOfHandler(handler)
+  const body = writeTasks([handler], { ...place, followsChange: true }).replace(comment(first), '')
+  return `${call('handler', literal(topics.length === 0 ? first : [first, ...topics]), functionOf('', body))},\n`
+}
+
+const listOf = (codes: readonly Code[]): Code | undefined => (codes.length === 0 ? undefined : `[\n${codes.join('')}]`)
+
+/** The handlers of the role or play itself. */
+export const ownHandlers = (place: Place): Code | undefined =>
+  listOf((place.neighbours[0]?.().handlers ?? []).map((handler) => handlerCode(handler, place)))
+
+/** Those of other roles that the tasks so far notify, and those that these notify. */
+export const borrowedHandlers = (place: Place): Code | undefined => {
+  const { draft } = place
   const codes = new Map<Task, Code>()
   for (const name of draft.notified) {
     const { directory, handlers = [] } = findHandlers(name, place) ?? {}
-    if (directory !== undefined && directory !== draft.directory) draft.related.add(directory)
-    for (const handler of handlers.filter((own) => !codes.has(own))) {
-      const [first, ...topics] = namesOfHandler(handler)
-      const body = writeTasks([handler], { ...place, followsChange: true }).replace(comment(first ?? ''), '')
-      const origin =
-        directory === undefined || directory === draft.directory ? '' : comment(`From the role ${basename(directory)}`)
-      codes.set(
-        handler,
-        origin + call('handler', literal(topics.length === 0 ? first : [first, ...topics]), functionOf('', body)),
-      )
-    }
+    if (directory === undefined || directory === draft.directory) continue
+    draft.related.add(directory)
+    for (const handler of handlers)
+      codes.set(handler, comment(`From the role ${basename(directory)}`) + handlerCode(handler, place))
   }
-  const own = draft.isRole ? (neighbours[0]?.().handlers ?? []) : []
-  const unused = own.filter((handler) => !codes.has(handler))
-  const remarks = unused.map((handler) =>
-    comment(`Left out, because no task here notifies it: ${namesOfHandler(handler)[0]}`),
-  )
-  const ordered = new Set(codes.size === 0 ? [] : neighbours.flatMap((read) => read().handlers))
-  const list = [...ordered].flatMap((handler) => codes.get(handler) ?? []).map((code) => `${code},\n`)
-  return list.length + remarks.length === 0 ? undefined : `[\n${[...remarks, ...list].join('')}]`
+  const ordered = new Set(codes.size === 0 ? [] : place.neighbours.flatMap((read) => read().handlers))
+  return listOf([...ordered].flatMap((handler) => codes.get(handler) ?? []))
 }
 
 /** A second role with one name gets that of its parent before it. */
@@ -122,7 +121,8 @@ export type Library = ReturnType<typeof newLibrary>
 /** Call it once no other role can ask for more of its tasks. */
 export const finishRole = (top: Place): void => {
   const { draft } = top
-  draft.definition.handlers = handlersCode(top)
+  draft.definition.handlers = ownHandlers(top)
+  draft.definition.borrowed = borrowedHandlers(top)
   const reached = [...draft.functions.keys()].join()
   const others = filesOf(draft.directory, 'tasks').filter((path) => !reached.includes(JSON.stringify(path)))
   for (const path of others)

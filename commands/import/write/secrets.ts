@@ -3,7 +3,8 @@ import { unsupported } from '../../../core/imported/stop.ts'
 import { hasJinja, VAULT } from '../../../core/inventory/ansible/value.ts'
 
 const SECRET_NAME = /(^|[_-]|^PG)(pass(wd|word|phrase)?|pwd|secret|token|(api|secret|private|access)_?key)$/i
-const SECRET_TEXT = /-----BEGIN [A-Z ]*PRIVATE KEY|:\/\/[^\s/:@{]+:[^\s/@{]+@|\$ANSIBLE_VAULT/
+const SECRET_TEXT =
+  /-----BEGIN [A-Z ]*PRIVATE KEY|:\/\/[^\s/:@{]+:[^\s/@{]+@|\$ANSIBLE_VAULT|['"] *\| *[\w.]*password_hash/
 
 const isWrittenSecret = (name: string, value: unknown): boolean =>
   SECRET_NAME.test(name) &&

@@ -5,7 +5,15 @@ import { placesOf } from '../../../core/imported/reading.ts'
 import { unsupported } from '../../../core/imported/stop.ts'
 import { isComputed } from '../../../core/inventory/ansible/value.ts'
 import { readsResult } from '../modules/common.ts'
-import { IGNORE_ENVIRONMENT, INQUIRIES, isInquiry, RESOURCES, STATEMENTS, wayFor } from '../modules/index.ts'
+import {
+  IGNORE_ENVIRONMENT,
+  INQUIRIES,
+  isInquiry,
+  RESOURCES,
+  SHOW_THEIR_TEXT,
+  STATEMENTS,
+  wayFor,
+} from '../modules/index.ts'
 import type { Task } from '../read/tasks.ts'
 import { isFalse, isFile, textsIn, textsOf } from '../read/yaml.ts'
 import { claim } from './claims.ts'
@@ -43,7 +51,9 @@ const optionsFor = (writing: Writing): Options => {
     followsReply,
     roleText: draft.text,
     note: (difference) => void writing.notes.add(difference),
-    label: (part) => options.method('label', literal([task.name ?? task.module, part ?? []].flat().join(': '))),
+    // a label has the item of its loop
+    label: (part) =>
+      `${named(options.has('@no_log') ? 'vars' : vars)}.label(${literal([task.name ?? task.module, part ?? []].flat().join(': '))})`,
     condition: (jinja) => conditionCode(jinja, vars, draft),
     all: () => {
       options.ignore(...task.options.keys())
@@ -136,6 +146,8 @@ const asResource = (writing: Writing, options: Options, mapping: Mapping): Code 
   const code = mapping(options)
   const handlers = handlersOf(writing, options)
   const result = options.take('@register')?.value
+  if (options.has('@no_log') && SHOW_THEIR_TEXT.includes(task.module)) refuseKeyword('no_log')
+  if (options.has('@become_user') && !task.keywords.has('become')) options.note('become_user applies, as with become')
   if (IGNORE_ENVIRONMENT.includes(task.module)) options.ignore('@environment')
   withoutRetries(options)
   refuseUnused(writing, options)
@@ -146,11 +158,7 @@ const asResource = (writing: Writing, options: Options, mapping: Mapping): Code 
   if (result !== undefined) place.draft.origins.set(String(result), 'change')
   if (code === '') return ''
   const resources = several(...new Set(checks), handlers === undefined ? code : call('notify', handlers, code))
-  return aroundResources(
-    wrapping,
-    resources,
-    (all) => `yield ${result === undefined ? all : call('register', literal(String(result)), all)}`,
-  )
+  return aroundResources(wrapping, resources, result === undefined ? undefined : literal(String(result)))
 }
 
 const codeOf = (writing: Writing, options: Options): Code => {

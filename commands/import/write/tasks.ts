@@ -90,6 +90,17 @@ export const enterRole = (task: Task, place: Place) => {
   return { top, local: draft.imports.get(top.draft) }
 }
 
+/** The dependencies and handlers of a role are written once, so they lack the keywords of its caller. */
+const refuseLostKeywords = ({ draft, neighbours }: Place, { inherited }: Place): void => {
+  const hasCommands = neighbours[0]?.().handlers.some(({ module }) => !/^(service|systemd)/.test(module))
+  for (const name of unusual(inherited).keys())
+    if (draft.definition.dependencies || (hasCommands && name !== 'when'))
+      unsupported(
+        `${name} also applies to the handlers or dependencies of ${draft.name}`,
+        'move it to the tasks that need it, and import again',
+      )
+}
+
 const roleCode = (task: Task, place: Place): Code => {
   const { options, module } = task
   const isListed = module === LISTED_ROLE
@@ -99,6 +110,7 @@ const roleCode = (task: Task, place: Place): Code => {
   if (module !== 'include_role' || options.get('public')?.value)
     for (const directory of [...top.draft.related, top.draft.directory]) place.draft.related.add(directory)
   for (const [name, origin] of top.draft.origins) place.draft.origins.set(name, origin)
+  refuseLostKeywords(top, place)
   const from = isListed ? undefined : options.get('tasks_from')?.value
   const path = yamlAt(join(top.draft.directory, 'tasks', String(from ?? 'main')))
   if (path === undefined && from) unsupported(`the role lacks the tasks ${from}`, 'name the file, and import again')
@@ -119,7 +131,8 @@ const passesConditions = (task: Task, { draft, inherited }: Place): boolean => {
   const { names } = deepUses(conditionsOf(task).map(asJinja), draft)
   const isSkipRead = (name: string) =>
     [' is skipped', ' is not skipped', '.skipped'].some((test) => draft.text.includes(name + test))
-  return assignedBelow(task, draft).some((name) => names.includes(name) || isSkipRead(name))
+  const isReused = (name: string) => draft.origins.has(name)
+  return assignedBelow(task, draft).some((name) => names.includes(name) || isSkipRead(name) || isReused(name))
 }
 
 /** If only its conditions cannot be written, they are the hole, and the tasks inside stay code. */
@@ -205,7 +218,7 @@ const leaveOut = (task: Task, reason: string, place: Place): Code => {
   const result = task.keywords.get('register')?.value
   record({ ...place, isForDebian: false }, task.at, undefined, [`it is left out, because ${reason}`])
   const remark = comment(`Left out, because ${reason}: ${title}`)
-  if (result === undefined || place.draft.origins.has(String(result))) return remark
+  if (result === undefined) return remark
   place.draft.origins.set(String(result), 'skipped')
   return `${remark}${named(place.vars)}.register(${literal(String(result))}, ${named(place.vars)}.skipped())`
 }

@@ -5,7 +5,7 @@ import { LOOKUPS } from '../../../core/templates/jinja/lookups.ts'
 import { DEBIAN, isAlways, SUPPORTED } from '../read/systems.ts'
 import { shortName, type Task } from '../read/tasks.ts'
 import { exactOf, textsIn } from '../read/yaml.ts'
-import { argumentsOf, arrow, type Code, dataOf, literal, named, namesIn } from './code.ts'
+import { argumentsOf, arrow, type Code, call, dataOf, literal, named, namesIn } from './code.ts'
 import { asJinja, changesIn, conditionCode, conditionsOf } from './conditions.ts'
 import type { Place } from './draft.ts'
 import { newName } from './names.ts'
@@ -111,9 +111,11 @@ export const aroundStatements = (wrapping: Wrapping, body: Code): Code => {
   return inScope(wrapping, looped)
 }
 
-/** `use` makes the statement from the resources of all items. */
-export const aroundResources = (wrapping: Wrapping, resources: Code, use: (all: Code) => Code): Code => {
+/** `result`: the name of its `register`, which a skipped task sets too. */
+export const aroundResources = (wrapping: Wrapping, resources: Code, result: Code | undefined): Code => {
+  const use = (all: Code) => `yield ${result === undefined ? all : call('register', result, all)}`
   const { loops, condition } = wrapping
+  if (loops.length === 0 && result && condition) return inScope(wrapping, use(`${condition} ? ${resources} : []`))
   if (loops.length === 0) return inScope(wrapping, inIf(condition, use(resources)))
   const all = loops.reduceRight((inner, { name, code }, index) => {
     const filter = condition !== '' && index === loops.length - 1 ? `.filter(${arrow(name, condition)})` : ''

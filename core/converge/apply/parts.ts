@@ -8,11 +8,14 @@ import type { Planned } from '../plan/plan.ts'
 export const restOfPlay = ({ entries, passed }: HostRun, play: number): readonly Entry[] =>
   entries.filter((entry) => entry.play === play && !passed.has(entry.identity))
 
-/** The rest of the play up to the first inquiry after a change. */
+/** The rest of the play up to the first inquiry after a change, or through the first change that ends a part. */
 export const nextPart = (hostRun: HostRun, play: number, planned: readonly Planned[]): readonly Entry[] => {
   const rest = restOfPlay(hostRun, play)
   const start = rest.findIndex(({ identity }) => identity === planned[0]?.identity)
-  const end = rest.findIndex((entry, index) => start >= 0 && index > start && isInquiry(entry))
+  const last = planned.find(({ resource, isRecheck }) => resource.endsPart && !isRecheck)?.identity
+  const end = rest.findIndex(
+    (entry, index) => start >= 0 && index > start && (isInquiry(entry) || rest[index - 1]?.identity === last),
+  )
   return end === -1 ? rest : rest.slice(0, end)
 }
 

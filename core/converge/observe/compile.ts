@@ -63,11 +63,7 @@ export const compile = (
   const conflicts: ConflictError[] = []
   const mistakes: DeclarationError[] = []
   const hostPlays = playsOfHost(plays, host, inventory)
-  // as with Ansible's tags, a role that is not selected passes no vars to those that are
-  const [forSelected, forOthers] = [
-    { ...host, compilation: {} },
-    { ...host, compilation: {} },
-  ]
+  const [forSelected, forOthers] = [among(host, plays, selected, true), among(host, plays, selected, false)]
   for (const [index, play] of plays.entries()) {
     if (!hostPlays.includes(play)) continue
     const own = selected.has(index) ? forSelected : forOthers
@@ -94,6 +90,12 @@ export const compile = (
   if (conflicts.length > 0) throw joined(conflicts)
   return entriesOf(site, { merged, parts, wanted })
 }
+
+/** As with Ansible's tags, a role that is not selected passes no vars to those that are. */
+const among = (host: HostWithFacts, plays: readonly Play[], selected: ReadonlySet<number>, isSelected: boolean) => ({
+  ...host,
+  compilation: plays.filter((_, index) => selected.has(index) === isSelected).map(({ role }) => role.vars),
+})
 
 /** By identity: each thing, a part of each whole, and the things of the roles that are on. */
 type Things = Readonly<Record<'merged' | 'parts', ReadonlyMap<string, Entry>> & { wanted: ReadonlySet<string> }>

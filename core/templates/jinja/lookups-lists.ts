@@ -5,7 +5,7 @@ import { fail, Missing, type Value } from './values.ts'
 
 const asList = (value: Value): Value[] => (Array.isArray(value) ? value : [value])
 
-export const subelements = (parents: Value, path: Value, skipsMissing: Value = false): Value[] =>
+export const subelements = (parents: Value, path: Value, skipsMissing: Value = false): Value[][] =>
   (parents instanceof Map ? [...parents.values()] : itemsOf(parents)).flatMap((parent) => {
     const children = memberAt(parent, path)
     if (children instanceof Missing && children.kind === 'undefined' && isTrue(skipsMissing)) return []
@@ -33,5 +33,9 @@ export const LIST_LOOKUPS: Readonly<Record<string, (terms: Value[]) => Value[]>>
     return Array.from({ length }, (_, index) => terms.flatMap((term) => asList(asList(term)[index] ?? null)))
   },
   subelements: ([parents = null, path = null, flags = new Map()]) =>
-    subelements(parents, path, asDict(flags).get('skip_missing')),
+    // unlike the filter, it takes the list out of its parent
+    subelements(parents, path, asDict(flags).get('skip_missing')).map(([parent = null, child = null]) => [
+      new Map([...asDict(parent)].filter(([key]) => key !== path)),
+      child,
+    ]),
 }

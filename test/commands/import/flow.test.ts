@@ -22,6 +22,9 @@ const CASES: readonly (readonly [title: string, tasks: string, shown: string, fi
   ['chooses an include in each run', '- include_tasks: "with-{{ item }}.yml"\n  loop: [b, a]', 'b a', { 'tasks/with-a.yml': `- ${show('a')}`, 'tasks/with-b.yml': `- ${show('b')}` }],
   ['gives a dependency its parameters, and its defaults to the role', `- ${show('app-{{ n }}')}`, 'other-1 other-0 app-0', { ...OTHER, 'meta/main.yml': 'dependencies: [{ role: other, n: 1 }, other, other]' }],
   ['includes other tasks of a role', '- include_role: name=other tasks_from=file', 'file-0', { ...OTHER, '../other/tasks/file.yml': `- ${show('file-{{ n }}')}` }],
+  ['makes a boolean of the text false in set_fact', `- set_fact: wipe=false\n- { ${show('a')}, when: not wipe }`, 'a'],
+  ['lets the condition of a block see the vars of its task', `- { when: n is defined, block: [{ ${show('a')}, vars: { n: 1 } }] }`, 'a'],
+  ['forgets a result when a skipped task registers it again', `- { ${show('a')}, register: r }\n- { ${show('b')}, register: r, when: n is defined }\n- { command: make, when: r.changed }`, 'a'],
   ['reads CRLF and a byte order mark', `\uFEFF---\r\n- name: a\r\n  ${show('a')}\r\n`, 'a'],
 ]
 
@@ -57,12 +60,14 @@ test('declares handlers in their order at a flush and at the end, also that of a
   })
   const resources = resourcesOf(role)
   t.deepEqual(
-    resources.flatMap(({ id, want: { on, restartOn = on } }) => (restartOn ? `${id} on ${names(restartOn)}` : [])),
+    resources.flatMap(({ id, want: { on, restartOn = on } }) =>
+      restartOn ? `${id.replace(/ \[.*/, '')} on ${names(restartOn)}` : [],
+    ),
     [
-      'app: build on directory /srv/data',
       'app.service on directory /srv/data',
-      'app: start app.service on directory /srv/data',
-      'app: build (2) on group ops',
+      'start app.service on directory /srv/data',
+      'app: build on directory /srv/data',
+      'app: build (1 before) on group ops',
     ],
   )
 })

@@ -13,6 +13,7 @@ const HOLES: readonly (readonly [tasks: string, reason: RegExp])[] = [
   ['- file: path=~ada/a state=directory', /^path: only the host/],
   ['- copy: dest=/a content=x mode=o-r', /^mode: the mode depends/],
   ['- lineinfile: path=/a regexp=[[:space:]] line=x', /^regexp: .* another meaning/],
+  ['- file: path=/srv/link/../a state=absent', /^path: only the host/],
   ['- command: make', /^the command runs in every run/],
   ['- { command: migrate, changed_when: false, register: out }', /may change the host/],
   ['- { shell: "cat /a >/b", register: out }', /may change the host/],
@@ -54,6 +55,9 @@ for (const task of [
   'git: repo=https://ada:hunter2@example.com/a dest=/srv/a',
   '{ command: login hunter2 creates=/a, no_log: true }',
   '{ snap: name=a, vars: { api_token: hunter2 } }',
+  `user: name=a password={{ 'hunter2' | password_hash }}`,
+  '{ command: "login {{ item }} creates=/a", loop: [hunter2], no_log: true }',
+  '{ cron: name=a job=hunter2, no_log: true }',
   'block: [set_fact: { word: !vault hunter2 }]',
   'debconf: name=app question=app/root vtype=password value=hunter2',
 ])
@@ -76,6 +80,7 @@ test('reaches the holes after a task that needs a hole, and none under a false c
 for (const [task, reason] of [
   ['apt: name=curl state={{ odd }}', 'odd: the role is written only for present, latest, absent'],
   ['group: name=ops local={{ odd | default(omit) }}', 'odd | default(omit): this value of local is not supported'],
+  [`{ group: name=a, when: not wipe, vars: { wipe: 'false' } }`, 'not wipe: wipe is text that looks like false'],
   ['user: name=ada password={{ odd }}', 'odd: it is not the hash of a password'],
 ])
   test(`makes a hole in the run of ${task}`, async (t) => {
@@ -91,4 +96,10 @@ test('counts a template that Caravan cannot render as a task to edit', async (t)
   const { code, needs } = await importedApp(t, '- template: src=a dest=/a', files)
   t.regex(code, /TODO: the lookup password is not supported/)
   t.is(needs.length, 1)
+})
+
+test('makes a hole of a role whose handlers would lose its user', async (t) => {
+  const files = { '../other/handlers/main.yml': '- { name: build, command: make }' }
+  const { needs } = await importedApp(t, '- { import_role: name=other, become_user: ada }', files)
+  t.regex(needs[0]?.reason ?? '', /^become_user also applies to the handlers/)
 })

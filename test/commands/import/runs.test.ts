@@ -10,14 +10,16 @@ import { importIn, projectWith } from './project.ts'
 
 const test = fileNeeds('root')
 
-/** Imports a play with a role for each list of tasks. `DIR` in them is the directory of a host. */
+/** Imports a play with a role for each list of tasks. `DIR` in them is the directory of a host, and `HANDLERS` starts these. */
 const siteWith = async (t: ExecutionContext, roles: readonly string[], names = ['node-1']) => {
   const hosts = names.map((name) => toyHost(t, name))
   const dirs = Object.fromEntries(hosts.map(({ host, dir }) => [host.name, dir]))
-  const files = roles.map((tasks, index) => [
-    `roles/r${index}/tasks/main.yml`,
-    tasks.replaceAll('DIR', '{{ dirs[inventory_hostname] }}'),
-  ])
+  const files = roles.flatMap((role, index) =>
+    role
+      .replaceAll('DIR', '{{ dirs[inventory_hostname] }}')
+      .split('HANDLERS')
+      .map((tasks, part) => [`roles/r${index}/${part === 0 ? 'tasks' : 'handlers'}/main.yml`, tasks]),
+  )
   const site = [{ hosts: 'all', vars: { dirs }, roles: roles.map((_, index) => `r${index}`) }]
   const project = projectWith(t, { ...Object.fromEntries(files), 'site.yml': JSON.stringify(site) })
   await importIn(project, 'site.yml')
@@ -42,7 +44,10 @@ const VERSION = [
 test('asks after the change that brings a program, and reruns in one round trip', async (t) => {
   const { run, read, path } = await siteWith(t, VERSION)
   const check = await run({ check: true })
-  t.deepEqual([check.exit, planned(check)], [2, [`firm file ${path('program')}`, 'firm rest of r0', 'firm rest of r1']])
+  t.deepEqual(
+    [check.exit, planned(check)],
+    [2, [`firm file ${path('program')}`, 'firm rest of the role r0', 'firm rest of the role r1']],
+  )
   t.deepEqual((await run()).errors, [])
   t.deepEqual([read('config'), read('later')], ['for-2', 'for-2'])
   t.like((await run()).summary.hosts['node-1'], { changed: 0, roundTrips: 1 })
@@ -129,4 +134,25 @@ test('follows a deletion across an inquiry, and does not run again when a task i
   const { run, read, path } = await siteWith(t, [tasks])
   writeFileSync(path('a.old'), '')
   t.deepEqual([(await run()).errors, (await run()).errors, read('log')], [[], [], 'ran\n'])
+})
+
+test('runs the listeners of all roles at the end of the play, and the last handler of a name', async (t) => {
+  const handler = (name: string, word: string) =>
+    `- name: ${name}\n  listen: topic\n  shell: echo ${word} $(cat DIR/b) >>DIR/log\n`
+  const { run, read, path } = await siteWith(t, [
+    `- copy: dest=DIR/a content=a\n  notify: topic\nHANDLERS\n${handler('own', 'own')}${handler('same', 'first')}`,
+    `- copy: dest=DIR/b content=b\nHANDLERS\n${handler('same', 'last')}`,
+  ])
+  t.deepEqual([(await run()).errors, read('log')], [[], 'own b\nlast b\n'])
+  writeFileSync(path('a'), 'edited')
+  t.deepEqual([(await run({ selected: new Set([0]) })).errors, read('log')], [[], 'own b\nlast b\n'.repeat(2)])
+  t.is((await run({ check: true })).exit, 0)
+})
+
+test('observes files again after a command', async (t) => {
+  const { run, read, path } = await siteWith(t, [
+    '- command: mv DIR/a DIR/b creates=DIR/b\n- copy: dest=DIR/a content=José\n- replace: path=DIR/b regexp=o\\w+ replace=ü',
+  ])
+  writeFileSync(path('a'), 'José')
+  t.deepEqual([(await run()).errors, read('a'), read('b')], [[], 'José', 'Jü'])
 })

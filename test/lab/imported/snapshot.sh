@@ -1,7 +1,8 @@
 #!/bin/sh
 # Prints the state of a machine, without what differs between any two machines.
 cd / || exit
-own='/(\.ansible|\.git|netplan|machine-id|hosts|ssh_host_.*|g?shadow|.*-|.*snakeoil.*|[0-9a-f]{8}\.0|.*\.db)'
+# Ansible's module alternatives drops the link to the manual, and update-alternatives does not.
+own='/(editor\.1\.gz|\.ansible|\.git|netplan|machine-id|hosts|ssh_host_.*|g?shadow|.*-|.*snakeoil.*|[0-9a-f]{8}\.0|.*\.db)'
 for_ansible='distro-info-data|iso-codes|lsb-release|python-apt-common|python3-apt'
 paths() { find /etc /home /opt /root /srv /usr/local /var/www -regextype egrep -regex ".*$own" -prune -o "$@" 2>/dev/null; }
 {

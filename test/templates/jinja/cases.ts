@@ -50,7 +50,7 @@ users | groupby('admin'), ['ab', 'Ac', 'b'] | groupby(0)
 'a: [1, 1.0, yes, 010, ~]' | from_yaml, '' | from_yaml, 'a' | from_yaml, none | from_yaml
 lookup('env', 'HOME', 'NO_SUCH_NAME'), query('env', 'NO_SUCH_NAME', default='a'), lookup('file', 'no-such-file', errors='ignore')
 lookup('file', here ~ '/part.j2'), lookup('file', here ~ '/part.j2', rstrip=false)
-query('items', [1, [2]], 3), query('flattened', [1, [2]]), query('list', [1], 2), query('indexed_items', 'a', 'b'), query('dict', {'a': 1})
+query('items', [1, [2]], 3), query('list', [1], 2), query('indexed_items', 'a', 'b'), query('dict', {'a': 1})
 query('nested', [1, 2], ['a', 'b']), query('together', [1, 2], ['a']), lookup('vars', 'name'), lookup('vars', 'no_such_name', default=1)
 users | subelements('groups', skip_missing=true), query('subelements', [{'a': [1]}, {}], 'a', {'skip_missing': true})
 lookup('first_found', {'files': ['none', 'part.j2'], 'paths': [here]}), query('first_found', 'none', skip=true), query('fileglob', here ~ '/par*')

@@ -4,6 +4,7 @@
 - group: name=ops gid=2000
 - user: name=ada comment="Ada L" shell=/bin/bash groups={{ 'ops,adm' if word == 'first' else 'ops' }}
 - user: name=robot system=yes uid=900 home=/var/lib/robot generate_ssh_key=yes ssh_key_type=ed25519
+- user: name=ada groups=mail append=yes
 - user: name=robot groups=ops append=yes
 - user: name=homeless create_home=no password=*
 - authorized_key: user=ada key="ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl ci"
@@ -16,7 +17,7 @@
 - sysctl: name=net.core.somaxconn value={{ port }} sysctl_file=/etc/sysctl.d/50-app.conf
 - mount: path=/mnt/small src=tmpfs fstype=tmpfs opts=nosuid,size=1m state=mounted
 - cron: name=tidy hour=3 minute=5 job="echo {{ word }}" cron_file=app user=ada
-- cronvar: name=MAILTO value=ops cron_file=app user=ada
+- cron: env=yes name=MAILTO value=ops cron_file=app user=ada
 - ufw: rule=allow port={{ item }} proto=tcp
   loop: [22, "{{ port }}"]
 - ufw: policy=reject
