@@ -346,3 +346,20 @@ console.log(template('ansible/templates/app.conf', vars), template(import.meta.d
   const ended = await run(process.execPath, '--import=caravan/start', '--eval', "import('ported')")
   t.like(ended, { stderr: '', stdout: '81 81\n' })
 })
+
+test('imports a role of Ansible, which has types and finds its template', async (t) => {
+  const directory = join(project, 'imported')
+  write(join(directory, 'roles/web/tasks/main.yml'), '- template: src=port dest=/etc/port\n- stat: path=/etc')
+  write(join(directory, 'roles/web/templates/port'), 'port {{ 40 * 2 }}')
+  write(join(directory, 'site.yml'), '- { hosts: all, roles: [web] }')
+  await caravan('init', '--no-install', '--for', 'servers', 'imported')
+  t.like(await caravanIn(directory, 'import', 'site.yml'), { code: 0, stderr: '' })
+  t.regex((await caravanIn(directory, 'play-site', '--help')).stdout, /^play-site: /)
+  linkTools(directory)
+  t.like(await runIn(directory, join(projectRoot, 'node_modules/.bin/tsc')), { code: 0, stdout: '' })
+  const script = `const { resourcesOf, textOf } = await import('caravan/testing')
+const resources = resourcesOf((await import('./roles/web/index.ts')).default)
+console.log(textOf(resources, '/etc/port'), resources[0].at)`
+  const { stdout } = await runIn(directory, process.execPath, '--input-type=module', '--eval', script)
+  t.regex(stdout, /^port 80 roles\/web\/index.ts:\d+\n$/)
+})
