@@ -32,15 +32,21 @@ export const joinedTo = (declared: Resource[], resource: Resource): Resource => 
 const commandOn = (on: readonly Resource[], name: string, run: string, { at }: Resource): Resource =>
   amended(command(name, { run, on, alreadyDone: true }), { at })
 
-/** Ansible accepts any drop-in. Its restart or reload also starts a unit, unless a task decides whether it runs. */
-const asService = (resource: Resource, decided: ReadonlySet<string>) => {
-  const { restartOn = [], reloadOn = [] } = resource.want
-  const unit = withWant(resource, { keep: ['*'] })
-  const on = [...restartOn, ...reloadOn]
-  if (on.length === 0 || decided.has(identityOf(resource))) return [unit]
-  const run = `systemctl start -- ${quote(resource.id)}`
-  const name = `start ${resource.id} [${hash('sha256', pathsOf(on).join()).slice(0, 8)}]`
-  return [unit, commandOn(on, name, run, resource)]
+/**
+ * Ansible accepts any drop-in. Its handler also starts a unit, unless a task stops it. It even restarts a
+ * unit that was started after the notification, so a command renews that at the handler's place.
+ */
+const asService = (resource: Resource, stopped: ReadonlySet<string>): readonly Resource[] => {
+  const { id, want } = resource
+  if (stopped.has(identityOf(resource))) return [withWant(resource, { keep: ['*'] })]
+  const lists = ['restartOn', 'reloadOn'].filter((list) => want[list]?.some(({ signal }: Resource) => signal))
+  const run = `systemctl start -- ${quote(id)}`
+  const relays = lists.map((list) => {
+    const name = `notify ${id} [${hash('sha256', pathsOf(want[list]).join()).slice(0, 8)}]`
+    return { list, ...signalling(commandOn(want[list], name, run, resource), name) }
+  })
+  const inputs = Object.fromEntries(relays.map(({ list, input }) => [list, [input]]))
+  return [...relays.map(({ declared }) => declared), withWant(resource, { keep: ['*'], ...inputs })]
 }
 
 /** A service whose loaded definition is older than its file counts as drift. */
@@ -58,10 +64,10 @@ export const adjusted = (
   earlier: readonly Resource[],
   label: (name: string) => string,
 ): readonly Resource[] => {
-  const decided = new Set([...earlier, ...resources].filter(({ want }) => want.running !== undefined).map(identityOf))
+  const stopped = new Set([...earlier, ...resources].filter(({ want }) => want.running === false).map(identityOf))
   return resources
     .map((resource) => (resource.type.name === 'command' ? amended(resource, { endsPart: true }) : resource))
     .flatMap((resource) =>
-      resource.type.name === 'service' ? asService(resource, decided) : withReload(resource, label),
+      resource.type.name === 'service' ? asService(resource, stopped) : withReload(resource, label),
     )
 }

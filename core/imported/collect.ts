@@ -14,7 +14,7 @@ const isList = (task: Task): task is readonly Task[] => Array.isArray(task)
 /** Adds the resources to `changes`, and returns them for declaring. */
 const followed = (resources: readonly Resource[], signal: string, changes: Resource[]): readonly Resource[] =>
   resources.map((resource) => {
-    if (resource.type === holeType) return resource
+    if (resource.type === holeType || resource.type.waits) return resource
     const { declared, input } = signalling(resource, signal)
     changes.push(input)
     return declared

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { z } from 'zod'
 import { amended } from '../declare/amended.ts'
 import { type Play, type PlayOptions, play } from '../declare/play.ts'
-import { FactsRequiredError } from '../declare/private-network.ts'
+import { FactsRequiredError, UnavailableError } from '../declare/private-network.ts'
 import type { Resource } from '../declare/resource.ts'
 import { defineRole, type Role, type RoleInput } from '../declare/role.ts'
 import { CaravanError } from '../errors.ts'
@@ -63,7 +63,19 @@ const topOf = (member: Member, whole: WholePlay, input: RoleInput<unknown>): Fra
   return top
 }
 
+/** Without the vars that such tasks set, the other roles would write their defaults. */
+const requireAlways = ({ members }: WholePlay, { host }: RoleInput<unknown>): void => {
+  const missing = members.filter(
+    ({ definition, schema }) => definition.always && host.compilation?.includes(schema) === false,
+  )
+  if (missing.length > 0 && members.length > 1)
+    throw new UnavailableError('its play has tasks with the tag always, which are not selected', {
+      hint: `add ${missing.map(({ name }) => name)} to --tags`,
+    })
+}
+
 const resourcesOf = (member: Member, whole: WholePlay, input: RoleInput<unknown>) => {
+  requireAlways(whole, input)
   const top = topOf(member, whole, input)
   const { declaring } = top
   const { resources, memory, rank } = declaring
@@ -125,7 +137,11 @@ type ImportedPlayOptions = PlayOptions &
 export const importedPlay = (options: ImportedPlayOptions): readonly Play[] => {
   const { name, directory = projectRoot, vars = {}, varsFiles: files = [], handlers = [], roles, ...others } = options
   const members = roles.map((entry) => ('definition' in entry ? memberOf(entry) : memberOf(...entry)))
-  const directories = [...new Set(members.flatMap(({ definition }) => directoriesOf(definition)))]
+  const directories = members.flatMap(({ definition }) =>
+    definition.directory === undefined
+      ? (definition.related ?? []).map((role) => resolve(directory, role))
+      : directoriesOf(definition),
+  )
   const whole = {
     name,
     directory: resolve(directory),

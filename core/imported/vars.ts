@@ -23,7 +23,7 @@ export type Handler = Readonly<{ names: readonly string[]; tasks: TaskList }>
 export type Definition = Readonly<{
   /** The Ansible role, which has the vars, templates and files. Default: none, as for the tasks of a play. */
   directory?: string
-  /** Other roles whose vars it sees, relative to `directory`. */
+  /** Other roles whose vars it sees, relative to `directory` or else to that of the play. */
   related?: readonly string[]
   dependencies?: TaskList
   tasks: TaskList
@@ -32,6 +32,8 @@ export type Definition = Readonly<{
   borrowed?: readonly Handler[]
   /** Runs again if a play names it twice with the same parameters. */
   allowDuplicates?: boolean
+  /** It has tasks with the tag `always`, so the other roles of its play do not run without it. */
+  always?: boolean
 }>
 
 type Includable = Readonly<{ definition: Definition }>

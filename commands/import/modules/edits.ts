@@ -1,5 +1,5 @@
 import { unsupported } from '../../../core/imported/stop.ts'
-import { type Code, call, type Entries, literal, several } from '../write/code.ts'
+import { type Code, call, type Entries, literal, script, several } from '../write/code.ts'
 import type { Mappings, Options } from '../write/options.ts'
 import { fileOptions, isAbsent, ownership, permissionsOf, unlogged } from './common.ts'
 
@@ -46,12 +46,18 @@ const blockIn = (task: Options, path: Code): Code => {
   for (const name of ['append_newline', 'prepend_newline']) task.expect(name, 'false')
   task.expect('marker_begin', 'BEGIN')
   task.expect('marker_end', 'END')
-  task.ignore('create')
+  // block() would create a missing file
+  const existing = () =>
+    call('ready', task.label('its file exists'), { check: script`test -e ${path}`, within: literal('1s') })
+  const precondition = task.either('create', false, () => '', existing)
   const marker = task.readOr('text', 'marker', '# {mark} ANSIBLE MANAGED BLOCK')
   const validate = task.read('validator', 'validate')
   const content = task.readOr('content', 'block|content', '')
   const absent = () => call('block', path, { marker, absent: 'true', validate })
-  const present = call('block', path, { marker, content: unlogged(task, content), ...position(task), validate })
+  const present = several(
+    precondition,
+    call('block', path, { marker, content: unlogged(task, content), ...position(task), validate }),
+  )
   // Ansible removes an empty block
   const mayBeEmpty = /^\{[{%].*[%}]\}\s*$/s.test(task.raw('block|content'))
   const unlessEmpty = () => (mayBeEmpty ? `(${content} === '' ? ${absent()} : ${present})` : present)

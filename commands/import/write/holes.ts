@@ -34,7 +34,8 @@ export const hasSecret = (task: Task): boolean => {
   return (
     (isHidden && !loops.flatMap(([, { value }]) => textsIn(value)).every(isComputed)) ||
     own.some(([name, { value }]) => holdsSecret({ [name]: value })) ||
-    (isHidden && texts.some(([, { value }]) => typeof value === 'string' && !isComputed(value)))
+    (isHidden &&
+      texts.some(([name, { value }]) => (name === 'argv' ? !isComputed(value) : !textsIn(value).every(isComputed))))
   )
 }
 

@@ -1,13 +1,14 @@
 /** Finds the files that an include may name. */
 import { dirname, join, relative, resolve } from 'node:path'
+import { placesOf } from '../../../core/imported/reading.ts'
 import { unsupported } from '../../../core/imported/stop.ts'
 import { hasJinja } from '../../../core/inventory/ansible/value.ts'
 import { soleExpression } from '../read/jinja.ts'
-import { filesOf } from '../read/roles.ts'
+import { filesOf, findRole } from '../read/roles.ts'
 import { DEBIAN, filledOn, SUPPORTED } from '../read/systems.ts'
 import { FREE_FORM, leavesOf, type Task, tasksIn } from '../read/tasks.ts'
-import { isFile, readYaml, textsIn } from '../read/yaml.ts'
-import type { Draft } from './draft.ts'
+import { isFile, readYaml, textsIn, yamlAt } from '../read/yaml.ts'
+import { type Draft, plainTextOf } from './draft.ts'
 import { mayMatch } from './handlers.ts'
 import { assignedBy } from './holes.ts'
 import { loopKeyword } from './wrapping.ts'
@@ -53,10 +54,26 @@ export const includedNames = (task: Task, draft: Draft): readonly string[] => {
     : unsupported('a var decides which file is included', 'import that file as a role, and call it here')
 }
 
+const tasksOfRole = ({ module, options }: Task, { directory, isRole }: Draft): string | undefined => {
+  const name = String((options.get('role') ?? options.get('name'))?.value)
+  const role = /^(listed |import_|include_)role$/.test(module)
+    ? findRole(name, isRole ? dirname(directory) : directory)
+    : undefined
+  return role && yamlAt(join(role, 'tasks', String(options.get('tasks_from')?.value ?? 'main')))
+}
+
+/** The names in the file of an `include_vars`, or in all of the role's vars if Jinja chooses it. */
+const loadedBy = (task: Task, { directory, values }: Draft): readonly string[] => {
+  if (task.module !== 'include_vars') return []
+  const path = placesOf([directory, join(task.file.path, '../..')], 'vars', includedName(task)).find(isFile)
+  if (path !== undefined && plainTextOf(path) !== '') return [...(readYaml(path).top.entries?.keys() ?? [])]
+  return [...values].flatMap(([name, all]) => (all.some(({ at }) => /\bvars\//.test(at)) ? name : []))
+}
+
 /** The tasks below a block or an include, as far as their files are known. */
 const tasksBelow = (task: Task, draft: Draft, seen: Set<string>): readonly Task[] =>
   leavesOf(task).flatMap((leaf) => {
-    const path = isInclude(leaf) ? includedPath(includedName(leaf), leaf, draft) : undefined
+    const path = isInclude(leaf) ? includedPath(includedName(leaf), leaf, draft) : tasksOfRole(leaf, draft)
     if (path === undefined || seen.has(path)) return [leaf]
     seen.add(path)
     const file = readYaml(path)
@@ -66,6 +83,7 @@ const tasksBelow = (task: Task, draft: Draft, seen: Set<string>): readonly Task[
 export const assignedBelow = (task: Task, draft: Draft): readonly string[] =>
   tasksBelow(task, draft, new Set()).flatMap((leaf) => [
     ...assignedBy(leaf),
+    ...loadedBy(leaf, draft),
     ...(leaf === task ? [] : (leaf.keywords.get('vars')?.entries?.keys() ?? [])),
     ...(loopKeyword(leaf) ? ['item'] : []),
   ])

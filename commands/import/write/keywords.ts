@@ -59,3 +59,9 @@ export const refuseKeyword = (name: string): never => {
 
 export const tagsNote = (keywords: Vars): readonly string[] =>
   keywords.has('tags') ? [`(tags: ${textsOf(keywords.get('tags')).join(', ')})`] : []
+
+export const hasTag = (keywords: Vars, tag: string): boolean =>
+  textsOf(keywords.get('tags'))
+    .join()
+    .split(/\s*,\s*/)
+    .includes(tag)

@@ -1,15 +1,15 @@
 /** Writes the plays of a playbook. Source: docs.ansible.com, "Playbook Keywords" */
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { CaravanError } from '../../../core/errors.ts'
 import { hasJinja, type Vars, wrong } from '../../../core/inventory/ansible/value.ts'
 import { findRole } from '../read/roles.ts'
 import { shortName, type Task, tasksIn } from '../read/tasks.ts'
 import { exactOf, isDirectory, isFile, itemsOf, readYaml, textsOf, type Written, type YamlFile } from '../read/yaml.ts'
-import { type Code, call, comment, dataOf, literal, named, namesIn, object } from './code.ts'
+import { type Code, call, comment, dataOf, type Entries, literal, named, namesIn, object } from './code.ts'
 import { type Draft, newDraft, type Place, record, TOP } from './draft.ts'
 import { flatHandlers } from './handlers.ts'
 import { holeAt, originOf } from './holes.ts'
-import { tagsNote, unusual } from './keywords.ts'
+import { hasTag, tagsNote, unusual } from './keywords.ts'
 import { directoryCode, functionOf } from './module.ts'
 import { borrowedHandlers, type Library, listedRole, ownHandlers } from './role.ts'
 import { holdsSecret } from './secrets.ts'
@@ -35,8 +35,7 @@ const needOf = (name: string, { value, items }: Written, play: Vars): readonly [
     return ['its vars change the connection', 'set them in the inventory']
   if (name === 'vars_files' && items?.some((item) => item.items))
     return ['vars_files has alternatives', 'name one file']
-  if (name === 'tags' && text.split(',').includes('never'))
-    return ['it has the tag never', 'move it into a playbook of its own']
+  if (name === 'tags' && hasTag(play, 'never')) return ['it has the tag never', 'move it into a playbook of its own']
   if (name === 'serial' && !play.has('pre_tasks') && !play.has('post_tasks')) return undefined
   if (name === 'serial')
     return ['it takes each host through all tasks in turn', 'see the rolling deploy of docs/playbooks.md']
@@ -51,8 +50,8 @@ const NOTES: Readonly<Record<string, string>> = {
   user: 'user is left out: set ansible_user in the inventory, or give -u',
 }
 
-const inlineRole = (name: string, body: Code, borrowed?: Code): Code =>
-  call('importedRole', literal(name), { tasks: functionOf('', body), borrowed })
+const inlineRole = (name: string, body: Code, more: Entries = {}): Code =>
+  call('importedRole', literal(name), { tasks: functionOf('', body), ...more })
 
 const holeIn = (file: YamlFile, at: string, [reason, hint]: readonly [string, string], place: Place): Code => {
   record(place, at, reason)
@@ -84,12 +83,16 @@ const roleEntry = (task: Task, place: Place): Code => {
 }
 
 /** Handlers also run after `pre_tasks`, and before `post_tasks`. */
-const sectionOf = (name: string, play: Vars, file: YamlFile, place: Place): readonly Code[] => {
-  place.draft.notified.clear()
+const sectionOf = (name: string, play: Vars, file: YamlFile, outer: Place): readonly Code[] => {
+  const draft: Draft = { ...outer.draft, notified: new Set(), related: new Set(), definition: {} }
+  const place = { ...outer, draft }
   const tasks = writeTasks(tasksIn(play.get(name), file), place)
   const flush = `${named('vars')}.flushHandlers()\n`
   const body = [name === 'post_tasks' && flush, tasks, name === 'pre_tasks' && flush].filter(Boolean).join('\n')
-  return tasks === '' ? [] : [inlineRole(name, body, borrowedHandlers(place))]
+  const borrowed = borrowedHandlers(place)
+  const related =
+    draft.related.size === 0 ? undefined : literal([...draft.related].map((role) => relative(draft.directory, role)))
+  return tasks === '' ? [] : [inlineRole(name, body, { ...draft.definition, borrowed, related })]
 }
 
 const writePlay = (play: Vars, file: YamlFile, { draft, library, project }: Writing): Code => {
@@ -120,7 +123,7 @@ const writePlay = (play: Vars, file: YamlFile, { draft, library, project }: Writ
     name: literal(`${basename(file.path)} ${textsOf(play.get('name') ?? play.get('hosts'))}`),
     on: literal(textsOf(usable('hosts')).join(',') || 'all'),
     serial: usable('serial') && 'true',
-    directory: directory === project ? undefined : directoryCode(join(project, 'playbooks'), directory),
+    directory: directoryCode(join(project, 'playbooks'), directory),
     vars: vars.length === 0 ? undefined : dataOf(new Map(vars.map(([name, written]) => [name, exactOf(written)]))),
     varsFiles: usable('vars_files') && literal(textsOf(usable('vars_files'))),
     roles: `[\n${parts.flat().join(',\n')}]`,
@@ -141,6 +144,7 @@ const playsIn = (path: string, writing: Writing): Code => {
     const [key, written] = [...entries].find(([name]) => /^(import_playbook|include)$/.test(shortName(name))) ?? []
     if (written === undefined)
       throw wrong(at, 'this play lacks hosts', 'for a file of tasks, name the directory of its role')
+    if (hasTag(entries, 'never')) return comment(`Left out, because it has the tag never: ${written.value}`)
     const inner = resolve(dirname(path), String(written.value))
     if (trail.includes(inner)) throw wrong(at, `the imports form a cycle: ${basename(inner)} leads back to itself`)
     const refused = [...entries].filter(([name]) =>

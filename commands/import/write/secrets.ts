@@ -2,16 +2,19 @@
 import { unsupported } from '../../../core/imported/stop.ts'
 import { hasJinja, VAULT } from '../../../core/inventory/ansible/value.ts'
 
-const SECRET_NAME = /(^|[_-]|^PG)(pass(wd|word|phrase)?|pwd|secret|token|(api|secret|private|access)_?key)$/i
+const SECRET_NAME = /pass(wd|word|phrase)|(^|[_-])(pass$|pwd|secret|token($|_)|(api|private|access)_?key)/i
+/** Such a name is about a secret. */
+const SETTING =
+  /^update_password$|(proxy|cgi|wsgi)_pass$|(file|path|dir|name|users?|url|length|method|type|days|max|min|less|encryption)$/i
 const SECRET_TEXT =
   /-----BEGIN [A-Z ]*PRIVATE KEY|:\/\/[^\s/:@{]+:[^\s/@{]+@|\$ANSIBLE_VAULT|['"] *\| *[\w.]*password_hash/
 
 const isWrittenSecret = (name: string, value: unknown): boolean =>
   SECRET_NAME.test(name) &&
-  !/^(update_password|\w*(proxy|cgi|wsgi)_pass)$/.test(name) &&
+  !SETTING.test(name) &&
   (typeof value === 'string' || typeof value === 'number') &&
   !/^([!*]*|yes|no|true|false|\d)$/i.test(String(value)) &&
-  !hasJinja(String(value))
+  (!hasJinja(String(value)) || /\b(default|d)\( *['"][^'"!*]/.test(String(value)))
 
 export const holdsSecret = (value: unknown): boolean =>
   value instanceof Object

@@ -11,7 +11,7 @@ import { asJinja, conditionsOf } from './conditions.ts'
 import { type Place, record } from './draft.ts'
 import { asReason, hasSecret, holeAt, holeFor, originOf } from './holes.ts'
 import { assignedBelow, candidatesFor, includedName, includedNames, isInclude } from './includes.ts'
-import { inheriting, reasonAgainst, tagsNote, unusual } from './keywords.ts'
+import { hasTag, inheriting, reasonAgainst, tagsNote, unusual } from './keywords.ts'
 import { newName } from './names.ts'
 import { sourceOf } from './options.ts'
 import { afterHoles, reachable } from './reach.ts'
@@ -111,6 +111,8 @@ const roleCode = (task: Task, place: Place): Code => {
     for (const directory of [...top.draft.related, top.draft.directory]) place.draft.related.add(directory)
   for (const [name, origin] of top.draft.origins) place.draft.origins.set(name, origin)
   refuseLostKeywords(top, place)
+  if (hasTag(task.keywords, 'always')) top.draft.definition.always = 'true'
+  if (top.draft.definition.always) place.draft.definition.always = 'true'
   const from = isListed ? undefined : options.get('tasks_from')?.value
   const path = yamlAt(join(top.draft.directory, 'tasks', String(from ?? 'main')))
   if (path === undefined && from) unsupported(`the role lacks the tasks ${from}`, 'name the file, and import again')
@@ -185,7 +187,7 @@ const writeGroup = (task: Task, outer: Place): Code => {
 const whyLeftOut = (task: Task): string | undefined => {
   const never = conditionsOf(task).find((condition) => isAlways(false, condition, SUPPORTED))
   if (never !== undefined) return /ansible_(?!check)/.test(never) ? 'it is for another system' : `${never} never holds`
-  return textsOf(task.keywords.get('tags')).includes('never') ? 'it has the tag never' : undefined
+  return hasTag(task.keywords, 'never') ? 'it has the tag never' : undefined
 }
 
 const writeAny = (given: Task, outer: Place): Code => {
@@ -194,6 +196,7 @@ const writeAny = (given: Task, outer: Place): Code => {
   const leftOut = whyLeftOut(task)
   if (leftOut !== undefined) return leaveOut(task, leftOut, outer)
   const place = placeFor(task, outer)
+  if (hasTag(keywords, 'always')) place.draft.definition.always = 'true'
   const title = [name ?? [], tagsNote(keywords)].flat().join(' ')
   const heading = title === '' ? '' : comment(title)
   for (const handler of textsOf(keywords.get('notify'))) place.draft.notified.add(handler)

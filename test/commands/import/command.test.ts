@@ -2,6 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, globSync, readFileSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import test from 'ava'
+import type { Play } from '../../../core/declare/play.ts'
+import { names, resourcesOf } from '../../../testing/index.ts'
 import { runHere } from '../in-process.ts'
 import { type Files, importIn, projectWith } from './project.ts'
 
@@ -98,4 +100,20 @@ test('writes code that passes the type checker, the linter and the formatter', a
     )
     t.is(status, 0, `${stdout}${stderr}`)
   }
+})
+
+test('leaves out a playbook with the tag never, and gives a play the defaults of a role that it imports', async (t) => {
+  const project = projectWith(t, {
+    ...ROLES,
+    'roles/web/defaults/main.yml': 'wanted: true',
+    'wipe.yml': '- { hosts: all, roles: [db] }',
+    'site.yml':
+      '- { import_playbook: wipe.yml, tags: never }\n- { hosts: all, tasks: [{ import_role: name=web, when: wanted }] }',
+  })
+  await importIn(project, 'site.yml')
+  const { plays }: { plays: Play[] } = await import(join(project, 'playbooks/site.plays.ts'))
+  t.deepEqual(
+    plays.flatMap(({ role }) => names(resourcesOf(role))),
+    ['package nginx'],
+  )
 })

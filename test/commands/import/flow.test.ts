@@ -25,6 +25,9 @@ const CASES: readonly (readonly [title: string, tasks: string, shown: string, fi
   ['makes a boolean of the text false in set_fact', `- set_fact: wipe=false\n- { ${show('a')}, when: not wipe }`, 'a'],
   ['lets the condition of a block see the vars of its task', `- { when: n is defined, block: [{ ${show('a')}, vars: { n: 1 } }] }`, 'a'],
   ['forgets a result when a skipped task registers it again', `- { ${show('a')}, register: r }\n- { ${show('b')}, register: r, when: n is defined }\n- { command: make, when: r.changed }`, 'a'],
+  ['leaves out a task with the tag never', `- { ${show('a')}, tags: 'debug, never' }`, ''],
+  ['checks the condition of a block after include_vars', `- { when: n is not defined, block: [include_vars: n.yml, ${show('a')}] }`, '', { 'vars/n.yml': 'n: 1' }],
+  ['checks the condition of an imported role for each task', '- { import_role: name=other, when: n is not defined }', 'a', { '../other/tasks/main.yml': `[${show('a')}, set_fact: n=1, ${show('b')}]` }],
   ['reads CRLF and a byte order mark', `\uFEFF---\r\n- name: a\r\n  ${show('a')}\r\n`, 'a'],
 ]
 
@@ -61,11 +64,11 @@ test('declares handlers in their order at a flush and at the end, also that of a
   const resources = resourcesOf(role)
   t.deepEqual(
     resources.flatMap(({ id, want: { on, restartOn = on } }) =>
-      restartOn ? `${id.replace(/ \[.*/, '')} on ${names(restartOn)}` : [],
+      restartOn ? `${id} on ${names(restartOn)}`.replace(/ \[\w+\]/, '') : [],
     ),
     [
-      'app.service on directory /srv/data',
-      'start app.service on directory /srv/data',
+      'notify app.service on directory /srv/data',
+      'app.service on command notify app.service',
       'app: build on directory /srv/data',
       'app: build (1 before) on group ops',
     ],

@@ -58,6 +58,8 @@ for (const task of [
   `user: name=a password={{ 'hunter2' | password_hash }}`,
   '{ command: "login {{ item }} creates=/a", loop: [hunter2], no_log: true }',
   '{ cron: name=a job=hunter2, no_log: true }',
+  '{ set_fact: { login: { word: hunter2 } }, no_log: true }',
+  `set_fact: dbpassword_root={{ given | default('hunter2') }}`,
   'block: [set_fact: { word: !vault hunter2 }]',
   'debconf: name=app question=app/root vtype=password value=hunter2',
 ])

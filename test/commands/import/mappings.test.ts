@@ -38,7 +38,7 @@ const CASES: readonly (readonly [task: string, ...expected: Expected[]])[] = [
   ['lineinfile: { path: /a, regexp: "(?i)^port", line: "Port {{ port }}", insertafter: EOF }', c.line('/a', { match: /^port/i, line: 'Port 80', occurrence: 'last' })],
   ['lineinfile: path=/a regexp=^\\s+$ state=absent', c.line('/a', { match: /^(?:\s+|$)$/, absent: true })],
   ['lineinfile: path=/a regexp=^x line=y state=absent', c.line('/a', { match: /^x/, absent: true })],
-  ['blockinfile: path=/a block=x', c.block('/a', { marker: '# {mark} ANSIBLE MANAGED BLOCK', content: 'x' })],
+  ['blockinfile: path=/a block=x', 'ready app: blockinfile: its file exists', c.block('/a', { marker: '# {mark} ANSIBLE MANAGED BLOCK', content: 'x' })],
   [`blockinfile: { path: /a, block: "{{ '' }}", marker: "#{mark}" }`, c.block('/a', { marker: '#{mark}', absent: true })],
   ['ini_file: path=/a section=web option=port value={{ port }}', c.ini('/a', { section: 'web', settings: { port: '80' }, separator: ' = ', create: true })],
   ['replace: path=/a regexp=old replace=new', 'replace /a // old'],

@@ -156,3 +156,12 @@ test('observes files again after a command', async (t) => {
   writeFileSync(path('a'), 'José')
   t.deepEqual([(await run()).errors, read('a'), read('b')], [[], 'José', 'Jü'])
 })
+
+test('refuses a selection without the tasks that have the tag always', async (t) => {
+  const { run, read } = await siteWith(t, [
+    '- { set_fact: n=1, tags: always }',
+    '- copy: dest=DIR/a content={{ n | default(0) }}',
+  ])
+  t.regex((await run({ selected: new Set([1]) })).errors.join(), /tasks with the tag always/)
+  t.deepEqual([read('a'), (await run()).errors, read('a')], [undefined, [], '1'])
+})
