@@ -71,13 +71,12 @@ const volumeOf = (host: Host, { volume: name }: CrateSettings): string => {
 export const stores = (own: Resource, volume: string, trusted: Resource): Resource => {
   const stamp = `${own.id}.stored`
   const prelude = `cd ${quote(volume)} || exit 1
-owner=$(stat --printf '--reuid %u --regid %g' .) || exit 1
-as_owner() { setpriv $owner --clear-groups "$@"; }
+as_owner() { setpriv --reuid "$(stat -c %u .)" --regid "$(stat -c %g .)" --clear-groups "$@"; }
 digest() {
   { cat ${trusted.id} ${own.id}; as_owner cat ${STORES}/key.p12 ${STORES}/trust.p12; as_owner stat -c %a ${STORES}/key.p12; } | sha256sum
 }`
   return command('crate has its key and trusts its CA', {
-    unless: `${prelude}\n[ -f ${stamp} ] && read -r stored <${stamp} && [ "$(digest)" = "$stored" ]`,
+    unless: `${prelude}\n[ "$(digest)" = "$(cat ${stamp})" ]`,
     run: `${prelude}
 put() { as_owner sh -c 'umask 077; mkdir -p ${STORES} && rm -f $1.new && cat >$1.new && [ -s $1.new ] && mv $1.new $1' - ${STORES}/$1; }
 was_used=$(as_owner ls ${STORES} 2>/dev/null) || :
