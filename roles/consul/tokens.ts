@@ -83,7 +83,7 @@ const generationOf = (inputs: readonly string[]): number =>
  * reload, which does not work while an agent waits for its peers.
  */
 const tokensAreRead = (generation: number): Resource => {
-  const isRead = `case $(dig +noall +authority +time=2 +tries=1 @127.0.0.1 -p 8600 caravan.consul A) in *' ${generation} '*) ;; *) false ;; esac`
+  const isRead = `dig +noall +authority +time=2 +tries=1 @127.0.0.1 -p 8600 caravan.consul A | grep -q ' ${generation} '`
   return command('consul has read its tokens', {
     unless: isRead,
     run: `systemctl kill -s HUP --kill-who=main consul.service || exit

@@ -128,7 +128,7 @@ test('gives each agent its own token, the DNS token by version, and servers the 
 
 test('changes the reload marker only when a token or the CA changes', (t) => {
   const check = (more: More) => byId(tokensOn(server, more), 'consul has read its tokens').want.unless
-  const generation = (more: More) => / (\d+) /.exec(check(more).slice(check(more).indexOf(' in ')))?.[1]
+  const generation = (more: More) => / (\d+) /.exec(check(more).slice(check(more).indexOf('grep')))?.[1]
   const kinds = consul.secrets
   const renewed = (name: string): More => {
     const secrets = secretsOf(kinds)
