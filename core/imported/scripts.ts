@@ -20,7 +20,7 @@ export const sh = (texts: TemplateStringsArray, ...values: readonly (Word | read
 export const exists = (pattern: string): string => {
   const parts = pattern.split(/(^~[\w-]*\/|[*?]|\[!?[\w-]+\]|\$[A-Za-z_]\w*)/)
   const word = parts.map((part, index) => (index % 2 === 0 ? part && quote(part) : part)).join('')
-  return `ls -d -- ${word || "''"}`
+  return ['ls -d --', word || "''"].join(' ')
 }
 
 /** A script for `sh` that runs this one in another shell, without its text in the process list. */
