@@ -17,10 +17,9 @@ list_containers() { ask_docker /containers/json --data-urlencode "filters=$1"; }
 # container_ids FILTERS
 container_ids() {
   docker_list=$(list_containers "$1") || return
-  for docker_id in $(LC_ALL=C grep -oE '[[,][{]"Id":"[0-9a-f]+' <<CARAVAN_CONTAINERS
-$docker_list
-CARAVAN_CONTAINERS
-  ); do echo "${docker_id##*\"}"; done
+  for docker_id in $(printf %s "$docker_list" | LC_ALL=C grep -oE '[[,][{]"Id":"[0-9a-f]+'); do
+    echo "${docker_id##*\"}"
+  done
 }
 
 # container_pid ID
