@@ -1,4 +1,4 @@
-import type { Replies } from './inquiry.ts'
+import type { Reply } from './inquiry.ts'
 import type { People } from './people.ts'
 
 /** An address on an interface. `prefix` is the length of its network, such as 24. */
@@ -109,10 +109,10 @@ export type HostWithFacts = Host &
     facts: Facts
     /** Set by a run, for the function `factsOf`. */
     factsOf?: FactsOf
-    /** @internal */
-    replies?: Replies
-    /** @internal The schemas of the roles that may pass vars to each other, as the same list for each. */
-    compilation?: readonly object[]
+    /** @internal These two are functions, so that a role can still print its host as JSON. */
+    replyTo?: (inquiry: string) => Reply | undefined
+    /** @internal Whether the role with this schema may pass vars to this one. All such roles get the same function. */
+    runsWith?: (schema: object) => boolean
   }>
 
 /** The vars of a role on a host. Jinja in them can use facts once the host has them. */

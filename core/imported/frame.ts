@@ -26,8 +26,8 @@ export type Memory = Readonly<{
 
 const memories = new WeakMap<object, Memory>()
 
-export const memoryOf = ({ compilation = [] }: HostWithFacts): Memory => {
-  const memory = memories.get(compilation) ?? {
+export const memoryOf = ({ runsWith = () => false }: HostWithFacts): Memory => {
+  const memory = memories.get(runsWith) ?? {
     facts: new Map(),
     loaded: new Map(),
     results: new Map(),
@@ -36,7 +36,7 @@ export const memoryOf = ({ compilation = [] }: HostWithFacts): Memory => {
     labels: new Map(),
     resources: [],
   }
-  memories.set(compilation, memory)
+  memories.set(runsWith, memory)
   return memory
 }
 

@@ -38,7 +38,7 @@ export const replyTo = (declaring: Declaring, name: string, script: string, { is
   const described = `${name} [${hash('sha256', script).slice(0, 12)}]`
   const id = isConstant ? described : labelIn(declaring, described)
   declaring.resources.push(declare(inquiryType, id, { script }))
-  const reply = declaring.input.host.replies?.get(id)
+  const reply = declaring.input.host.replyTo?.(id)
   if (reply === undefined) throw new DeclarationError(`the host has not replied to ${name}`, { at: callSite() })
   return reply
 }

@@ -65,9 +65,7 @@ const topOf = (member: Member, whole: WholePlay, input: RoleInput<unknown>): Fra
 
 /** Without the vars that such tasks set, the other roles would write their defaults. */
 const requireAlways = ({ members }: WholePlay, { host }: RoleInput<unknown>): void => {
-  const missing = members.filter(
-    ({ definition, schema }) => definition.always && host.compilation?.includes(schema) === false,
-  )
+  const missing = members.filter(({ definition, schema }) => definition.always && host.runsWith?.(schema) === false)
   if (missing.length > 0 && members.length > 1)
     throw new UnavailableError('its play has tasks with the tag always, which are not selected', {
       hint: `add ${missing.map(({ name }) => name)} to --tags`,
@@ -79,7 +77,7 @@ const resourcesOf = (member: Member, whole: WholePlay, input: RoleInput<unknown>
   const top = topOf(member, whole, input)
   const { declaring } = top
   const { resources, memory, rank } = declaring
-  const isLastSelected = !whole.members.slice(rank + 1).some(({ schema }) => input.host.compilation?.includes(schema))
+  const isLastSelected = !whole.members.slice(rank + 1).some(({ schema }) => input.host.runsWith?.(schema))
   try {
     collect(declaring, member.tasks(varsAt(top)))
     if (isLastSelected) flushHandlers(declaring)

@@ -94,7 +94,8 @@ export const compile = (
 /** As with Ansible's tags, a role that is not selected passes no vars to those that are. */
 const among = (host: HostWithFacts, plays: readonly Play[], selected: ReadonlySet<number>, isSelected: boolean) => ({
   ...host,
-  compilation: plays.filter((_, index) => selected.has(index) === isSelected).map(({ role }) => role.vars),
+  runsWith: (schema: object) =>
+    plays.some(({ role }, index) => role.vars === schema && selected.has(index) === isSelected),
 })
 
 /** By identity: each thing, a part of each whole, and the things of the roles that are on. */

@@ -192,7 +192,7 @@ const compileAs = (hostRun: HostRun, facts: Facts, input: Observing): boolean =>
   const own = watched(facts)
   const used = new Map([[hostRun.host.name, own]])
   const factsOf: FactsOf = (other) => used.set(other.name, read(other)).get(other.name) as Facts
-  const host = { ...hostRun.host, facts: own, factsOf, replies: hostRun.replies }
+  const host = { ...hostRun.host, facts: own, factsOf, replyTo: (id: string) => hostRun.replies.get(id) }
   hostRun.usedFacts = used
   const leftOut = new Map<string, string>()
   input.leftOut.set(hostRun, leftOut)

@@ -43,7 +43,7 @@ const stillDue = async (hostRun: HostRun, factsOf: FactsOf, input: RunInput): Pr
   const entries = compile(
     plays,
     input.selected,
-    { ...host, facts, factsOf, replies },
+    { ...host, facts, factsOf, replyTo: (id) => replies.get(id) },
     input.inventory,
     input.providers,
   ).filter(isNew)
