@@ -126,7 +126,7 @@ export const prepareCatalogue = (file: string): void => {
   writeFileSync(`${file}.json`, JSON.stringify({ text, catalogue: parseCatalogue(text, file) }))
 }
 
-/** A clone has no prepared catalogue, so it keeps one beside its compiled code. */
+/** A clone lacks the prepared catalogue, so it keeps one beside its compiled code. */
 const compiledCatalogue = (text: string, file: string): Catalogue => {
   const directory = getCompileCacheDir()
   if (directory === undefined) return parseCatalogue(text, file)

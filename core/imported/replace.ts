@@ -8,7 +8,7 @@ const sh = hostFunctions('imported/replace.sh')
 
 type Want = Readonly<{ path: string; regexp: string; by: string; forPerl: readonly [string, string] }>
 
-// A path has no empty part, so it never holds this.
+// A normalised path never holds two slashes in a row.
 const SEPARATOR = ' // '
 
 const replaceType: ResourceType<Want, boolean> = {

@@ -34,7 +34,7 @@ const command =
   (task) => {
     const [unless, on] = [guardOf(task), task.changes()]
     const run = unlogged(task, scriptOf(task, isShell))
-    // Ansible has no time limit, and a play of Caravan ends after an hour
+    // Ansible does not limit the time, and a play of Caravan ends after an hour
     const options = { shell: literal('sh'), ...surroundingsOf(task), within: literal('3600s') }
     if (on && unless) unsupported('it needs both a change and a missing file', 'give command() either on or unless')
     // a command that is only checked again would notify too

@@ -3,6 +3,7 @@ import { MORE_FACTS } from '../../../core/imported/more-facts.ts'
 import { PLAY_NAMES } from '../../../core/imported/scope.ts'
 import { OF_PLAYS, providedNames, SETTINGS } from '../../../core/inventory/ansible/scope.ts'
 import { hasJinja } from '../../../core/inventory/ansible/value.ts'
+import { cached } from '../../../core/local/cached.ts'
 import { filterNamed } from '../../../core/templates/jinja/filters.ts'
 import { LOOKUPS } from '../../../core/templates/jinja/lookups.ts'
 import { parseJinja } from '../../../core/templates/jinja/parse.ts'
@@ -68,15 +69,7 @@ const namesIn = (node: unknown): readonly string[] => {
   return expression.type === 'Identifier' ? [expression.value] : partsOf(expression).flatMap(namesIn)
 }
 
-const known = new Map<string, Uses>()
-
-export const usesOf = (text: string): Uses => {
-  const uses = known.get(text) ?? read(text)
-  known.set(text, uses)
-  return uses
-}
-
-const read = (text: string): Uses => {
+export const usesOf = cached((text): Uses => {
   try {
     const names = hasJinja(text) ? [...new Set(namesIn(parsed(text)))] : []
     names.forEach(checkName)
@@ -85,4 +78,4 @@ const read = (text: string): Uses => {
     if (!(error instanceof JinjaError || error instanceof RangeError)) throw error
     return { names: [], problem: error.message }
   }
-}
+})

@@ -77,7 +77,7 @@ const readers = ({ written, vars, mayBeUnset, used }: Given) => {
     keysOf: (name: string): readonly string[] => Object.keys(peek(name)?.value ?? {}),
     /** As it is written, with its Jinja. */
     raw: (name: string): string => String(unmarked(peek(name)?.value) ?? ''),
-    /** For options that have no effect on the result. */
+    /** For options that do not affect the result. */
     ignore: (...names: readonly string[]): void => void names.map(take),
   }
 }
