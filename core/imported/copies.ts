@@ -8,6 +8,7 @@ import { directory } from '../resources/files/directory.ts'
 import { type FileOptions, file } from '../resources/files/file.ts'
 import { command } from '../resources/run/command.ts'
 import { atOrInside } from './destination.ts'
+import { withOneGroup } from './parents.ts'
 import { directories } from './paths.ts'
 import { fitting } from './places.ts'
 import { sh } from './scripts.ts'
@@ -42,18 +43,16 @@ export const copies = (source: string, destination: string, given: Options): rea
   const top = resolve(destination)
   const named = join(top, basename(source))
   // Ansible does not change the source's own directory if the host has it
-  const withName = () =>
-    asRoot && isDirectory(source)
-      ? [newDirectory(named, ownership), ...contentOf(source, named)]
-      : copyOf(source, named)
-  const inside = source.endsWith('/') ? contentOf(source, top) : withName()
+  if (asRoot && isDirectory(source) && !source.endsWith('/'))
+    return [newDirectory(named, ownership), ...contentOf(source, named)]
+  const inside = source.endsWith('/') ? contentOf(source, top) : copyOf(source, named)
   const mayBeNew = top.lastIndexOf('/') > 0
   return [...(mayBeNew ? [newDirectory(top, ownership)] : []), ...inside]
 }
 
 /** Only a missing directory gets the owner and the mode. */
 const newDirectory = (path: string, ownership: OwnershipOptions): Resource => {
-  const created = directories(path, ownership)
+  const created = withOneGroup(directories(path, ownership))
   // outside an imported role, nothing asks the host first
   const { owner = 'root', group = 'root', mode = '0755' } = ownership
   const run = sh`install -d -o ${owner} -g ${group} -m ${mode} ${path}`

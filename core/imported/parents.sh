@@ -10,3 +10,15 @@ create_parents() {
   [ ! -g "${parent%/*}/" ] || mode=2${mode#?}
   create_missing "$parent" "$2" "$mode" true
 }
+
+# create_together PATH OWNER MODE
+# The directory and its missing parents get one group, because Ansible's copy creates all before it sets a mode.
+create_together() {
+  local parent="${1%/*}"
+  if [ -e "$parent/" ]; then
+    group_of_new=$(print_new_group "$1")
+  else
+    create_together "$parent" "$2" "$3"
+  fi
+  create_missing "$1" "$2:$group_of_new" "$3" true
+}

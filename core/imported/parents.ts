@@ -8,13 +8,22 @@ import { declaredOf } from '../resources/files/kept.ts'
 
 const sh = hostFunctions('imported/parents.sh')
 
-/** The directory, whose missing parents get this mode. @throws DeclarationError */
-export const withParentMode = (directory: Resource, given: string): Resource => {
-  const mode = checkMode(`directory ${directory.id}`, given)
+/** `create` is a function of parents.sh, which runs first. */
+const createdBy = (create: string, directory: Resource, mode: string): Resource => {
   const apply: typeof directoryType.apply = async (input) =>
     sequence(
-      sh.call('create_parents', input.id, ...ownerAndMode({ ...declaredOf(input.want), mode })),
+      sh.call(create, input.id, ...ownerAndMode({ ...declaredOf(input.want), mode })),
       await directoryType.apply(input),
     )
   return amended(directory, { type: { ...directoryType, apply } })
+}
+
+/** The directory, whose missing parents get this mode. @throws DeclarationError */
+export const withParentMode = (directory: Resource, mode: string): Resource =>
+  createdBy('create_parents', directory, checkMode(`directory ${directory.id}`, mode))
+
+/** The directory, which inherits the same group as its missing parents, whatever their mode. */
+export const withOneGroup = (directory: Resource): Resource => {
+  const { group, mode } = declaredOf(directory.want)
+  return group === undefined && mode !== undefined ? createdBy('create_together', directory, mode) : directory
 }

@@ -115,3 +115,11 @@ test('keeps the text when a replacement names a group that the pattern lacks', a
   t.regex((await run()).errors.join(), /no group kye/)
   t.is(read('a'), '#one\n')
 })
+
+test("gives a shared parent's group to the directories that a copy creates together", async (t) => {
+  const copy = '- copy: src=tree dest=DIR/shared/a/b/ directory_mode=0750'
+  const { run, path } = await siteWith(t, [copy], { more: { 'roles/r0/files/tree/one': '1' } })
+  shellIn(path('.'))('install -d -g adm -m 2755 shared')
+  t.deepEqual((await run()).errors, [])
+  t.is(shellIn(path('shared'))('stat -c "%G %a" a a/b a/b/tree'), 'adm 750\n'.repeat(3))
+})
