@@ -86,8 +86,12 @@ const table = new Map<Phase, { kills: number; failures: number; leases: number }
   PHASES.map((phase) => [phase, { kills: 0, failures: 0, leases: 0 }]),
 )
 
-/** The phase that a run was really in when it ended: by the last event that begins one. */
-const phaseOf = ({ events }: Ran): Phase | undefined => events.map(phaseAt).findLast((phase) => phase !== undefined)
+/** The phase of a run's end. Hosts differ in their pace, so the planned one counts if any host was in it. */
+const phaseOf = ({ events }: Ran, planned: Phase): Phase => {
+  const lastOf = (some: readonly RunEvent[]) => some.map(phaseAt).findLast((phase) => phase !== undefined)
+  const ofHosts = NODES.map((name) => lastOf(events.filter((event) => !('host' in event) || event.host === name)))
+  return ofHosts.includes(planned) ? planned : (lastOf(events) ?? planned)
+}
 
 test.before('a converged victim', async (t) => {
   await begin(t)
@@ -117,7 +121,7 @@ for (let index = FROM; index <= KILLS; index++) {
       converge(index, ['--lock-wait', '60'], shot.watch),
     )
     t.is(killed.exit, null, `it ended by itself: ${killed.said.join('\n')}`)
-    const really = phaseOf(killed) ?? phase
+    const really = phaseOf(killed, phase)
     t.log(`killed in ${really} of ${JSON.stringify(shot.last())}`)
     const counted = table.get(really) as typeof row
     counted.kills++
