@@ -1,8 +1,10 @@
 import { mkdirSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { type Change, type Resource, Unknown } from '../../core/declare/resource.ts'
 import { DeclarationError } from '../../core/errors.ts'
+import { limiter } from '../../core/remote/limiter.ts'
 import fc from '../property.ts'
 import { sandbox } from '../resources/law.ts'
 import { sh } from '../resources/sh.ts'
@@ -13,7 +15,7 @@ import { seed, tries } from './seed.ts'
 export const texts = (offset: number, usual = 40): readonly string[] => {
   const broken = fc.tuple(hostile, fc.constantFrom('\0', '\ud800', '\udc00'), hostile).map((parts) => parts.join(''))
   const any = fc.oneof({ weight: 9, arbitrary: hostile }, { weight: 1, arbitrary: broken })
-  return fc.sample(any, { numRuns: tries(usual), seed: seed + offset })
+  return [...new Set(fc.sample(any, { numRuns: tries(usual), seed: seed + offset }))]
 }
 
 /** As the name of a file: no slash, not a way up, short enough. */
@@ -43,6 +45,9 @@ export type Field = Readonly<{
   batch?: number
 }>
 
+/** More shells than cores would only raise the load, which the machines of a lab see too. */
+const inTurn = limiter(availableParallelism())
+
 type Item = Readonly<{ dir: string; text: string; resource: Resource }>
 
 /**
@@ -69,7 +74,7 @@ export const arrives = async (t: ExecutionContext, field: Field, offset: number)
         return []
       }
     })
-    await tryAll(t, field, items, root)
+    await inTurn(() => tryAll(t, field, items, root))
   }
   t.log(`seed ${seed}: ${all.length - refused} arrived, ${refused} were refused`)
   t.true(refused < all.length)
