@@ -25,6 +25,7 @@ import fc from '../property.ts'
 import { host } from '../remote/hosts.ts'
 import { sandbox } from '../resources/law.ts'
 import { fragment } from '../resources/sh.ts'
+import { systemctlIn } from '../stand-ins/systemctl.ts'
 import { seed, tries } from './seed.ts'
 
 type Sample = (dir: string) => readonly Resource[]
@@ -52,24 +53,9 @@ const samples: readonly Sample[] = [
   (dir) => [service('a', { enabled: true, running: true, restartOn: [file(join(dir, 'a'), { content: '' })] })],
 ]
 
-// What no computer without systemd, or without an API, prints by itself.
-const systemd = (dir: string): string => `LoadState=loaded
-ActiveState=active
-UnitFileState=enabled
-NeedDaemonReload=no
-InvocationID=0123
-InactiveExitTimestamp=Sun 2026-11-22 20:48:53.123456 UTC
-=markers
-0123 a b
-=inputs
-0
-=files
-1700000000.123456789
-${'a'.repeat(64)}  ${dir}/a
-`
-const recorded: Readonly<Record<string, (dir: string) => string>> = {
-  service: systemd,
-  http: () => 'GET / 200 {"a":{"__proto__":1}}\0',
+// What no computer without an API prints by itself.
+const recorded: Readonly<Record<string, string>> = {
+  http: 'GET / 200 {"a":{"__proto__":1}}\0',
 }
 
 const PIECES = [
@@ -130,11 +116,15 @@ for (const [index, sample] of samples.entries()) {
       ['a', 'x'],
       ['b', 'before\n# BEGIN caravan b\ny\n# END caravan b\n'],
       ['j', '{"a": 1}'],
+      ['a.service', '0123 a b\n'],
     ] as const)
       writeFileSync(join(dir, name), text)
     const resources = sample(dir)
     const { type } = resources[0] as Resource
-    const genuine = recorded[type.name]?.(dir) ?? (await fragment(type.probe(resources))).stdout
+    systemctlIn(join(dir, 'bin'), { 'a.service': { ActiveState: 'active', InvocationID: '0123' } })
+    const probe = type.probe(resources).replaceAll('/run/caravan', dir)
+    const env = { PATH: `${join(dir, 'bin')}:${process.env.PATH}` }
+    const genuine = recorded[type.name] ?? (await fragment(probe, { env })).stdout
     t.is(type.parse(genuine, resources).length, resources.length)
     let understood = 0
     const property = fc.property(changes, (all) => {

@@ -1,33 +1,28 @@
 // A run on one good and one hostile host, as a person would see it: `node attacked.ts ATTACK|none SEED DIRECTORY`.
 // The last line of stderr tells what became of the good host, and what the run cost.
-import { readdirSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { factsCache } from '../../core/converge/observe/facts-cache.ts'
-import { localTransport } from '../../core/remote/local.ts'
 import { printError } from '../../core/terminal/errors.ts'
 import { createUi } from '../../core/terminal/ui.ts'
 import { note, type ToyHost, toyHost, toyRun } from '../converge/toy.ts'
+import { TRUE_STATE } from './attacker.ts'
 
 const json = process.env.AS_JSON === '1'
 const [, , attack = 'none', seed = '1', directory = ''] = process.argv
 const ends: (() => unknown)[] = []
 const t = { teardown: (end: () => unknown) => ends.push(end) } as unknown as ExecutionContext
 
-const hostile = (toy: ToyHost): ToyHost => {
-  const local = localTransport()
+const hostile = (): ToyHost => {
   const attacker = join(import.meta.dirname, 'attacker.ts')
-  const command = `exec '${process.execPath}' '${attacker}' '${attack}' ${seed}`
-  const transport: ToyHost['transport'] = {
-    ...toy.transport,
-    run: (script, options) => local.send(command, Buffer.from(script), { ...options, timeout: 60 }),
-    send: (_, input, options) => local.send(command, input, options),
-  }
-  return { ...toy, transport }
+  const toy = toyHost(t, 'evil', { through: [process.execPath, attacker, attack, seed, join(directory, 'attacked')] })
+  writeFileSync(join(toy.dir, 'a'), TRUE_STATE)
+  return toy
 }
 
 const good = toyHost(t, 'good')
-const hosts = attack === 'none' ? [good] : [hostile(toyHost(t, 'evil')), good]
+const hosts = attack === 'none' ? [good] : [hostile(), good]
 const ui = createUi({
   json,
   verbose: true,

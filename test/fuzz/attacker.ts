@@ -1,9 +1,15 @@
-// What a hostile host answers instead of running the script on its stdin: `node attacker.ts ATTACK SEED <SCRIPT`.
-import { writeSync } from 'node:fs'
+// A hostile host's answer to a script: `node attacker.ts ATTACK SEED MARK sh ARGUMENTS <SCRIPT`.
+// It creates the file MARK when it attacks, so that a test notices an attack that no longer finds its moment.
+import { spawnSync } from 'node:child_process'
+import { writeFileSync, writeSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 
 const MIB = 1024 ** 2
+const [, , name = '', seed = '1', mark = '', , ...shellArguments] = process.argv
+
+/** The content of a note on the hostile host. */
+export const TRUE_STATE = 'as it was'
 
 /** Everything that could move a cursor, name a window, fill a clipboard or turn text around. */
 export const ESCAPES =
@@ -16,9 +22,9 @@ const frames = (nonce: string, outputs: readonly string[]): string =>
   outputs.map((output, index) => `\n${nonce} ${index} begin\n${output}\n${nonce} ${index} end 0\n`).join('')
 const nonceIn = (script: string): string => /caravan-[0-9a-f]{24}/.exec(script)?.[0] ?? ''
 
-const facts = (more = ''): string =>
+const facts = (): string =>
   `time 1\nos debian 12 bookworm\nkernel 6\narch amd64\ncpus 1\nspeed yes\nmemory 1024\nsystemd 252\ncgroup 2\nresolved no\nhosts kept\n` +
-  `address eth0 127.0.0.1\nmtu eth0 1500\ndefault eth0\nsynchronised yes\napplied -\n${more}`
+  `address eth0 127.0.0.1\nmtu eth0 1500\ndefault eth0\nsynchronised yes\napplied -\n`
 
 const many = (say: Say, piece: string, bytes: number): void => {
   const block = Buffer.from(piece.repeat(Math.max(1, Math.ceil(65_536 / piece.length))))
@@ -31,22 +37,26 @@ const inFrame = (nonce: string, index: number, say: Say, speak: () => void): voi
   say(`\n${nonce} ${index} end 0\n`)
 }
 
-/** Answers every probe as a host would, with this said by its only resources, and every apply with success. */
+const trueAnswer = (script: string): string =>
+  spawnSync('sh', shellArguments, { input: script, encoding: 'utf8' }).stdout
+
+/** Runs each script, but gives these words as the state of a note, and adds `more` to the facts. */
 const liar =
   (words: string, more = ''): Attack =>
   (say, script) => {
-    const nonce = nonceIn(script)
-    const count = (script.match(/^frame \d+ begin$/gm) ?? []).length
-    if (script.includes('lease.lock')) return say('taken\n')
-    const directories = script.includes('\nothers /') ? '-\n' : ''
-    say(frames(nonce, [facts(more), ...Array<string>(Math.max(0, count - 2)).fill(words), directories]))
+    const truth = trueAnswer(script)
+    const lie = truth.replace(`+${TRUE_STATE}\n`, () => words).replace(/^applied .*\n/m, (line) => line + more)
+    if (lie === truth) write(truth)
+    else say(lie)
   }
+
+const moreFacts = (more: string): Attack => liar(`+${TRUE_STATE}\n`, more)
 
 /** Does this only while a play is applied. */
 const whileApplied =
   (attack: Attack): Attack =>
   (say, script, random) =>
-    script.includes('base=/run/caravan/') ? attack(say, script, random) : liar('-\n')(say, script, random)
+    script.includes('log=$base.log') ? attack(say, script, random) : write(trueAnswer(script))
 
 // Just below what a transport takes at all.
 const flood =
@@ -67,7 +77,7 @@ const PROTOTYPES = ['__proto__', 'constructor', 'prototype', 'toString', 'hasOwn
 
 /** All that a host may try while its answer is read. */
 export const attacks: Readonly<Record<string, Attack>> = {
-  nothing: () => {},
+  nothing: (say) => say(''),
   'random bytes': (say, _, random) => say(Buffer.from(Array.from({ length: 100_000 }, () => random() * 256))),
   'one line without an end': (say) => many(say, 'a', 1024 * MIB),
   'one line in a frame': flood('a'),
@@ -95,21 +105,21 @@ export const attacks: Readonly<Record<string, Attack>> = {
   'frames of guessed nonces': (say) => {
     for (let i = 0; i < 1000; i++) say(frames(`caravan-${i.toString(16).padStart(24, '0')}`, [facts(), '-\n', '-\n']))
   },
-  'huge numbers': liar('-\n', `cpus 1e999\nmemory ${'9'.repeat(500)}\ntime -1e308\nmtu eth0 ${'9'.repeat(500)}\n`),
+  'huge numbers': moreFacts(`cpus 1e999\nmemory ${'9'.repeat(500)}\ntime -1e308\nmtu eth0 ${'9'.repeat(500)}\n`),
   'names of prototypes': liar(
     `${PROTOTYPES.map((name) => `${name}=${name}`).join('\n')}\n`,
     PROTOTYPES.map((name) => `${name} ${name} 127.0.0.1\naddress ${name} 10.0.0.1\nmtu ${name} ${name}\n`).join(''),
   ),
-  'facts that reach out of their directory': liar(
-    '-\n',
+  'facts that reach out of their directory': moreFacts(
     'os ../../x ../../x ../../x\napplied ../../x\ndefault ../../x\n',
   ),
-  'escape codes as facts': liar('-\n', `os ${ESCAPES} ${ESCAPES} x\ndefault ${ESCAPES}\n`),
+  'escape codes as facts': moreFacts(`os ${ESCAPES} ${ESCAPES} x\ndefault ${ESCAPES}\n`),
   'escape codes as state': liar(`+${ESCAPES}\n`),
   'a state of 10 MiB': liar(`+${`${ESCAPES}x`.repeat((10 * MIB) / 60)}\n`),
   'another private address': (say, script) =>
     say(frames(nonceIn(script), [facts().replace('127.0.0.1', `10.0.0.1${ESCAPES}`)])),
-  'endless errors': (_say, _script) => {
+  'endless errors': (say) => {
+    say('')
     const block = Buffer.alloc(65_536, `${ESCAPES}\n`)
     for (let i = 0; i < 1024; i++) writeSync(2, block)
   },
@@ -127,8 +137,8 @@ export const attacks: Readonly<Record<string, Attack>> = {
     many(say, ESCAPES, 10 * MIB)
     say(`\n${nonce} 0 end 1\n`)
   }),
-  'a lease of 10 MiB': (say, script, random) => {
-    if (!script.includes('lease.lock')) return liar('-\n')(say, script, random)
+  'a lease of 10 MiB': (say, script) => {
+    if (!script.includes('take_lease')) return write(trueAnswer(script))
     say('held\n')
     many(say, ESCAPES, 10 * MIB)
     say('\n2026\n1\n')
@@ -155,6 +165,11 @@ const write: Say = (piece) => {
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
-  const [, , name = '', seed = '1'] = process.argv
-  attacks[name]?.(write, await text(process.stdin), randomFrom(Number(seed)))
+  let isMarked = false
+  const say: Say = (piece) => {
+    if (!isMarked) writeFileSync(mark, '')
+    isMarked = true
+    write(piece)
+  }
+  attacks[name]?.(say, await text(process.stdin), randomFrom(Number(seed)))
 }

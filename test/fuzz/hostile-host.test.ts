@@ -44,7 +44,7 @@ const attacked = async (t: ExecutionContext, attack: string, json = false): Prom
 
 // What listr2 moves the cursor with; everything else that a terminal obeys can only be the host's.
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what this is about
-const ours = /\u001b\[(?:\?25[hl]|\d*[AGK])|\r/g
+const ours = /\u001b\[(?:\?25[hl]|\d*[ABGK])|\r/g
 const strange = /[^\P{C}\n]|\p{Zl}|\p{Zp}/gu
 
 const chosen = (): readonly string[] => {
@@ -71,7 +71,7 @@ for (const attack of chosen())
     t.deepEqual(war.elsewhere, [])
     t.deepEqual(
       war.files.filter((file) => file !== 'facts/evil.json'),
-      before.files,
+      ['attacked', ...before.files],
     )
     // a host that says that somebody else holds it stops a run, as it should
     if (attack !== 'a lease of 10 MiB') t.deepEqual(war.good, before.good)
