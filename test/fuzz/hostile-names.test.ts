@@ -27,7 +27,8 @@ const names: Readonly<Record<string, (text: string) => unknown>> = {
 for (const [title, declared] of Object.entries(names))
   test(`rejects a hostile name: ${title}`, (t) => {
     for (const text of texts(140, 500)) {
-      if (/^[A-Za-z0-9_.:+~@-]*$/.test(text)) continue
+      const withoutPattern = title === 'version' ? text.replaceAll('*', '') : text
+      if (/^[A-Za-z0-9_.:+~@-]*$/.test(withoutPattern)) continue
       t.throws(() => declared(text), { instanceOf: DeclarationError }, JSON.stringify(text))
     }
   })
