@@ -56,7 +56,7 @@ slow("warns of a user's file, and prints nothing that the user's link leads to",
   )
   const roles = shop({ web: SLEEPER }, { envFiles: ['/srv/other/env'] })
   site(t, roles, 0, /another user can change: \/srv\/other belongs to nobody/)
-  await shell('ln -sf /root/private /srv/other/env')
+  await shell('runuser -u nobody -- ln -sf /root/private /srv/other/env')
   t.notRegex(check(t, roles, 1, /link/), /only\/root/)
   const inner = shop({ web: { ...SLEEPER, env_file: '/srv/other/env' } })
   t.notRegex(site(t, inner, 1, /its reason is hidden/), /only\/root/)
