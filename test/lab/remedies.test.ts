@@ -48,7 +48,7 @@ const CASES: readonly (readonly [title: string, harm: () => Promise<unknown>, ..
   [
     'Consul has no leader',
     () => Promise.all(['node-2', 'node-3'].map((name) => on(name, 'systemctl stop consul'))),
-    /^✖ node-2, node-3: consul (is stopped|has failed)/,
+    /^✖ node-2, node-3: consul is stopped/,
   ],
   [
     'a disk is full',

@@ -63,6 +63,13 @@ test('status fails for a stopped service and for a failed wait, also in JSON', a
   ends(t, playbook('status', units, '--json'), 1, /"check":"toy runs","well":false/)
 })
 
+test('status calls a service stopped that exits with an error when it is asked to stop', async (t) => {
+  const units = toy('good', `ExecStart=\nExecStart=/bin/sh -c "trap 'echo error: EOF; exit 1' TERM; sleep 600 & wait"`)
+  ends(t, site(units), 0)
+  await on(NODE, 'systemctl stop toy; systemctl is-failed toy')
+  ends(t, status(units), 1, /✖ node-1: toy is stopped npx caravan site/)
+})
+
 test('a run fails with the error of a service that ends soon after its start', (t) => {
   const units = toy('bad', 'ExecStart=\nExecStart=/bin/sh -c "sleep 1; . /etc/toy.sh"')
   ends(t, site(units), 1, /toy has failed: FATAL: bad setting/)

@@ -81,7 +81,7 @@ const runs = (unit: UnitState, mustRun: boolean, now: number, loaded = 'loaded')
   }
   // a worker may do that on purpose
   if (unit.endsAtOnce) return { ...check, well: false, warns: true, answer: `${name} ends at once after its start` }
-  if (unit.active === 'failed')
+  if (unit.active === 'failed' && !(mustRun && unit.wasStopped))
     return { ...check, well: false, answer: because(`${name} has failed`, unit), patience: 0 }
   if (mustRun && !isRunning(unit.active)) {
     const answer = loaded === 'not-found' ? `${name} does not run (no unit)` : `${name} is stopped`

@@ -8,11 +8,13 @@ export type Journal = Readonly<{
   failures: readonly number[]
   /** The line of the last failed run that best names the cause, or ''. */
   lastError: string
+  /** Whether that run was asked to stop. Consul and Java then exit with an error, and their log holds no cause. */
+  wasStopped: boolean
 }>
 
-export const NO_JOURNAL: Journal = { failures: [], lastError: '' }
+export const NO_JOURNAL: Journal = { failures: [], lastError: '', wasStopped: false }
 
-type Line = Readonly<{ MESSAGE?: unknown; MESSAGE_ID?: unknown; _PID?: unknown; __REALTIME_TIMESTAMP?: unknown }>
+type Line = Readonly<Partial<Record<'MESSAGE' | 'MESSAGE_ID' | 'JOB_TYPE' | '_PID' | '__REALTIME_TIMESTAMP', unknown>>>
 
 const FAILED = 'd9b373ed55a64feb8242e02dbe79a49c'
 
@@ -23,6 +25,7 @@ export const parseJournal = (output: string): Journal => {
   return {
     failures: failures.map(({ __REALTIME_TIMESTAMP }) => Number(__REALTIME_TIMESTAMP) / 1e6).reverse(),
     lastError: failures.length === 0 ? '' : causeIn(lines),
+    wasStopped: lines.some(({ JOB_TYPE, _PID }) => _PID === '1' && JOB_TYPE === 'stop'),
   }
 }
 

@@ -51,7 +51,7 @@ journal_of() {
   # the stacks of a Go program follow its error, and are longer than the last lines
   timeout 5 journalctl -q -o json -n 3000 --output-fields=MESSAGE,_PID "_SYSTEMD_INVOCATION_ID=$run" 2>/dev/null |
     grep -m 1 -E '"MESSAGE":"(panic|fatal error): ' || :
-  timeout 5 journalctl -q -o json -n 15 --output-fields=MESSAGE,_PID \
+  timeout 5 journalctl -q -o json -n 15 --output-fields=MESSAGE,_PID,JOB_TYPE \
     "_SYSTEMD_INVOCATION_ID=$run" + "INVOCATION_ID=$run" 2>/dev/null || :
   microseconds=${ends##*'"__REALTIME_TIMESTAMP":"'}
   lines_without_run "$1" $((${microseconds%%'"'*} / 1000000))
