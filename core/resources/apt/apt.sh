@@ -63,8 +63,18 @@ wait_for_cloud_init() {
 }
 
 repair_dpkg() {
+  local is_configured=true
   [ -n "$(dpkg --audit 2>&1)" ] || return 0
-  retry_while_locked dpkg --force-confold --configure -a || apt_get --no-remove --fix-broken install
+  retry_while_locked dpkg --force-confold --configure -a || is_configured=false
+  reinstall_interrupted || :
+  $is_configured || apt_get --no-remove --fix-broken install
+}
+
+# dpkg refuses to configure a package that it was killed in, and --fix-broken does not unpack that again.
+reinstall_interrupted() {
+  local releases
+  releases=$(dpkg-query -W -f '${Status} ${binary:Package}=${Version}\n' | sed -n 's/^install reinstreq [^ ]* //p')
+  [ -z "$releases" ] || apt_get --no-remove --fix-broken --reinstall install $releases
 }
 
 # Fails if the package lists are missing, over a day old, or older than the sources.

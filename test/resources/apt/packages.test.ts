@@ -426,3 +426,17 @@ rm work.d/DEBIAN/md5sums work.d/usr/share/caravan/caravan-aa; dpkg-deb -b work.d
   await applyOnce(resource, options)
   t.is((await sh('ls /usr/share/caravan', options)).stdout, '')
 })
+
+for (const state of ['unpacked', 'half-configured', 'half-installed'])
+  needs('private-host', 'apt')(`first reinstalls the release that a killed dpkg left ${state}`, async (t) => {
+    const { options } = await repository(t)
+    await applyOnce(one('caravan-aa', { version: '1' }), options)
+    const interrupt = `sed -i '/^Package: caravan-aa$/,/^$/ s/ok installed/reinstreq ${state}/' /var/lib/dpkg/status`
+    await sh(`apt-mark auto caravan-aa; ${interrupt}`, options)
+    await applyOnce(one('caravan-bb'), options)
+    const { stdout } = await sh(
+      "dpkg -l 'caravan-*' | awk '/^ii /{ print $2, $3 }'; apt-mark showauto caravan-aa",
+      options,
+    )
+    t.regex(stdout, /^caravan-aa 1\ncaravan-bb \S+\ncaravan-aa\n$/)
+  })
