@@ -14,11 +14,12 @@ create_parents() {
 # create_together PATH OWNER MODE
 # The directory and its missing parents get one group, because Ansible's copy creates all before it sets a mode.
 create_together() {
-  local parent="${1%/*}"
+  local parent="${1%/*}" owner="$2"
   if [ -e "$parent/" ]; then
     group_of_new=$(print_new_group "$1")
   else
     create_together "$parent" "$2" "$3"
   fi
-  create_missing "$1" "$2:$group_of_new" "$3" true
+  case $owner in *:*) ;; *) owner=$owner:$group_of_new ;; esac
+  create_missing "$1" "$owner" "$3" true
 }

@@ -24,6 +24,6 @@ export const withParentMode = (directory: Resource, mode: string): Resource =>
 
 /** The directory, which inherits the same group as its missing parents, whatever their mode. */
 export const withOneGroup = (directory: Resource): Resource => {
-  const { group, mode } = declaredOf(directory.want)
-  return group === undefined && mode !== undefined ? createdBy('create_together', directory, mode) : directory
+  const { mode } = declaredOf(directory.want)
+  return mode === undefined ? directory : createdBy('create_together', directory, mode)
 }
