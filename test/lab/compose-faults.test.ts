@@ -58,7 +58,8 @@ slow("warns of a user's file, and prints nothing that the user's link leads to",
   site(t, roles, 0, /another user can change: \/srv\/other belongs to nobody/)
   await shell('runuser -u nobody -- ln -sf /root/private /srv/other/env')
   t.notRegex(check(t, roles, 1, /link/), /only\/root/)
-  const inner = shop({ web: { ...SLEEPER, env_file: '/srv/other/env' } })
+  // the rejected file must stay, so that status reads it
+  const inner = shop({ web: { ...SLEEPER, env_file: '/srv/other/env' } }, { undo: false })
   t.notRegex(site(t, inner, 1, /its reason is hidden/), /only\/root/)
   t.notRegex(status(t, inner, 1, /could not start its containers/), /only\/root/)
 })
