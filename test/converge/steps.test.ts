@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from 'ava'
 import { command, directory, group, line, type Resource, ready, service, user } from '../../core/index.ts'
 import { engineOn } from '../../testing/laws/engine.ts'
 import { privateMachine } from '../../testing/laws/private-machine.ts'
+import { NEIGHBOURS } from '../laws/subject.ts'
 import { needs } from '../programs/needs.ts'
 import { systemctlIn } from '../stand-ins/systemctl.ts'
 import { memoryCache, note, planned, toyHost, toyRun } from './toy.ts'
@@ -179,6 +180,7 @@ needs('root')('runs a command when a file in its input directory changes', async
 needs('private-host')('adds a user to a group that is created after its first declaration', async (t) => {
   const machine = await privateMachine()
   t.teardown(() => machine.close())
+  await machine.run(NEIGHBOURS)
   const { errors } = await engineOn(machine)([
     user('shop', { system: true, groups: ['adm'] }),
     group('uploads'),

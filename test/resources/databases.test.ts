@@ -12,6 +12,7 @@ import {
 } from '../../index.ts'
 import { engineOn } from '../../testing/laws/engine.ts'
 import { privateMachine } from '../../testing/laws/private-machine.ts'
+import { NEIGHBOURS } from '../laws/subject.ts'
 import { MARIADB, POSTGRES } from '../laws/trials/databases.ts'
 import { needs } from '../programs/needs.ts'
 import { wrongTable } from './tables.ts'
@@ -29,7 +30,7 @@ const serverOf = async (t: ExecutionContext, start: string) => {
     const { stdout, stderr } = await machine.run(`cd /\n${script}`)
     return `${stdout}${stderr}`.trim()
   }
-  await shell(`set -e\n${start}`)
+  await shell(`set -e\n${NEIGHBOURS}\n${start}`)
   const run = engineOn(machine)
   /** The changes of a run that succeeds and leaves nothing for the next. */
   const converge = async (...resources: readonly Resource[]) => {

@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from 'ava'
 import { permissions, venv } from '../../../core/index.ts'
 import { engineOn } from '../../../testing/laws/engine.ts'
 import { privateMachine } from '../../../testing/laws/private-machine.ts'
+import { NEIGHBOURS } from '../../laws/subject.ts'
 import { needs } from '../../programs/needs.ts'
 import { CASES, type Declare, EDITS, PASSWORD, secretEdit, WITHOUT_CASE } from './cases.ts'
 
@@ -19,7 +20,8 @@ test('each source that declares a resource has cases, or a reason for having non
 const PRIVATE = '{"only/root":"reads/this"}'
 const LEAK = new RegExp(`reads/this|${hash('sha256', PRIVATE).slice(0, 12)}`)
 
-const SETUP = `useradd -m ops; mkdir -p /root/private/tree /etc/cron.d
+const SETUP = `${NEIGHBOURS}
+useradd -m ops; mkdir -p /root/private/tree /etc/cron.d
 printf %s '${PRIVATE}' | tee /root/private/x.gpg /root/private/authorized_keys >/root/private/x`
 
 const PROGRAMS = `cd /srv; tar -cf a.tar -C /etc passwd; python3 -m venv /opt/venv
