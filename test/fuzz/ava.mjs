@@ -2,5 +2,6 @@
 export default {
   files: ['test/{fuzz,scale}/**/*.test.ts'],
   extensions: ['ts'],
-  timeout: '10m',
+  // the laws of one type take minutes of CPU time, and report nothing meanwhile
+  timeout: '60m',
 }
