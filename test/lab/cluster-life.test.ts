@@ -1,4 +1,3 @@
-import { deepEqual } from 'node:assert/strict'
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,7 +6,7 @@ import { generateIdentity } from 'age-encryption'
 import test, { type ExecutionContext } from 'ava'
 import { labDir, labReset, labStart, labStop, labUp, nodeNamed } from '../../lab/index.ts'
 import { ensureMirror } from '../../lab/mirror/index.ts'
-import { askConsul, askNomad, bodyOf, eventually, patiently, secret } from './cluster.ts'
+import { askConsul, askNomad, bodyOf, eventually, secret } from './cluster.ts'
 import { authorityOf, letExpire } from './expiry.ts'
 import { FULL, saySkipped, slow } from './full.ts'
 import { changedNothing, exitsWith, invocationOf, NODES, on, type Ran, site } from './machines.ts'
@@ -109,7 +108,8 @@ slow('changes the live servers while one is dead, except for changes that would 
     const level = (inventory: Inventory) => {
       inventory.vars.nomad = { ...inventory.vars.nomad, logLevel: 'WARN' }
     }
-    await patiently(async () => deepEqual(await votersOf('node-1'), [2, 2]), 180)
+    await eventually('node-1', 'consul members | grep "^node-3 " | grep -v alive', 180)
+    t.deepEqual(await votersOf('node-1'), [3, 3], 'a dead server keeps its vote')
     const refused = await siteWith(level, '--yes', ...limit)
     t.is(refused.exit, 1)
     t.regex(
