@@ -5,6 +5,8 @@ import { asCaravanError, CaravanError } from '../../core/errors.ts'
 import { openHosts } from '../../core/remote/open-hosts.ts'
 import { quote } from '../../core/remote/shell.ts'
 import type { CommonOptions } from '../../core/terminal/cli.ts'
+import type { OnServer } from '../../hashicorp/nomad/pause.ts'
+import { onNomadServer } from '../shared/nomad-server.ts'
 import type { PlaybookInput } from '../shared/runner.ts'
 
 export const common = ['inventory', 'limit', 'lab', 'acceptNewHostKeys'] as const
@@ -28,6 +30,7 @@ export type Keeper = Readonly<{
   host: Host
   /** Runs a subcommand of the program. @throws CaravanError with the program's reason. */
   call: (verb: string, stdin?: Uint8Array) => Promise<Buffer>
+  askNomad: OnServer
 }>
 
 /** The host has the program of an older Caravan. */
@@ -72,6 +75,7 @@ const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
     })
   return {
     host,
+    askNomad: (script) => onNomadServer([host], fleet, script),
     call: async (verb, stdin = new Uint8Array()) => {
       const options = { timeout: TIMEOUT_SECONDS, maxOutput: LARGEST }
       const { code, stdout, stderr } = await transport.send(`${PROGRAM} ${verb}`, stdin, options)
@@ -90,25 +94,24 @@ const look = async (host: Host, { fleet }: Input): Promise<Keeper> => {
   }
 }
 
-/** Restarts a unit on these servers one at a time, then on the clients. @throws AggregateError */
+/** Restarts a unit on the servers among these hosts one at a time, then on the others. @throws AggregateError */
 export const restartAll = async (
   unit: string,
-  servers: readonly Host[],
-  input: Input,
+  hosts: readonly Host[],
+  { fleet }: Input,
   settle: () => Promise<unknown>,
 ): Promise<void> => {
-  const { fleet, inventory } = input
   const errors: CaravanError[] = []
   const failed = ({ name }: Host, error: unknown) => errors.push(asCaravanError(error).with({ host: name }))
   const restart = async (host: Host): Promise<void> => {
     const { code, stderr } = await fleet.transport(host).run(`systemctl restart ${quote(unit)}`)
     if (code !== 0) throw new CaravanError(`${unit} does not start: ${stderr.trim()}`)
   }
-  for (const server of servers) {
+  for (const server of hosts.filter(isServer)) {
     await openHosts([server], { ...fleet, forks: 1, failed }, restart)
     await settle()
   }
-  const others = inventory.hosts.filter((host) => !isServer(host))
+  const others = hosts.filter((host) => !isServer(host))
   await openHosts(others, { ...fleet, forks: 20, failed }, restart)
   if (errors.length > 0) throw new AggregateError(errors)
 }

@@ -20,7 +20,7 @@ import {
   takeBackup,
   trigger,
 } from './backups.ts'
-import { askConsul, patiently, playbook, secret } from './cluster.ts'
+import { askConsul, eventually, patiently, playbook, secret } from './cluster.ts'
 import { HOUR, saySkipped, slow } from './full.ts'
 import { converged, NODES, on } from './machines.ts'
 
@@ -166,6 +166,24 @@ slow('recovers all data when a restore is interrupted at five different points',
     if (kept) t.true((await names()).includes(kept))
   }
   await patiently(() => playbook('status', '--roles', 'consul,nomad,crate'), 120)
+})
+
+/** At its next start, the client gets back its present state. It then believes that it has reported each end. */
+const LOSE_REPORTS = `cp /opt/nomad/data/client/state.db /run/reported.db
+mkdir -p /run/systemd/system/nomad.service.d
+printf '[Service]\\nExecStartPre=-/bin/mv /run/reported.db /opt/nomad/data/client/state.db\\n' >/run/systemd/system/nomad.service.d/lose.conf
+systemctl daemon-reload`
+
+slow("restores a stopped job when a client's restart loses the end of its allocation", async (t) => {
+  t.timeout(HOUR)
+  const statuses = `nomad job allocs -t '{{range .}}{{.DesiredStatus}}:{{.ClientStatus}} {{end}}' crate`
+  const name = await takeBackup()
+  await on('node-1', 'nomad job stop -detach crate')
+  await eventually('node-1', `! ${statuses} | grep running`, 180)
+  await on('node-3', LOSE_REPORTS)
+  t.teardown(() => on('node-3', 'rm /run/systemd/system/nomad.service.d/lose.conf; systemctl daemon-reload'))
+  t.regex(await playbook('restore', name, '--over', 'lab', '--without-backup'), /starts once more on .*node-3/)
+  t.deepEqual((await on('node-1', statuses)).match(/\w+:running/g), Array(3).fill('run:running'))
 })
 
 slow('`site` and `restore` recover keys, jobs and variables after all machines are wiped', async (t) => {

@@ -44,6 +44,7 @@ const trial = async (t: ExecutionContext, given: Given) => {
   }
   const keeper: Keeper = {
     host: hosts[0],
+    askNomad: async () => '[]',
     call: async (words) => {
       const [verb = ''] = words.split(' ')
       heard.push(verb)
