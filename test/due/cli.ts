@@ -1,8 +1,10 @@
 /** npm run test:due: runs the slow files that are due. CONTRIBUTING.md describes it. */
 import { execFileSync } from 'node:child_process'
+import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { labDown, labReset } from '../../lab/index.ts'
+import { inventoryPath } from '../../lab/inventory.ts'
 import { NEEDING_A_PUBLISHER, SLOW_FILES, type SlowFile } from './parts.ts'
 import { codeOf, REASONS, readPasses, recordPass, whyDue } from './passes.ts'
 import { passesWhole } from './run-file.ts'
@@ -33,6 +35,8 @@ const dueAmong = (files: readonly SlowFile[]) => {
 /** `down` also drops the programs that an earlier file has brought. */
 const renewMachines = async (file: SlowFile, programs: string | undefined): Promise<void> => {
   await labDown()
+  // the lab keeps edits of its inventory, and an interrupted file leaves some
+  rmSync(inventoryPath(), { force: true })
   await labReset({ log: console.log, ...(programs && suiteOf(file) === 'crate' && { programs }) })
 }
 
