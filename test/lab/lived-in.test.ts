@@ -25,6 +25,7 @@ const written: readonly (readonly [path: string, text: string, says: string])[] 
 ]
 
 test('reports foreign changes on a cluster host in the plan, and changes nothing', async (t) => {
+  await labReset({ nodes: NODES.length, log: t.log })
   await converged(t)
   const paths = written.map(([path]) => path).join(' ')
   const files = written.map(([path, text]) => `printf '${text.replaceAll('\n', '\\n')}\\n' >${path}`)
