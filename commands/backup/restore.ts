@@ -1,5 +1,3 @@
-import { privateIpOf } from '../../core/declare/private-network.ts'
-import { serversOf } from '../../core/declare/servers.ts'
 import { CaravanError, throwAll, UsageError } from '../../core/errors.ts'
 import { commandOf } from '../../core/terminal/cli.ts'
 import { count, duration } from '../../core/text/layout.ts'
@@ -7,14 +5,14 @@ import { safeLine } from '../../core/text/safe.ts'
 import { type BootLab, runPlaybook } from '../shared/runner.ts'
 import { savedVolumes, volumeReaders } from '../shared/volumes/program.ts'
 import { pendingRestores, restoreCommand } from '../shared/volumes/restore.ts'
-import { type Archive, fetchArchive } from './archive.ts'
+import { fetchArchive } from './archive.ts'
 import { backUpBeforeRestore, consent } from './consent.ts'
 import { restoreOneTable } from './one-table.ts'
-import { findKeeper, hasCluster, type Keeper, restartAll } from './program.ts'
+import { findKeeper, hasCluster, type Keeper } from './program.ts'
 import { finishing, newestWhole, refuseNarrower, refuseOther, refusePartial, withRepeat } from './refusals.ts'
+import { type Run, restoreAgents } from './restore-agents.ts'
 import { type Input, usage } from './restore-options.ts'
 import { restoreHost, restoreNamedVolumes } from './restore-volumes.ts'
-import { forgetStuckAllocations } from './stuck-allocations.ts'
 import { readMark, type Unfinished, writeMark } from './unfinished.ts'
 import { type DatabaseRestore, planDatabase } from './whole-database.ts'
 
@@ -85,8 +83,6 @@ export const putBack = async (input: Input, keeper: Keeper, wanted?: string): Pr
     )
 }
 
-type Run = Readonly<{ input: Input; keeper: Keeper; archive: Archive; seconds: () => string }>
-
 const UNLISTED = 'newer users, roles and privileges of CrateDB: they cannot be listed while it is down'
 
 /** Checks the backup against the cluster, asks, and takes a backup. Returns CrateDB's restore, if CrateDB is up. */
@@ -154,48 +150,6 @@ const planLate = async ({ input, keeper, archive }: Run): Promise<DatabaseRestor
   const { losses, notes } = planned.effects
   input.ui.printWrapped(...[...losses.map((loss) => `deletes ${loss}`), ...notes].map(safeLine))
   return planned
-}
-
-const CONSUL = 'consul.service'
-
-/** Restores Consul and Nomad. Returns why CrateDB does not run afterwards, or nothing. */
-const restoreAgents = async (run: Run): Promise<string> => {
-  const { input, archive, seconds } = run
-  const { call } = run.keeper
-  const restore = async () => (await call('restore', archive.content)).toString().trim()
-  const { hosts } = input.inventory
-  let unit = await restore()
-  if (unit === CONSUL) {
-    input.ui.print(`${CONSUL} starts again on each host, to read its current management token (${seconds()})`)
-    await restartAll(CONSUL, hosts, input, () => call('settle-consul'))
-    unit = await restore()
-  }
-  if (unit === CONSUL)
-    throw new CaravanError('Consul rejects its management token', {
-      hint: 'journalctl -u consul on the servers shows the reason',
-    })
-  input.ui.print(`keys and jobs are back (${seconds()}); now ${unit} starts again on each host`)
-  // A server accepts keys from before the restore until it restarts. A client that registers meanwhile keeps its old
-  // identity, and is locked out afterwards until its next start. Source: hashicorp/nomad, client/client.go, `retryRegisterNode`
-  await restartAll(unit, [...hosts, ...serversOf(hosts).slice(0, -1)], input, () => call('settle'))
-  await endStuckAllocations(run, unit)
-  input.ui.print(`waits for CrateDB (${seconds()})`)
-  const whyDown = (await call('await-crate')).toString().trim()
-  if (whyDown !== '') input.ui.print(`CrateDB needs a run of the site: ${whyDown}`)
-  return whyDown
-}
-
-const endStuckAllocations = async ({ input, keeper, seconds }: Run, unit: string): Promise<void> => {
-  // such allocations are rare, so a failed search for them does not end the restore
-  const addresses = await forgetStuckAllocations(keeper.askNomad).catch((error: Error): readonly string[] => {
-    input.ui.print(`cannot check that Nomad's former allocations have ended: ${safeLine(error.message)}`)
-    return []
-  })
-  const hosts = input.inventory.hosts.filter((host) => addresses.includes(privateIpOf(host) ?? ''))
-  if (hosts.length === 0) return
-  const names = hosts.map(({ name }) => name).join(', ')
-  input.ui.print(`${unit} starts once more on ${names}, to report the allocations that have ended (${seconds()})`)
-  await restartAll(unit, hosts, input, () => keeper.call('settle'))
 }
 
 const WORDS: Readonly<Record<string, readonly [thing: string, where: string]>> = {
