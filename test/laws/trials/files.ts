@@ -24,7 +24,7 @@ printf '%s\\n' '# theirs' port=1 old=yes name=shop >${CONFIG}
 cp ${CONFIG} ${THEIRS}; chown alice:web ${THEIRS}; chown root:web ${CONFIG}; chmod 664 ${CONFIG}; chmod 640 ${THEIRS}`
 
 const SHARED_EDITS = {
-  'saved on Windows': `sed -i 's/\\r*$/\\r/' ${BOTH.join(' ')}`,
+  'saved on Windows': `sed -zi 's/\\r*\\n/\\r\\n/g' ${BOTH.join(' ')}`,
   'a line more': `for file in ${BOTH.join(' ')}; do [ -z "$(tail -c 1 $file)" ] || echo >>$file; echo extra=1 >>$file; done`,
   'no last newline': `for file in ${BOTH.join(' ')}; do sed -zi 's/\\r\\?\\n$//' $file; done`,
   'another mode': `chmod 660 ${BOTH.join(' ')}`,

@@ -212,7 +212,7 @@ mkdir -m 700 /home/alice/.ssh; echo '${read('laptop.pub')}' >${KEYS}; chmod 600 
         ],
         edits: {
           'in the second file': `echo '${key}' >${KEYS}2; chown alice: ${KEYS}2`,
-          'saved on Windows': `sed -i 's/\\r*$/\\r/' ${KEYS}`,
+          'saved on Windows': `sed -zi 's/\\r*\\n/\\r\\n/g' ${KEYS}`,
           'no last newline': `printf '# mine' >>${KEYS}`,
         },
         // the resource names its key
