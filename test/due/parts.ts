@@ -1,6 +1,7 @@
 /** The part of the product that each slow file tests. Imports do not show it, because most files run the whole site. */
 
 const role = (...names: readonly string[]) => names.flatMap((name) => [`roles/${name}`, `templates/${name}`])
+const trials = (group: string) => ['core/resources', 'test/laws/hold.ts', `test/laws/trials/${group}.ts`]
 
 const ENGINE = ['core/converge', 'core/declare', 'core/remote']
 const AGENTS = [...role('consul', 'nomad'), 'hashicorp', 'core/converge/cluster']
@@ -129,7 +130,14 @@ const WITHOUT_LAB: Parts = {
   'fuzz/hostile-ssh': ['core/remote'],
   'fuzz/hostile-values': ['core/templates', 'roles', 'templates'],
   'fuzz/inventory': ['core/inventory'],
-  'fuzz/laws': ['core/resources', 'test/laws'],
+  'fuzz/laws/apis': [...trials('apis'), 'hashicorp', 'hetzner'],
+  'fuzz/laws/applications': trials('applications'),
+  'fuzz/laws/commands': trials('commands'),
+  'fuzz/laws/databases': trials('databases'),
+  'fuzz/laws/files': trials('files'),
+  'fuzz/laws/system': trials('system'),
+  'fuzz/laws/takeover': trials('takeover'),
+  'fuzz/laws/trees': trials('trees'),
   'scale/fifty': [...ENGINE, 'core/terminal'],
 }
 

@@ -7,7 +7,6 @@ import { needs } from '../programs/needs.ts'
 import { seed } from '../property.ts'
 import { gapsIn } from './gaps.ts'
 import type { Subject } from './subject.ts'
-import { ON_PRIVATE_MACHINE } from './trials/index.ts'
 
 /** Asserts that the four laws hold for a subject, and that its trial leaves nothing to chance. */
 export const lawsHold = async (t: ExecutionContext, subject: Subject, options: LawOptions): Promise<void> => {
@@ -20,10 +19,13 @@ export const lawsHold = async (t: ExecutionContext, subject: Subject, options: L
 /** A trial mostly waits for one program after the other, so each lane keeps about one core busy. */
 const LANES = 2
 
-/** Declares a test for each trial that needs only a private machine. */
-export const testOnPrivateMachines = (options: LawOptions): void => {
+/** For `npm run test:fuzz`. Takes minutes for each trial. */
+export const THOROUGH: LawOptions = { sequences: 20, transitions: 3 }
+
+/** Declares a test for each subject. */
+export const testOnPrivateMachines = (subjects: Readonly<Record<string, Subject>>, options: LawOptions): void => {
   const inTurn = limiter(LANES)
-  for (const [name, subject] of Object.entries(ON_PRIVATE_MACHINE))
+  for (const [name, subject] of Object.entries(subjects))
     needs(
       'private-host',
       'apt',

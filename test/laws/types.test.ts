@@ -1,3 +1,4 @@
 import { testOnPrivateMachines } from './hold.ts'
+import { ON_PRIVATE_MACHINE } from './trials/index.ts'
 
-testOnPrivateMachines({ sequences: 0, transitions: 1, failures: 1 })
+testOnPrivateMachines(ON_PRIVATE_MACHINE, { sequences: 0, transitions: 1, failures: 1 })
