@@ -13,7 +13,9 @@ export const lawsHold = async (t: ExecutionContext, subject: Subject, options: L
   const machine = () => privateMachine({ sharesNetwork: subject.sharesNetwork ?? false })
   const trial = await subject.trial(t)
   t.deepEqual(gapsIn(trial), [])
-  t.deepEqual(await brokenLaws(trial, { machine, seed, ...options }), [], `CARAVAN_SEED=${seed}`)
+  const breaches = await brokenLaws(trial, { machine, seed, ...options })
+  // ava prints a message at once, but a difference only after the last test
+  t.is(breaches.length, 0, [`CARAVAN_SEED=${seed}`, ...breaches].join('\n'))
 }
 
 /** A trial mostly waits for one program after the other, so each lane keeps about one core busy. */
