@@ -17,6 +17,8 @@ import { NODES, on } from './machines.ts'
 
 /** Milliseconds after which a read or a request has failed. */
 const LIMIT = 10_000
+/** Milliseconds after which a client asks the next server. Consul may leave a single read unanswered during a restart. */
+const NEXT_SERVER = LIMIT / 2
 
 /** How the requests of one kind went. */
 export type Tally = {
@@ -96,8 +98,9 @@ const note = async (tally: Tally, ways: Kind['ways'], began: number): Promise<vo
 const answered = async (ways: Kind['ways']): Promise<number> => {
   const signal = AbortSignal.timeout(LIMIT)
   for (let tries = 1; ; tries++) {
+    const limit = ways.length === 1 ? signal : AbortSignal.any([signal, AbortSignal.timeout(NEXT_SERVER)])
     try {
-      await ways[(tries - 1) % ways.length]?.(signal)
+      await ways[(tries - 1) % ways.length]?.(limit)
       return tries
     } catch (error) {
       if (signal.aborted || ways.length === 1) throw error
@@ -121,7 +124,8 @@ const open = async (
   const forwards = ports.flatMap((port) => ['-L', `${fileOf(room, port)}:${port}`])
   const options = ['-N', '-o', 'BatchMode=yes', '-o', 'ExitOnForwardFailure=yes']
   const line = spawn('ssh', [...sshOptions(), ...options, ...forwards, `root@${address}`], { stdio: 'ignore' })
-  process.once('exit', () => line.kill())
+  const hangUp = () => line.kill()
+  process.once('exit', hangUp)
   await patiently(async () => {
     if (!ports.every((port) => existsSync(fileOf(room, port)))) throw new Error(`no way to ${stays}`)
   }, 20)
@@ -148,7 +152,8 @@ const open = async (
     },
     close: () => {
       close()
-      line.kill()
+      hangUp()
+      process.off('exit', hangUp)
     },
   }
 }
