@@ -321,6 +321,8 @@ type Restarts<Want, Have> = Readonly<{
   reasons?: readonly string[]
   /** Whether these changes stop no program, so that the server stays in its cluster. Default: false. */
   nonDisruptive?: (changes: readonly Change[]) => boolean
+  /** @internal Whether only the mark of the host's first change shows that its inputs have changed. */
+  needsFirstChange?: (want: Want) => boolean
 }>
 
 /** How earlier changes of a run outdate what was observed. */

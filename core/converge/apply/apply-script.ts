@@ -35,7 +35,7 @@ export const applyScript = (
     "trap '' PIPE HUP",
     'mkdir -p -m 0700 /run/caravan || exit 71',
     'uploads=',
-    ...(fragments.some(hasChange) ? [hold(run), MARK_FIRST_CHANGE] : []),
+    ...(fragments.some(hasChange) ? [hold(run), markFirstChange(fragments)] : []),
     `base=/run/caravan/${quote(run)} log=$base.log out=$base.output made=$base.made`,
     '(umask 077; : >>"$log"; : >"$out"; : >"$made")',
     finishing(fragments.some(hasChange)),
@@ -83,8 +83,16 @@ const hasChange = ({ works }: Fragment): boolean => works.some(isChange)
 const hold = (run: string): string =>
   `exec 9>>/run/caravan/lock\nflock -w 600 9 || exit 75\n${checkLease(run)}\nuploads=${UPLOADS}`
 
-// a full disk must not stop the change that would free it
-const MARK_FIRST_CHANGE = `[ -e ${FIRST_CHANGE} ] || install -D -m 644 /dev/null ${FIRST_CHANGE} 2>/dev/null`
+/** The exit status of a script that needs the mark of the first change, and cannot write it. */
+export const NOT_MARKED = 73
+
+/** A full disk must not stop the change that would free it, unless a command would then miss that change. */
+const markFirstChange = (fragments: readonly Fragment[]): string => {
+  const resources = fragments.flatMap(({ works }) => works.map(({ resource }) => resource))
+  const isNeeded = resources.some(({ type, want }) => type.restarts?.needsFirstChange?.(want))
+  const mark = `[ -e ${FIRST_CHANGE} ] || install -D -m 644 /dev/null ${FIRST_CHANGE}`
+  return isNeeded ? `${mark} || exit ${NOT_MARKED}` : `${mark} 2>/dev/null`
+}
 
 /** A wait releases the lock, since a deployment may take an hour. The next change takes it again. */
 const lockFor = (fragments: readonly Fragment[], index: number, run: string): readonly string[] => {

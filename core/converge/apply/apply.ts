@@ -16,6 +16,7 @@ import {
   type Fragment,
   isChange,
   NOT_FLUSHED,
+  NOT_MARKED,
   shownFragment,
   UNCHANGED,
 } from './apply-script.ts'
@@ -102,6 +103,10 @@ const applySegment = async (
   if (result.code === 76) throw leaseLost()
   if (result.code === 75)
     throw new ApplyError('another run is still applying changes', { hint: 'wait for it to end, then run again' })
+  if (result.code === NOT_MARKED)
+    throw new ApplyError(`cannot record the first change on this host: ${result.stderr.trim().slice(-500)}`, {
+      hint: 'df -h and df -i on the host show which file system is full',
+    })
   const frames = reader.frames()
   const changed = [...frames.values()].find(({ code }) => code === CHANGED_SINCE)
   if (changed !== undefined) {

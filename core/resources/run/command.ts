@@ -108,7 +108,7 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
   ],
   sensitive: ({ run, unless, launch }) => secretsIn([run, unless, launch.env]).length > 0,
   paths: { loses: (_, { loses = [] }) => loses },
-  restarts: { inputs: stamped },
+  restarts: { inputs: stamped, needsFirstChange: ({ declared }) => declared?.alreadyDone === true },
   owners: {
     merge: (first, second) =>
       first.on && isDeepStrictEqual(apartFromInputs(first), apartFromInputs(second)) ? first : undefined,
