@@ -38,9 +38,14 @@ const setting = (name: string) =>
 
 const [role, database] = [setting('role'), setting('database')]
 
+// A command runs again if its success could not be recorded. So only a run for another role adds a row.
+const SEED = `mark=/run/seeded-$(cat /srv/app/shop.role)
+[ -e "$mark" ] || echo row >>/srv/app/rows
+: >"$mark"`
+
 const seeded = (value: string) => {
   const shop = database('shop', { value: 'made' })
-  return [role('shop', { value }), shop, command('seed', { run: 'echo row >>/srv/app/rows', on: [shop] })]
+  return [role('shop', { value }), shop, command('seed', { run: SEED, on: [shop] })]
 }
 
 export const COMMANDS: Readonly<Record<string, Subject>> = {
