@@ -1,7 +1,10 @@
 /** The part of the product that each slow file tests. Imports do not show it, because most files run the whole site. */
 
 const role = (...names: readonly string[]) => names.flatMap((name) => [`roles/${name}`, `templates/${name}`])
-const trials = (group: string) => ['core/resources', 'test/laws/hold.ts', `test/laws/trials/${group}.ts`]
+const trials = (group: string, resources: readonly string[]) => [
+  `test/laws/trials/${group}.ts`,
+  ...['common', ...resources].map((folder) => `core/resources/${folder}`),
+]
 
 const ENGINE = ['core/converge', 'core/declare', 'core/remote']
 const AGENTS = [...role('consul', 'nomad'), 'hashicorp', 'core/converge/cluster']
@@ -130,14 +133,14 @@ const WITHOUT_LAB: Parts = {
   'fuzz/hostile-ssh': ['core/remote'],
   'fuzz/hostile-values': ['core/templates', 'roles', 'templates'],
   'fuzz/inventory': ['core/inventory'],
-  'fuzz/laws/apis': [...trials('apis'), 'hashicorp', 'hetzner'],
-  'fuzz/laws/applications': trials('applications'),
-  'fuzz/laws/commands': trials('commands'),
-  'fuzz/laws/databases': trials('databases'),
-  'fuzz/laws/files': trials('files'),
-  'fuzz/laws/system': trials('system'),
-  'fuzz/laws/takeover': trials('takeover'),
-  'fuzz/laws/trees': trials('trees'),
+  'fuzz/laws/apis': [...trials('apis', ['http']), 'hashicorp', 'hetzner'],
+  'fuzz/laws/applications': trials('applications', ['cron', 'files', 'python']),
+  'fuzz/laws/commands': trials('commands', ['run']),
+  'fuzz/laws/databases': trials('databases', ['databases']),
+  'fuzz/laws/files': trials('files', ['certificate', 'files']),
+  'fuzz/laws/system': trials('system', ['accounts', 'apt', 'kernel', 'mount']),
+  'fuzz/laws/takeover': trials('takeover', ['apt', 'files', 'trees']),
+  'fuzz/laws/trees': trials('trees', ['artifact', 'trees']),
   'scale/fifty': [...ENGINE, 'core/terminal'],
 }
 
