@@ -115,3 +115,11 @@ test('names the loss before a recovery, and only then', (t) => {
   )
   t.is(decide(situation([LED, LED, CORRUPT])).loss, undefined)
 })
+
+test('waits for the packet rules of a restarted agent, with or without a leader', (t) => {
+  for (const state of [LED, LEADERLESS]) {
+    const states = [state, state, { ...state, hasLostRules: true }]
+    t.falsy(decide(situation(states)).mayChange)
+    t.true(decide(situation(states, { restarted: ['node-3'] })).mayChange)
+  }
+})

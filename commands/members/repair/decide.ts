@@ -43,7 +43,12 @@ export const decide = (situation: Situation): Decision => {
       `${situation.agent.title} is split: ${[...leaders.values()].map(namesOf).join(' and ')} follow different leaders`,
       { hint: 'each part may have data that the other lacks, so save both and keep one: docs/day-2/repair.md' },
     )
-  return leaders.size === 1 ? withLeader(situation) : withoutLeader(situation, servers)
+  const decision = leaders.size === 1 ? withLeader(situation) : withoutLeader(situation, servers)
+  // Nomad answers before CNI has written the rules of the allocations that it starts
+  const awaitsRules = situation.observed.some(
+    ({ host, hasLostRules }) => hasLostRules && situation.restarted.includes(host),
+  )
+  return awaitsRules ? { ...decision, mayChange: true } : decision
 }
 
 const namesOf = (all: readonly Observed[]): string => all.map(({ host }) => host).join(', ')
