@@ -156,8 +156,8 @@ export const SYSTEM: Readonly<Record<string, Subject>> = {
       },
       // a new user gets a group and a home
       implied: /^(group shop|\/home\/shop[^:]*): exists/,
-      // memberships are only added, and a home stays
-      leftovers: /^user shop: groups|^\/home\/shop[^:]*: exists/,
+      // memberships are only added, a home stays, and `system` chooses the number only of a new group
+      leftovers: /^user shop: groups|^group shop: gid|^\/home\/shop[^:]*: exists/,
       volatile: /^user shop: password/,
     }),
   },
