@@ -253,6 +253,8 @@ echo 'deb [trusted=yes] file:/var/repository ./' >/etc/apt/sources.list`,
       // a package brings its files and what it depends on, and the latter stays
       implied: /^(\/opt\/(app|lib)[^:]*|package lib): /,
       leftovers: /^(\/opt\/lib[^:]*|package lib): exists/,
+      // dpkg-deb starts rm for its own temporary directory, and the laws let that call fail too
+      volatile: /^\/tmp\/dpkg-deb\./,
     }),
   },
   aptRepository: {
