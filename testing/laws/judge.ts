@@ -37,14 +37,19 @@ export const judge = async (trial: Trial, options: LawOptions): Promise<readonly
 
   const trySequence = historyLaw(court)
   const stories = (trial.stories ?? []).map((story) => stepsOf(trial, story))
-  for (const steps of [...stories, ...sample(sequenceOf(trial), sequences)]) await trySequence(steps)
-  for (const transition of sample(transitionOf(trial), transitions))
+  for (const steps of [...stories, ...distinct(sample(sequenceOf(trial), sequences))]) await trySequence(steps)
+  for (const transition of distinct(sample(transitionOf(trial), transitions)))
     await resumeLaw(court, transition, (calls) => {
       const length = Math.min(failures, calls.length)
       return sample(fc.shuffledSubarray([...calls], { minLength: length, maxLength: length }), 1).flat()
     })
   return [...shortest.values()].map(({ law, problem, steps }) => `${law}: ${problem} [${steps.join(' → ')}]`)
 }
+
+/** A trial with few declarations draws the same case several times. */
+const distinct = <Case>(cases: readonly Case[]): readonly Case[] => [
+  ...new Map(cases.map((one) => [JSON.stringify(one), one])).values(),
+]
 
 /** Two different names, if there are two. */
 const pairOf = (names: string[]): fc.Arbitrary<readonly [string, string]> => {
