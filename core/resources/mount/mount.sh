@@ -35,13 +35,24 @@ require_mount_point() {
   [ ! -e "$1" ] || [ -d "$1" ] || fail_with 'the existing path is not a directory'
 }
 
+# is_mounted PATH
+# Ends the script if that is unknown, because a second mount would hide the first. Before util-linux 2.37, mountpoint
+# has one status for an error and for no.
+is_mounted() {
+  local answer
+  [ -e "$1" ] || return 1
+  if answer=$(mountpoint -- "$1" 2>&1); then return 0; fi
+  case $answer in *' is not a mountpoint') return 1 ;; esac
+  fail_with "cannot tell whether it is mounted: $answer"
+}
+
 # mount_now SOURCE PATH TYPE OPTIONS
 mount_now() {
   local source="$1" path="$2" type="$3" options="$4"
-  if mountpoint -q -- "$path"; then return 0; fi
+  if is_mounted "$path"; then return 0; fi
   [ -e "$path" ] || (umask 022; mkdir -p -- "$path")
   # with nofail, mount succeeds when the device does not exist
-  if timeout 60 mount -t "$type" -o "$options" -- "$source" "$path" && mountpoint -q -- "$path"; then return 0; fi
+  if timeout 60 mount -t "$type" -o "$options" -- "$source" "$path" && is_mounted "$path"; then return 0; fi
   case $source in /*) [ -e "$source" ] || fail_with "$source does not exist" ;; esac
   [ ! -b "$source" ] || printf 'it holds: %s\n' "$(timeout 10 blkid -o export -- "$source" | tr '\n' ' ')" >&2
   fail_with "$source cannot be mounted as $type (nothing is formatted from here)"
@@ -52,7 +63,7 @@ mount_now() {
 remount_now() {
   local path="$1" options status
   shift
-  mountpoint -q -- "$path" || return 0
+  is_mounted "$path" || return 0
   for options; do
     if timeout 60 mount -o "$options" -- "$path"; then return 0; else status=$?; fi
   done

@@ -352,7 +352,7 @@ mkdir -p /etc/apt/keyrings; echo '# theirs' >/etc/apt/sources.list.d/theirs.list
         frozen: all(mounted('ro,relatime', 'mode=755,ro'), fails('touch /mnt/cache/new', 'Read-only')),
       },
       stories: [['strict', '(a line more)', 'frozen', 'plain', '(unmounted)', 'plain']],
-      edits: { unmounted: 'umount /mnt/cache', 'a line more': "printf 'none /proc proc defaults' >>/etc/fstab" },
+      edits: { unmounted: 'umount /mnt/cache', 'a line more': "printf '\\nnone /proc proc defaults' >>/etc/fstab" },
     }),
   },
 }
