@@ -92,18 +92,17 @@ const stageDecrypted = async ({ id, want, upload }: Input, differing: Entries): 
   return sequence(...fragments)
 }
 
+/** The group '' is the primary one of an owner who may not exist yet. chown(1) takes `OWNER:` for that. */
+const accountsOf = (owner: string, group: string | undefined) =>
+  group === '' ? { owner: `${owner}:` } : { owner, ...(group && { group }) }
+
 const giveDirectory = (want: TreeWant, have: TreeHave, name: string, entry: Entry): string => {
   const { owner, group, mode } = ownershipOf(want, have, name, entry)
   const path = pathIn(have.path, name)
-  if (have.found.has(name))
-    return onlyGive(path, { owner, ...(group !== undefined && { group }), mode: octal(mode) }, '-d')
+  if (have.found.has(name)) return onlyGive(path, { ...accountsOf(owner, group), mode: octal(mode) }, '-d')
   // The probe did not see a new directory, which may have inherited its group.
-  const inherited = onlyGive(
-    path,
-    { owner, ...(want.group && { group: want.group }), mode: octal(mode | 0o2000) },
-    '-d',
-  )
-  const plain = onlyGive(path, { owner, group: want.group ?? '', mode: octal(mode) }, '-d')
+  const inherited = onlyGive(path, { ...accountsOf(owner, want.group), mode: octal(mode | 0o2000) }, '-d')
+  const plain = onlyGive(path, { ...accountsOf(owner, want.group ?? ''), mode: octal(mode) }, '-d')
   return compose`if [ -g ${quote(path)} ]; then ${inherited}; else ${plain}; fi`
 }
 

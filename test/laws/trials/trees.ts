@@ -95,6 +95,7 @@ export const TREES: Readonly<Record<string, Subject>> = {
             'for the web',
           ],
           ['for a new user'],
+          ['first', 'for a new user'],
         ],
         edits: EDITS,
         implied: /^group shop: exists/,
