@@ -11,6 +11,13 @@ ask_haproxy() {
   perl -MIO::Socket::UNIX -e 'alarm 3; $s = IO::Socket::UNIX->new(shift) or exit 1; print $s "show servers state\n"; print <$s>' "$socket"
 }
 
+# A boot saves nothing, so HAProxy would answer 503 until Consul does. While the port is closed, a client tries the next host.
+await_consul() {
+  timeout 10 sh -c 'until dig +tcp +short +tries=1 -p 8600 @127.0.0.1 consul.service.consul | grep -q "^[0-9]"; do sleep 0.2; done' || :
+}
+
+[ -e "$state" ] || await_consul
+
 # At a start no HAProxy answers. Addresses that are older than an hour may belong to other programs by now.
 known=$(ask_haproxy) && [ -n "$known" ] || known=$(find "$state" -mmin -60 -exec cat {} + 2>/dev/null) || known=
 

@@ -76,6 +76,8 @@ export const realHaproxy = async (t: ExecutionContext, vars: Record<string, unkn
   for (const { id, type } of all)
     if (type.name === 'file' && /haproxy-save-servers$|nomad-ca.pem$/.test(id))
       writeFileSync(local(id), local(textOf(all, id)), { mode: 0o755 })
+  // a start without this file waits for Consul
+  if (options.dns === undefined) writeFileSync(local('/run/haproxy-servers'), '')
   mkdirSync(join(directory, 'served'))
   const certificate = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=none'
   await run('sh', ['-c', `${certificate} -keyout - | tee own.pem >crate.pem`], { cwd: directory })
