@@ -20,8 +20,9 @@ lock_work() {
   (umask 022 && mkdir -p -- "${work%/*}")
   # shellcheck disable=SC2174 # its parent exists
   mkdir -p -m 0700 -- "$work"
-  exec 8<"$work"
-  flock "$@" 8
+  if command exec 8<"$work"; then flock "$@" 8 || return; fi
+  # the last holder may have deleted the directory
+  [ "$work" -ef /proc/self/fd/8 ] || lock_work "$@"
 }
 
 # begin_prefetch HASHES

@@ -274,6 +274,14 @@ needs('curl', 'unzip')('downloads once when a prefetch and an apply run at the s
   t.deepEqual(requests, ['/x2.zip'])
 })
 
+needs('curl', 'unzip')('installs when the holder of its lock deletes the work directory', async (t) => {
+  const { at, env, bin, directory } = await place(t)
+  const work = join(directory, 'state/artifacts/.x.work')
+  await fragment(`mkdir -p ${work}; exec 8<${work}; flock 8; (sleep 1; rmdir ${work}) >/dev/null 2>&1 &`, { env })
+  t.like(await applyOnce(at('/x2.zip', { member: 'nomad' }), { env }), { code: 0 })
+  t.is(execFileSync(join(bin, 'x')).toString(), '2\n')
+})
+
 needs('curl', 'unzip')('ignores a prefetch of another release, of another boot, or with a wrong sum', async (t) => {
   const { at, world, env, bin, requests, directory } = await place(t)
   const [old, newer] = [at('/x.zip', { member: 'nomad' }), at('/x2.zip', { member: 'nomad' })]
