@@ -404,8 +404,9 @@ chown alice:web /home/alice/a.json; chmod 640 /srv/app/a.json /home/alice/a.json
         ],
       ],
       edits: {
+        // HAProxy rejects two backends with one name
         'a backend':
-          "[ -f /srv/app/haproxy.cfg ] && printf '\\nbackend theirs\\n  balance first\\n' >>/srv/app/haproxy.cfg",
+          "[ -f /srv/app/haproxy.cfg ] && ! grep -q theirs /srv/app/haproxy.cfg && printf '\\nbackend theirs\\n  balance first\\n' >>/srv/app/haproxy.cfg",
       },
       // owner, group and mode stay once somebody else has written the file
       leftovers: /haproxy\.cfg: (group|mode)$|# _version/,
