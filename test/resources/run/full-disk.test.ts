@@ -1,11 +1,13 @@
 import { command, file } from '../../../core/index.ts'
 import { engineOn } from '../../../testing/laws/engine.ts'
 import { privateMachine } from '../../../testing/laws/private-machine.ts'
+import { NEIGHBOURS } from '../../laws/subject.ts'
 import { needs } from '../../programs/needs.ts'
 
 needs('private-host', 'apt')('follows a changed input when the disk was full at the first change', async (t) => {
   const machine = await privateMachine()
   t.teardown(machine.close)
+  await machine.run(NEIGHBOURS)
   const run = engineOn(machine)
   const [changed, same] = [file('/srv/changed', { content: 'new' }), file('/srv/same', { content: 'old' })]
   const all = [
