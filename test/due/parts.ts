@@ -2,7 +2,8 @@
 
 const role = (...names: readonly string[]) => names.flatMap((name) => [`roles/${name}`, `templates/${name}`])
 const trials = (group: string, resources: readonly string[]) => [
-  `test/laws/trials/${group}.ts`,
+  ...['effects', 'gaps', 'hold', 'subject', `trials/${group}`].map((name) => `test/laws/${name}.ts`),
+  'testing/laws',
   ...['common', ...resources].map((folder) => `core/resources/${folder}`),
 ]
 
