@@ -138,7 +138,8 @@ api firewalls -d '{"name": "theirs"}'`,
         effects: { closed: admits('22'), open: admits('22', '443') },
         stories: [['open', 'closed', '(emptied)', 'closed']],
         edits: {
-          emptied: `${api}; api firewalls/$(api 'firewalls?name=prod' | jq '.firewalls[].id')/actions/set_rules -d '{"rules": []}'`,
+          emptied: `${api}; id=$(api 'firewalls?name=prod' | jq -e '.firewalls[0].id') &&
+  api firewalls/$id/actions/set_rules -d '{"rules": []}'`,
         },
         list: `${api}; api firewalls | jq -r '.firewalls[] | "firewall \\(.name)\\t\\([.rules[].port])"'`,
       }
