@@ -43,6 +43,8 @@ export const steadyClient = (domain: string) => {
   const [answers, failed] = [new Set<string>(), [] as string[]]
   const timer = setInterval(() => {
     if (requests.length >= 3600) return
+    // otherwise each POST goes to the same one of the three hosts
+    turn++
     const at = new Date().toISOString()
     for (const asked of [get(domain, '/'), get(domain, '/'), get(domain, '/?3', 'POST')])
       requests.push(
