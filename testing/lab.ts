@@ -93,13 +93,16 @@ export const converged = async (t: Asserting, ...args: readonly string[]): Promi
   return ran
 }
 
+const SCRIPT_SECONDS = 300
+
 /** Runs a script as root on a machine, outside Caravan and without stdin. Returns its stdout. */
 export const on = (name: string, script: string): Promise<string> =>
   new Promise((resolve, reject) => {
     const args = [...sshOptions(), '-n', '-o', 'BatchMode=yes', `root@${nodeNamed(name).address}`, `set -e\n${script}`]
-    execFile('ssh', args, { maxBuffer: 1e9, timeout: 300_000 }, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout.trim())
-      else reject(new Error(`${name}: ${script}\n${stdout}${stderr}(exit ${error.code})`))
+    execFile('ssh', args, { maxBuffer: 1e9, timeout: SCRIPT_SECONDS * 1000 }, (error, stdout, stderr) => {
+      if (error === null) return resolve(stdout.trim())
+      const cause = error.killed ? `stopped after ${SCRIPT_SECONDS} s ` : ''
+      reject(new Error(`${name}: ${script}\n${stdout}${stderr}${cause}(exit ${error.code})`))
     })
   })
 
