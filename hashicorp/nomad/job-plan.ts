@@ -7,7 +7,7 @@ import { type FailedGroups, type Unplaced, unplacedIn } from './explain.ts'
 import { STAMPS } from './kept-job.ts'
 import { type JobText, nameIn, parseJob } from './namespace.ts'
 import { type JobDiff, jobChanges } from './nomad-diff.ts'
-import { isDeclared } from './submission.ts'
+import { askOwnSubmission, isDeclared } from './submission.ts'
 
 /** A job, as Nomad returns it. Source: https://developer.hashicorp.com/nomad/api-docs/jobs, "Read Job" */
 export type SubmittedJob = Readonly<{
@@ -81,7 +81,8 @@ same= stamps= unstable=yes
 case $code:$answer in 200:*'"Stable":true'* | [!2]*) unstable= ;; esac
 if [ "$code" = 200 ]; then
   job=$answer version=$(printf %s "$answer" | grep -oE '"Version":[0-9]+')
-  ask_job ${quote(`${path}/submission?version=`)}"\${version##*:}"
+  version=\${version##*:}
+  ${askOwnSubmission(job)}
   report
   if is_declared; then
     same=yes

@@ -13,6 +13,30 @@ export const isDeclared = ({ hcl, variables = '' }: JobText): string => `is_decl
 }`
 
 /**
+ * Requests the submission of `$job`'s `$version`, and answers 404 if it may not describe the job. A job that arrives
+ * without a text gets that of version 0, whatever it changes, and a rollback copies it again. Nomad keeps six texts, so
+ * version 6 has none to compare with. A stopped job is submitted in any case.
+ * Source: hashicorp/nomad, nomad/state/state_store.go, upsertJobImpl and pruneJobSubmissions
+ */
+export const askOwnSubmission = (job: JobText): string => {
+  const ask = `ask_job ${quote(`/v1/job/${nameIn(job.id)}/submission?version=`)}`
+  return `submitted() { printf %s "$answer" | sed -E 's/"(Version|JobModifyIndex)":[0-9]+//g'; }
+may_be_copy() (
+  case $job in *'"Stop":true'*) exit 1 ;; esac
+  [ "$version" != 6 ] || exit 0
+  newest=$(submitted)
+  for age in 1 2 3 4 5; do
+    [ "$version" -ge $age ] || break
+    ${ask}$((version - age))
+    [ "$(submitted)" != "$newest" ] || exit 0
+  done
+  exit 1
+)
+${ask}"$version"
+if [ "$code" = 200 ] && may_be_copy; then code=404 answer=; fi`
+}
+
+/**
  * Sets `$reverted` to the ID of the declared job's deployment, if Nomad rolled it back. A rollback is the next version.
  * It requires the job in `$answer`, and overwrites that.
  */
