@@ -14,6 +14,7 @@ export const LONG = [
   'converge/cluster/rollout',
   'roles/alertmanager',
   'hashicorp/nomad/outcome',
+  'hashicorp/nomad/edited-job',
   'roles/certificates',
   'roles/jobs-real',
   'laws/judge',
