@@ -15,6 +15,7 @@ export const LONG = [
   'roles/alertmanager',
   'hashicorp/nomad/outcome',
   'hashicorp/nomad/edited-job',
+  'laws/archive-group',
   'roles/certificates',
   'roles/jobs-real',
   'laws/judge',

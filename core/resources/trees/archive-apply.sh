@@ -69,5 +69,7 @@ install_stage() {
 }
 
 regroup_directories() {
-  ignoring_vanished xargs -0r chown -h --from="$owner" -- ":$(stat -c %g ./.caravan-new)" <"$work/to-regroup"
+  local group
+  group=$(stat -c %g ./.caravan-new) || exit
+  ignoring_vanished xargs -0r chown -h --from="$owner" -- ":$group" <"$work/to-regroup"
 }
