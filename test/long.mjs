@@ -16,6 +16,7 @@ export const LONG = [
   'hashicorp/nomad/outcome',
   'hashicorp/nomad/edited-job',
   'laws/archive-group',
+  'laws/kept-ownership',
   'roles/certificates',
   'roles/jobs-real',
   'laws/judge',

@@ -1,6 +1,6 @@
 # shellcheck shell=dash
 # Edits the lines of a shared file: `begin_edit`, `write_edited`, `end_edit`.
-. ../common/replace.sh
+. ./hand-over.sh
 
 # print_text FILE
 # Prints the lines as patterns see them, without a UTF-8 byte order mark and without CR.
@@ -121,7 +121,7 @@ end_edit() {
     old=$(stat -c %u:%g -- "$edited")
     new=$(stat -c %u:%g -- "$tmp")
     if [ "$old" != "$new" ]; then
-      keep_staged
+      end_or_hand_over
       return
     fi
   fi
@@ -142,11 +142,7 @@ finish_edit() {
   local path old
   path=$(realpath -- "$1" && echo .)
   path=${path%?.}
-  edit_room=${path%/*}/.${path##*/}.caravan
-  [ -d "$edit_room" ] || return 0
-  trap 'actor_runs rm -rf -- "$edit_room"' EXIT
+  take_staged "$path" || return 0
   old=$(stat -c '%u:%g %04a' -- "$path")
-  give_path "$edit_room/new" "${old% *}" "${old#* }"
-  actor_runs mv -f -T -- "$edit_room/new" "$path"
-  actor_runs rm -rf -- "$edit_room"
+  give_and_rename "$path" "${old% *}" "${old#* }"
 }

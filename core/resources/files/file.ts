@@ -32,7 +32,7 @@ import { pathProbe } from '../common/path-probe.ts'
 import { judgeContent, replaceAsActor, VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { onlyCreating } from './initial-file.ts'
-import { completedBy, type Keeping, keptOf, replaceUnseen, resultingOwnership } from './kept.ts'
+import { completedBy, type Keeping, keptOf, replaceKeeping, replaceUnseen, resultingOwnership } from './kept.ts'
 import { replaceMany } from './many-files.ts'
 import { isPublic, masked } from './old-content.ts'
 
@@ -142,11 +142,8 @@ const replacementOf = ({ id, want, have }: Pick<Input, 'id' | 'want' | 'have'>) 
 const applyFile = ({ id, want, have, upload }: Input): string | Promise<string> => {
   if (hasContent(want, have)) return onlyGive(id, withKept(want, have), '-f')
   const replacement = replacementOf({ id, want, have })
-  if (!isUnseen(want, have)) return replaceAsActor(replacement, upload)
-  let uploaded: Promise<string> | undefined
-  return replaceUnseen(id, want, isPrivate(want), ({ owner, group, mode }) =>
-    replaceAsActor({ ...replacement, owner, group, mode }, (content) => (uploaded ??= upload(content))),
-  )
+  if (isUnseen(want, have)) return replaceUnseen(replacement, isPrivate(want), upload)
+  return want.kept === undefined ? replaceAsActor(replacement, upload) : replaceKeeping(replacement, upload)
 }
 
 /** Fewer files are applied one by one, so that an error names the one that failed. */

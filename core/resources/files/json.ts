@@ -18,11 +18,12 @@ import { onlyGive } from '../common/actor.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { ANY, lookAt, type PathState, type Present, parseLook, sha256Of, stillIs } from '../common/observe.ts'
 import { type Ownership, ownershipChanges, ownershipOfFile } from '../common/ownership.ts'
-import { failWith, judgeContent, replaceAsActor, VALIDATION, type Validation } from '../common/replace.ts'
+import { failWith, judgeContent, VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { isObject, type Json, type JsonObject, objectIn, patchChanges, unitePatches } from './json-patch.ts'
 import { formerIn, JSON_LEAVING, type JsonLeaving, keepStamp, withLeaving } from './json-stamp.ts'
 import { patchedText } from './json-text.ts'
+import { replaceKeeping } from './kept.ts'
 import { isPublic } from './old-content.ts'
 
 const sh = hostFunctions('resources/files/json.sh')
@@ -95,7 +96,7 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
     const ownership = ownershipFor(want, have)
     if (have.kind === 'file' && leavesOf(want, have).length === 0) return onlyGive(id, ownership, '-f')
     const content = nextOf(want, have)
-    const replace = await replaceAsActor({ ...want, ...ownership, path: id, content }, upload)
+    const replace = await replaceKeeping({ ...want, ...ownership, path: id, content }, upload)
     const guard = unlessChanged(id, have.kind === 'file' ? have.state.sha256 : 'absent', sha256Of(content))
     const { stamp: path, merge } = want
     const stamp = path === undefined || isSecret(merge) ? '' : await keepStamp(path, merge, ownership, upload)

@@ -1,5 +1,5 @@
 # shellcheck shell=dash
-. ../common/actor.sh
+. ./hand-over.sh
 
 # read_kept PATH OWNER GROUP MODE IS_PRIVATE
 # Fails unless the path is a regular file. Its own values replace those that are '', for `give_kept`.
@@ -14,7 +14,10 @@ read_kept() {
 }
 
 # give_kept PATH
-give_kept() { give_path "$1" "$kept_owner" "$kept_mode"; }
+give_kept() {
+  set -- "$1" "$kept_owner" "$kept_mode"
+  if take_staged "$1"; then give_and_rename "$@"; else give_path "$@"; fi
+}
 
 # print_new_group PATH
 # Prints the group that the path gets if root creates it. Source: inode(7), set-group-ID

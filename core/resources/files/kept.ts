@@ -1,7 +1,10 @@
 /** `keepPermissions`: an existing file or directory keeps the owner, group and mode that a declaration leaves out. */
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
-import type { Present } from '../common/observe.ts'
+import { printBytes } from '../../remote/shell.ts'
+import { asActor, ownerAndMode } from '../common/actor.ts'
+import { type Present, sha256Of } from '../common/observe.ts'
 import type { Ownership, OwnershipOptions } from '../common/ownership.ts'
+import { type Replacement, replaceAsActor, UPLOAD_ABOVE, validating } from '../common/replace.ts'
 
 const sh = hostFunctions('resources/files/kept.sh')
 
@@ -38,21 +41,39 @@ export const completedBy = <Want extends Keeping>(want: Want, other: Keeping): W
 export const inheritGroup = (path: string, { kept, mode = '' }: Partial<Keeping>): string =>
   kept?.includes('group') ? sh.call('inherit_group', path, mode) : ''
 
-/**
- * Replaces a file that the plan could not see, because a package of the same run may bring it.
- * @param replace returns the script for an ownership, in which '' is unchanged
- */
+type Upload = Parameters<typeof replaceAsActor>[1]
+
+/** Like `replaceFile`, but a user leaves the last step to root. */
+const stageAsActor = async (want: Replacement, upload: Upload): Promise<string> => {
+  const isLarge = want.content.length > UPLOAD_ABOVE
+  const staging = sequence(
+    sh.call('begin_replace', want.path),
+    `${sh.call('write_staged', ...ownerAndMode(want))} ${isLarge ? 'cat <&7' : printBytes(want.content)}`,
+    validating(want.path, want),
+    sh.call('end_or_hand_over'),
+  )
+  const opening = isLarge ? sh.call('open_upload', await upload(want.content), sha256Of(want.content)) : ''
+  return sequence(opening, asActor(want.path, staging))
+}
+
+/** Like `replaceAsActor`, for an ownership that is partly the old file's. No later run could correct it. */
+export const replaceKeeping = async (want: Replacement, upload: Upload): Promise<string> =>
+  sequence(await stageAsActor(want, upload), sh.call('finish_replace', want.path, ...ownerAndMode(want)))
+
+/** Replaces a file that the plan could not see, because a package of the same run may bring it. */
 export const replaceUnseen = async (
-  path: string,
-  want: Keeping,
+  want: Replacement & Keeping,
   isPrivate: boolean,
-  replace: (ownership: Ownership) => Promise<string>,
+  upload: Upload,
 ): Promise<string> => {
+  const { path } = want
   const { owner = '', group = '', mode = '' } = declaredOf(want)
+  let uploaded: Promise<string> | undefined
+  const uploadOnce: Upload = (content) => (uploaded ??= upload(content))
   const keeping = sequence(
-    await replace({ owner: '', group: '', mode: isPrivate ? '0600' : mode }),
+    await stageAsActor({ ...want, owner: '', group: '', mode: isPrivate ? '0600' : mode }, uploadOnce),
     sh.call('give_kept', path),
   )
-  const creating = sequence(await replace(want), inheritGroup(path, want))
+  const creating = sequence(await replaceAsActor(want, uploadOnce), inheritGroup(path, want))
   return compose`if ${sh.call('read_kept', path, owner, group, mode, isPrivate)}; then\n${keeping}\nelse\n${creating}\nfi`
 }

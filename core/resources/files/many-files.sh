@@ -1,6 +1,6 @@
 # shellcheck shell=dash
 # Stages files in a private directory beside them, which is the working directory. A failure leaves nothing behind.
-. ../common/replace.sh
+. ./hand-over.sh
 
 # begin_batch DIRECTORY
 begin_batch() {
@@ -33,17 +33,23 @@ inherit_in_batch() {
 }
 
 # end_batch NAME…
+# An actor leaves the files to `take_staged`, `give_batch` and `rename_batch`.
 end_batch() {
   # a power cut must not leave an empty file in place of an old one
   [ "$batch_replaces" = 0 ] || sync -f .
-  mv -f -t .. -- "$@"
+  if runs_as_actor; then trap - EXIT; else mv -f -t .. -- "$@"; fi
+}
+
+# rename_batch DIRECTORY PATH…
+rename_batch() {
+  actor_runs mv -f -t "$@"
+  actor_runs rm -rf -- "$handed_room"
 }
 
 # give_batch OWNER MODE PATH…
-# Like `give_after_actor`.
 give_batch() {
   local owner="$1" mode="$2" path
-  if ! has_actor || actor_sets_ownership "$@"; then return 0; fi
+  if actor_sets_ownership "$@"; then return 0; fi
   shift 2
   for path; do give_path "$path" "$owner" "$mode"; done
 }

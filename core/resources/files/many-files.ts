@@ -1,8 +1,8 @@
 /** Writes many small files of one directory with a few programs, where each file alone would start a dozen. */
-import { hostFunctions, sequence } from '../../local/host-script.ts'
+import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { words } from '../../remote/shell.ts'
 import { asActor, ownerAndMode } from '../common/actor.ts'
-import { nameOf, temporaryOf } from '../common/declared.ts'
+import { nameOf, parentOf, temporaryOf } from '../common/declared.ts'
 import type { Replacement } from '../common/replace.ts'
 
 const sh = hostFunctions('resources/files/many-files.sh')
@@ -25,8 +25,10 @@ export const replaceMany = (all: readonly [Replacement, ...Replacement[]]): stri
     ...alike.map((files) => sh.call('set_ownership', ...ownerAndMode(files[0]), ...names(files))),
     sh.call('end_batch', ...names(all)),
   )
-  const giving = alike.map((files) =>
-    sh.call('give_batch', ...ownerAndMode(files[0]), ...files.map((file) => file.path)),
+  const staged = (files: readonly Replacement[]) => files.map((file) => `${temporaryOf(path)}/${nameOf(file.path)}`)
+  const finishing = sequence(
+    ...alike.map((files) => sh.call('give_batch', ...ownerAndMode(files[0]), ...staged(files))),
+    sh.call('rename_batch', parentOf(path), ...staged(all)),
   )
-  return sequence(asActor(path, staging), ...giving)
+  return compose`${asActor(path, staging)}\nif ${sh.call('take_staged', path)}; then\n${finishing}\nfi`
 }
