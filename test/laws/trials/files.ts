@@ -226,6 +226,7 @@ export const FILES: Readonly<Record<string, Subject>> = {
           '(no last newline)',
           'third',
           'invalid',
+          { 'ls -A /tmp': '' },
           '(another mode)',
           '(saved on Windows)',
           'every',
@@ -234,6 +235,8 @@ export const FILES: Readonly<Record<string, Subject>> = {
         ],
       ],
       edits: SHARED_EDITS,
+      // a user validates in a private directory with a random name, which stays if its own removal fails
+      volatile: /^\/tmp\/tmp\./,
       // a line ends as the others of its file do
       leftovers: /: ending$/,
     }),
