@@ -33,8 +33,9 @@ printf '%s\\r\\n' '; ours' '[web]' 'Port = 3000' '[db]' 'port = 5432' >${INI}; c
           ini(INI, { section: 'cache', absent: true }),
         ],
         more: [
-          ini(INI, { section: 'web', settings: { port: 9000 }, flags: ['debug'], ignoreCase: true }),
+          // the addition comes first, because the law of resumption judges both resources as one edit
           ini(INI, { section: 'cache', where: { kind: 'disk' }, settings: { size: '1G' }, separator: ': ' }),
+          ini(INI, { section: 'web', settings: { port: 9000 }, flags: ['debug'], ignoreCase: true }),
         ],
         secret: [
           ini('/etc/shop.ini', { settings: { key: Secret.of('key', 'open sesame') }, create: true, keepOthers: true }),
