@@ -124,7 +124,8 @@ compare_kinds() {
   local is_repair=$1 name
   name=$(except_in new-directories <present-directories | first_name)
   [ -z "$name" ] || fail_with "the archive has a file $name, which is a directory on the host: move it away by hand"
-  files_only <present | names_only | except_in <(files_only <new | names_only) >in-the-way
+  files_only <new | names_only >new-files
+  files_only <present | names_only | except_in new-files >in-the-way
   if "$is_repair" && [ -s in-the-way ]; then
     fail_with "$(tr '\0' ' ' <in-the-way)must be a directory: move it away by hand"
   fi

@@ -13,8 +13,10 @@ marked_files() {
 # changed_by COMMIT
 # Prints the names on stdin that the commit changes.
 changed_by() {
-  LC_ALL=C sort -zu |
-    LC_ALL=C comm -z -12 - <(git diff-index --cached -z --name-only --no-renames --ignore-submodules=all "$1" -- | LC_ALL=C sort -zu)
+  LC_ALL=C sort -zu | {
+    git diff-index --cached -z --name-only --no-renames --ignore-submodules=all "$1" -- |
+      LC_ALL=C sort -zu | LC_ALL=C comm -z -12 /dev/fd/3 -
+  } 3<&0
 }
 
 # marked_edits [COMMIT]

@@ -4,7 +4,8 @@
 
 # except_in FILE
 # Prints the names on stdin that the file lacks.
-except_in() { LC_ALL=C sort -zu | LC_ALL=C comm -z -23 - <(LC_ALL=C sort -zu -- "$1"); }
+# Both lists come through pipes, because bash ignores the failure of a process substitution.
+except_in() { LC_ALL=C sort -zu | { LC_ALL=C sort -zu -- "$1" | LC_ALL=C comm -z -23 /dev/fd/3 -; } 3<&0; }
 
 first_name() { sed -zn 1p | tr -d '\0'; }
 
