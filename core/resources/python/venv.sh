@@ -6,10 +6,11 @@
 print_python_version() { "$1" -I -S -B -c 'import sys; print("%d.%d" % sys.version_info[:2])' 2>/dev/null; }
 
 # inspect_venv PATH PYTHON
-# Sets `defect` to the reason why the venv must be made, or to ''. Also sets `version`, `sees_system` and `has_pip`.
+# Sets `defect` to the reason why the venv must be made, or to ''. Also sets `version`, `sees_system`, `has_pip`, and
+# `is_mute` if PYTHON does not answer. That is no error in a plan, because the run may install it first.
 inspect_venv() {
   local key value made_for='' wanted
-  defect='' sees_system=false has_pip=false
+  defect='' sees_system=false has_pip=false is_mute=false
   if [ ! -f "$1/pyvenv.cfg" ]; then
     defect=absent
     return
@@ -23,7 +24,7 @@ inspect_venv() {
   fi
   case $made_for. in "$version".*) ;; *) defect="made for Python $made_for, which is $version now" ;; esac
   if [ -n "$2" ]; then
-    wanted=$(print_python_version "$2") || :
+    wanted=$(print_python_version "$2") || is_mute=true
     [ "$wanted" = "$version" ] || defect="made for Python $made_for"
   fi
   [ ! -f "$1/lib/python$version/site-packages/pip/__main__.py" ] || has_pip=true
@@ -34,7 +35,7 @@ can_make_venv() { "${1:-python3}" -I -B -c 'import ensurepip' 2>/dev/null; }
 
 # probe_venv PATH PYTHON SCRIPT
 probe_venv() {
-  local defect version sees_system has_pip
+  local defect version sees_system has_pip is_mute
   inspect_venv "$1" "$2"
   "$has_pip" || defect=${defect:-without pip}
   if [ -n "$defect" ]; then
@@ -49,11 +50,12 @@ probe_venv() {
 # make_venv PATH PYTHON SEES_SYSTEM
 # Only the interpreter is replaced, because the directory may hold an application's files.
 make_venv() {
-  local path="$1" python="${2:-python3}" wanted defect version sees_system has_pip
+  local path="$1" python="${2:-python3}" wanted defect version sees_system has_pip is_mute
   inspect_venv "$path" "$2"
   wanted=${3:-$sees_system}
   if [ -n "$defect" ]; then
     can_make_venv "$python" || fail_with "$python is missing or cannot make a venv: declare the package python3-venv before it"
+    ! "$is_mute" || fail_with "$python does not tell its version, so the venv is left as it is: run again"
     [ "$defect" = absent ] || rm -f -- "$path/bin/python" "$path"/bin/python[23] "$path"/bin/python[23].*[0-9]
     if "$wanted"; then set -- --system-site-packages; else set --; fi
     "$python" -I -m venv --without-pip "$@" "$path"

@@ -20,6 +20,10 @@ const greets = (version: string) => ({
   [as('alice', `${VENV}/bin/python -B -c 'import shop, cart; print(shop.V)'`)]: version,
 })
 
+// A venv stores the path by which Python was started, and the judge starts each program through a link of its own.
+const STABLE_PYTHON = `printf '%s\\n' '#!/bin/sh' 'exec /usr/bin/python3 "$@"' |
+  install -D /dev/stdin /usr/local/bin/python3`
+
 export const APPLICATIONS: Readonly<Record<string, Subject>> = {
   ini: {
     exports: ['ini'],
@@ -93,7 +97,8 @@ printf '%s\\n' '${THEIR_JOB}' '#Ansible: dump' '0 2 * * * old' | crontab -u alic
     exports: ['venv'],
     programs: ['python3-venv'],
     trial: () => ({
-      foreign: `${NEIGHBOURS}\ninstall -d -o alice ${VENV}; echo mine >${VENV}/notes\nmkdir /srv/wheels; cd /srv/wheels\n${WHEELS}`,
+      foreign: `${NEIGHBOURS}\n${STABLE_PYTHON}
+install -d -o alice ${VENV}; echo mine >${VENV}/notes\nmkdir /srv/wheels; cd /srv/wheels\n${WHEELS}`,
       declarations: {
         old: [venv(VENV, { ...OFFLINE, packages: ['Shop==1.0'], without: ['pdf'], python: 'python3' })],
         new: [

@@ -34,6 +34,10 @@ printf '\\357\\273\\277-r base.txt # ours\\r\\nwindows; os_name == "nt"' >../all
       /pip failed: .*No matching distribution found for shop==3/,
     )
 
+    await shell(`printf '%s\\n' '#!/bin/sh' 'case $* in *version_info*) exit 1 ;; esac' 'exec python3 "$@"' >mute
+chmod +x mute`)
+    t.regex(await errors(declare({ python: `${at}/mute` })), /mute does not tell its version/)
+
     for (const [flag, tag] of [
       ['-e ', 'first'],
       ['-e ', 'second'],
