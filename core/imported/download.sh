@@ -21,30 +21,36 @@ fetch_url() {
   fi
 }
 
-# download_to PATH URL MODE ALGORITHM SUM
-download_to() {
-  local path="$1" url="$2" mode="$3" algorithm="$4" sum="$5" owner
-  if [ "$(print_sum "$path" "$algorithm")" = "$sum" ]; then return 0; fi
+# open_download URL ALGORITHM SUM
+# Opens it as descriptor 7, which an actor can read too.
+open_download() {
   download_directory=$(mktemp -d /var/tmp/caravan.XXXXXX)
   trap 'rm -rf -- "$download_directory"' EXIT
-  fetch_url "$url" "$download_directory/file"
-  [ "$(print_sum "$download_directory/file" "$algorithm")" = "$sum" ] || { echo 'the download has another checksum'; exit 1; }
-  if [ -f "$path" ] && [ ! -L "$path" ]; then
-    owner=$(stat -c %u:%g -- "$path") mode=${mode:-$(stat -c %04a -- "$path")}
-  else
-    owner=$(id -u):$(print_new_group "$path")
-  fi
-  actor_in "${path%/*}/"
-  actor_runs sh -ec "$(script_of put_download)" sh "$path" <"$download_directory/file"
-  give_path "$path" "$owner" "${mode:-0644}"
+  fetch_url "$1" "$download_directory/file"
+  has_sum "$download_directory/file" "$2" "$3" || { echo 'the download has another checksum'; exit 1; }
+  exec 7<"$download_directory/file"
+  rm -rf -- "$download_directory"
 }
 
-# put_download PATH
+# has_sum PATH ALGORITHM SUM
+has_sum() { [ "$(print_sum "$1" "$2")" = "$3" ]; }
+
+# read_download_ownership PATH MODE
+# Prepares `give_kept`, also for a new file.
+read_download_ownership() {
+  if read_kept "$1" '' '' "$2" false; then return; fi
+  kept_owner=$(id -u)
+  kept_owner=$kept_owner:$(print_new_group "$1")
+  kept_mode=${2:-0644}
+}
+
+# put_download PATH MODE
 put_download() {
+  local mode="$2"
+  [ -f "$1" ] && [ ! -L "$1" ] || mode=${mode:-0644}
   begin_replace "$1"
-  set -C
-  cat >"$tmp"
-  end_replace
+  write_staged '' "$mode" cat <&7
+  end_or_hand_over
 }
 
 # copy_present_modes DIRECTORY NAME…

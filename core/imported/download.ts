@@ -1,7 +1,8 @@
 import { basename } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
 import { ANY_USER, creation, declare, pathIdentity, type Resource, type ResourceType } from '../declare/resource.ts'
-import { hostFunctions, sequence } from '../local/host-script.ts'
+import { compose, hostFunctions, sequence } from '../local/host-script.ts'
+import { asActor } from '../resources/common/actor.ts'
 import { checkFilePath } from '../resources/common/declared.ts'
 import type { OwnershipOptions } from '../resources/common/ownership.ts'
 import { permissions } from '../resources/files/permissions.ts'
@@ -21,7 +22,15 @@ const scripted = fromScripts<Want, string>({
     if (have === '') return [creation(`from ${url}`)]
     return have === sum ? [] : [{ property: 'checksum', from: have, to: sum }]
   },
-  apply: (path, { url, mode, algorithm, sum }) => sh.call('download_to', path, url, mode, algorithm, sum),
+  apply: (path, { url, mode, algorithm, sum }) => {
+    const replacing = sequence(
+      sh.call('open_download', url, algorithm, sum),
+      sh.call('read_download_ownership', path, mode),
+      asActor(path, sh.call('put_download', path, mode)),
+      sh.call('give_kept', path),
+    )
+    return compose`if ! ${sh.call('has_sum', path, algorithm, sum)}; then\n${replacing}\nfi`
+  },
 })
 
 const downloadType: ResourceType<Want, string> = {
