@@ -35,6 +35,7 @@ test('runs a local job through the CLI, and takes it into the inventory without 
     t.regex(await on('node-1', 'runuser -u ops -- sudo nomad job history own'), /^Version += 0\n(?!.*Version)/s)
   } finally {
     await purge('own')
+    await playbook('nomad', 'var', 'purge', 'caravan/jobs/own')
     await eventually('node-1', '! docker ps | grep web-', 30)
   }
 })
