@@ -41,7 +41,7 @@ require_mount_point() {
 is_mounted() {
   local answer
   [ -e "$1" ] || return 1
-  if answer=$(mountpoint -- "$1" 2>&1); then return 0; fi
+  if answer=$(LC_ALL=C mountpoint -- "$1" 2>&1); then return 0; fi
   case $answer in *' is not a mountpoint') return 1 ;; esac
   fail_with "cannot tell whether it is mounted: $answer"
 }

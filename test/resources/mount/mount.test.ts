@@ -1,6 +1,7 @@
 import test from 'ava'
 import { ProbeError } from '../../../core/errors.ts'
-import { escapeField } from '../../../core/remote/shell.ts'
+import { hostFunctions } from '../../../core/local/host-script.ts'
+import { escapeField, printBytes } from '../../../core/remote/shell.ts'
 import { type MountHave, type MountOptions, mount, mountType } from '../../../core/resources/mount/mount.ts'
 import { fstabLine, unescapeField } from '../../../core/resources/mount/mounts.ts'
 import { needs } from '../../programs/needs.ts'
@@ -217,4 +218,24 @@ needs('private-host')('law: remounts when an option is changed or dropped', asyn
   t.regex(await live(bind('bind', 'ro')), /^ro,/)
   t.regex(await live(bind('bind')), /^rw,/)
   t.is((await sh("grep -c '\r$' /etc/fstab; wc -l </etc/fstab", world.options)).stdout, '4\n4\n')
+})
+
+/** A catalog with one message. Source: gettext's manual, "The Format of GNU MO Files" */
+const catalogOf = (original: string, translated: string): Buffer => {
+  const header = [0x950412de, 0, 1, 28, 36, 0, 0]
+  const tables = [original.length, 44, translated.length, 45 + original.length]
+  return Buffer.concat([
+    Buffer.from(Uint32Array.of(...header, ...tables).buffer),
+    Buffer.from(`${original}\0${translated}\0`),
+  ])
+}
+
+needs('private-host')('mounts on a host with translated messages', async (t) => {
+  const catalog = catalogOf('%s is not a mountpoint\n', '%s ist kein Mountpunkt\n')
+  const script = `mkdir -p /run/a /usr/share/locale/de/LC_MESSAGES
+>/usr/share/locale/de/LC_MESSAGES/util-linux.mo ${printBytes(catalog)}
+export LC_ALL=C.UTF-8 LANGUAGE=de
+${hostFunctions('resources/mount/mount.sh').call('mount_now', 'tmpfs', '/run/a', 'tmpfs', 'defaults')}
+findmnt -no TARGET /run/a`
+  t.is((await sh(script, (await privateHost(t)).options)).stdout, '/run/a\n')
 })
