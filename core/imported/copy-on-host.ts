@@ -15,14 +15,21 @@ type Options = OwnershipOptions & Readonly<{ onlyCreate?: boolean }>
 
 type Scripts = Readonly<{ run: string; unless: string }>
 
-/** A copy that replaces a file has the mode of its source. One with a given mode is private until it has that. */
+/**
+ * A copy that replaces a file has the mode of its source, without the bits that would make it run as root. One with a
+ * given mode is private until it has that.
+ */
 const copyFile = (from: string, to: string, { mode }: Options): Scripts => {
   const unless = sh`test ! -L ${to} && cmp -s ${from} ${to}`
-  const copy = (flag: string) => sh`cp -T --remove-destination ${flag} ${from} ${to}`
-  const [replace, create] = [copy('--preserve=mode'), copy('--no-preserve=mode')]
-  const write = mode
+  const staged = join(dirname(to), `.${basename(to)}.caravan`)
+  const copy = (...flags: readonly string[]) => sh`cp -T --remove-destination ${flags} ${from} ${staged}`
+  const create = copy('--no-preserve=mode')
+  const setsId = sh`test -u ${from} || test -g ${from}`
+  const replace = `if ${setsId}; then umask 0; ${copy()}; else ${copy('--preserve=mode')}; fi`
+  const stage = mode
     ? `umask 077; ${create}`
     : `umask 022; if ${sh`test -e ${to}`}; then ${replace}; else ${create}; fi`
+  const write = `${stage} && ${sh`mv -fT ${staged} ${to} || { rm -f ${staged}; false; }`}`
   return { run: `{ ${unless} || { ${write}; }; }`, unless }
 }
 

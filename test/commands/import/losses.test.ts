@@ -63,6 +63,23 @@ test('copies the content of a linked directory on the host, also into a linked o
   t.deepEqual(['backup/note', 'site/note', 'release/note'].map(read), ['old', 'old', 'new'])
 })
 
+test("does not make a user's program run as root when a copy on the host replaces a file", async (t) => {
+  const { run, path } = await siteWith(t, ['- copy: src=DIR/a dest=DIR/b remote_src=yes'])
+  const shell = shellIn(path('.'))
+  shell('echo new >a; chown daemon a; chmod 6775 a; echo old >b')
+  t.deepEqual((await run()).errors, [])
+  t.is(shell('stat -c %a b; cat b'), '775\nnew\n')
+})
+
+test('keeps the old file when a copy on the host fails midway', async (t) => {
+  // this source opens, and then cannot be read
+  const { run, path } = await siteWith(t, ['- copy: src=/proc/self/mem dest=DIR/to/b remote_src=yes'])
+  const shell = shellIn(path('.'))
+  shell('mkdir to; echo old >to/b')
+  t.regex((await run()).errors.join(), /Input\/output error/)
+  t.is(shell('ls -A to; cat to/b'), 'b\nold\n')
+})
+
 const STARTED = '- service: name=chrony state=started'
 
 for (const stop of ['service: name=chrony state=stopped', 'command: systemctl stop chrony'])
