@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { labDown, labReset } from '../../lab/index.ts'
 import { inventoryPath } from '../../lab/inventory.ts'
+import { PATH } from '../programs/known.ts'
 import { NEEDING_A_PUBLISHER, SLOW_FILES, type SlowFile } from './parts.ts'
 import { codeOf, REASONS, readPasses, recordPass, whyDue } from './passes.ts'
 import { passesWhole } from './run-file.ts'
@@ -56,6 +57,9 @@ const runAndRecord = async (file: SlowFile): Promise<boolean> => {
 
 /** Returns the files that failed. */
 const runDue = async (files: readonly SlowFile[], minutes: number, programs: string | undefined) => {
+  // some files start programs of the unit tests, such as age
+  execFileSync(process.execPath, ['test/programs/cli.ts', 'fetch'], { stdio: 'inherit' })
+  process.env.PATH = PATH
   const failed: string[] = []
   let running: SlowFile['machines'] | undefined
   for (const file of dueAmong(files)) {

@@ -11,7 +11,13 @@ export type Pass = Code & Readonly<{ commit: string; seconds: number }>
 
 const RECORD = join(import.meta.dirname, 'passes.json')
 
-export const readPasses = (): Readonly<Record<string, Pass>> => JSON.parse(readFileSync(RECORD, 'utf8'))
+export const readPasses = (): Readonly<Record<string, Pass>> => {
+  try {
+    return JSON.parse(readFileSync(RECORD, 'utf8'))
+  } catch (error) {
+    throw new Error(`cannot read ${RECORD}: ${(error as Error).message}. After a merge, check out either side's file`)
+  }
+}
 
 /** Undefined removes the former pass, because the file has failed since. */
 export const recordPass = (name: string, pass: Pass | undefined): void => {
