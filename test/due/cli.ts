@@ -50,6 +50,10 @@ const runAndRecord = async (file: SlowFile): Promise<boolean> => {
     process.stdout.write(text),
   )
   const seconds = Math.round((performance.now() - began) / 1000)
+  if (hasPassed && codeOf(file.covers).hash !== code.hash) {
+    console.log(`${file.name} is not recorded, because its part changed while it ran`)
+    return true
+  }
   recordPass(file.name, hasPassed ? { commit, seconds, ...code } : undefined)
   console.log(`${file.name} ${hasPassed ? 'passed' : 'failed or skipped a test'}, in ${seconds} s`)
   return hasPassed
