@@ -1,4 +1,5 @@
 /** The module `copy` with `remote_src`. Source: Ansible's modules/copy.py */
+import { hash } from 'node:crypto'
 import { basename, dirname, join, resolve } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
 import { identityOf, type Resource } from '../declare/resource.ts'
@@ -19,17 +20,18 @@ type Scripts = Readonly<{ run: string; unless: string }>
  * A copy that replaces a file has the mode of its source, without the bits that would make it run as root. One with a
  * given mode is private until it has that.
  */
-const copyFile = (from: string, to: string, { mode }: Options): Scripts => {
+const copyFile = (from: string, to: string, options: Options): Scripts => {
   const unless = sh`test ! -L ${to} && cmp -s ${from} ${to}`
-  const staged = join(dirname(to), `.${basename(to)}.caravan`)
+  const staged = join(dirname(to), `.${hash('sha256', to).slice(0, 16)}.caravan`)
   const copy = (...flags: readonly string[]) => sh`cp -T --remove-destination ${flags} ${from} ${staged}`
   const create = copy('--no-preserve=mode')
   const setsId = sh`test -u ${from} || test -g ${from}`
   const replace = `if ${setsId}; then umask 0; ${copy()}; else ${copy('--preserve=mode')}; fi`
-  const stage = mode
+  const stage = options.mode
     ? `umask 077; ${create}`
     : `umask 022; if ${sh`test -e ${to}`}; then ${replace}; else ${create}; fi`
-  const write = `${stage} && ${sh`mv -fT ${staged} ${to} || { rm -f ${staged}; false; }`}`
+  const steps = [stage, ...owning(staged, options).map(({ run }) => run), sh`sync ${staged} && mv -fT ${staged} ${to}`]
+  const write = `${steps.join(' && ')} || ${sh`{ rm -f ${staged}; false; }`}`
   return { run: `{ ${unless} || { ${write}; }; }`, unless }
 }
 

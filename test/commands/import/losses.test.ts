@@ -80,6 +80,21 @@ test('keeps the old file when a copy on the host fails midway', async (t) => {
   t.is(shell('ls -A to; cat to/b'), 'b\nold\n')
 })
 
+test('keeps the old file when the owner of a copy on the host is unknown', async (t) => {
+  const { run, read, path } = await siteWith(t, ['- copy: src=DIR/a dest=DIR/b remote_src=yes owner=nosuch'])
+  shellIn(path('.'))('printf new >a; printf old >b')
+  t.regex((await run()).errors.join(), /nosuch/)
+  t.is(read('b'), 'old')
+})
+
+test('copies on the host to a name of the greatest length', async (t) => {
+  const name = 'b'.repeat(255)
+  const { run, read, path } = await siteWith(t, [`- copy: src=DIR/a dest=DIR/${name} remote_src=yes`])
+  writeFileSync(path('a'), 'new')
+  t.deepEqual((await run()).errors, [])
+  t.is(read(name), 'new')
+})
+
 const STARTED = '- service: name=chrony state=started'
 
 for (const stop of ['service: name=chrony state=stopped', 'command: systemctl stop chrony'])
