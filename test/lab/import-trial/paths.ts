@@ -125,7 +125,10 @@ export const PATHS: Generators = {
     const present = { ...match, line: 'port 80', ...position(dice), create: rarely(true), firstmatch: rarely(true) }
     const groups = { regexp: '^#?(?P<key>port) ', line: pick('\\1 80', '\\g<key> 80', 'old \\1'), backrefs: true, state: maybe('present') }
     // Ansible joins the new line to a last line without a newline
-    const texts = 'insertafter' in present && present.insertafter === '^name' ? ENDED : SETTINGS
+    const ended = 'insertafter' in present && present.insertafter === '^name' ? ENDED : SETTINGS
+    // with firstmatch, Ansible overlooks the line below its anchor, and adds it again
+    const stopsAtAnchor = present.firstmatch && Object.values(present).includes('^name')
+    const texts = stopsAtAnchor ? ended.map((text) => text.replace('name a\nport 80', 'port 80\nname a')) : ended
     return edit(dice, 'lineinfile', texts, pick(present, present, present, groups, { ...match, line: 'port 80', state: 'absent' }))
   }],
 
