@@ -2,6 +2,6 @@
 export default {
   files: ['test/{fuzz,scale}/**/*.test.ts'],
   extensions: ['ts'],
-  // the laws of one type take minutes of CPU time, and report nothing meanwhile
-  timeout: '60m',
+  // the laws of one type report nothing until they end, which can take over an hour beside a lab
+  timeout: '180m',
 }
