@@ -55,7 +55,7 @@ make_venv() {
   wanted=${3:-$sees_system}
   if [ -n "$defect" ]; then
     can_make_venv "$python" || fail_with "$python is missing or cannot make a venv: declare the package python3-venv before it"
-    ! "$is_mute" || fail_with "$python does not tell its version, so the venv is left as it is: run again"
+    ! "$is_mute" || fail_with "$python does not report its version, so the venv is left as it is: run again"
     [ "$defect" = absent ] || rm -f -- "$path/bin/python" "$path"/bin/python[23] "$path"/bin/python[23].*[0-9]
     if "$wanted"; then set -- --system-site-packages; else set --; fi
     "$python" -I -m venv --without-pip "$@" "$path"

@@ -36,7 +36,7 @@ printf '\\357\\273\\277-r base.txt # ours\\r\\nwindows; os_name == "nt"' >../all
 
     await shell(`printf '%s\\n' '#!/bin/sh' 'case $* in *version_info*) exit 1 ;; esac' 'exec python3 "$@"' >mute
 chmod +x mute`)
-    t.regex(await errors(declare({ python: `${at}/mute` })), /mute does not tell its version/)
+    t.regex(await errors(declare({ python: `${at}/mute` })), /mute does not report its version/)
 
     for (const [flag, tag] of [
       ['-e ', 'first'],
