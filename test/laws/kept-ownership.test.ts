@@ -32,5 +32,6 @@ for (const to of Object.keys(declarations))
     'curl',
   )(`${to} keeps a group that only root can set, also after a failure`, async (t) => {
     const trial = { foreign, declarations, effects: { [to]: owned(FIRST, 'alice:web 640') } }
-    await resumes(t, trial, { from: undefined, to }, isAroundRename)
+    const chosen = await resumes(t, trial, { from: undefined, to }, isAroundRename)
+    t.is(chosen.length, 3)
   })

@@ -4,7 +4,7 @@ import { privateMachine } from '../../testing/laws/private-machine.ts'
 import { resumeLaw, type Transition } from '../../testing/laws/resume.ts'
 import type { Breach, Trial } from '../../testing/laws/trial.ts'
 
-/** Asserts the law of resumption for some calls of one change. */
+/** Asserts the law of resumption for some calls of one change. Returns these calls. */
 export const resumes = async (
   t: ExecutionContext,
   trial: Trial,
@@ -12,10 +12,13 @@ export const resumes = async (
   fails: (call: Call) => boolean,
 ) => {
   const breaches: Breach[] = []
+  let chosen: readonly Call[] = []
   const court = { trial, newMachine: privateMachine, report: (breach: Breach) => void breaches.push(breach) }
   await resumeLaw(court, change, (calls) => {
-    t.true(calls.some(fails), 'the apply makes such a call')
-    return calls.filter(fails)
+    chosen = calls.filter(fails)
+    return chosen
   })
+  t.not(chosen.length, 0)
   t.deepEqual(breaches, [])
+  return chosen
 }
