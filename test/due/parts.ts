@@ -135,13 +135,15 @@ const WITHOUT_LAB: Parts = {
   'fuzz/hostile-values': ['core/templates', 'roles', 'templates'],
   'fuzz/inventory': ['core/inventory'],
   'fuzz/laws/apis': [...trials('apis', ['http']), 'hashicorp', 'hetzner'],
-  'fuzz/laws/applications': trials('applications', ['cron', 'files', 'python']),
+  'fuzz/laws/applications': trials('applications', ['cron', 'files']),
+  'fuzz/laws/archive': trials('trees', ['artifact', 'trees']),
   'fuzz/laws/commands': trials('commands', ['run']),
   'fuzz/laws/databases': trials('databases', ['databases']),
   'fuzz/laws/files': trials('files', ['certificate', 'files']),
   'fuzz/laws/system': trials('system', ['accounts', 'apt', 'kernel', 'mount']),
   'fuzz/laws/takeover': trials('takeover', ['apt', 'files', 'trees']),
   'fuzz/laws/trees': trials('trees', ['artifact', 'trees']),
+  'fuzz/laws/venv': trials('applications', ['files', 'python']),
   'scale/fifty': [...ENGINE, 'core/terminal'],
 }
 

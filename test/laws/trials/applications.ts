@@ -24,7 +24,7 @@ const greets = (version: string) => ({
 const STABLE_PYTHON = `printf '%s\\n' '#!/bin/sh' 'exec /usr/bin/python3 "$@"' |
   install -D /dev/stdin /usr/local/bin/python3`
 
-export const APPLICATIONS: Readonly<Record<string, Subject>> = {
+export const APPLICATIONS = {
   ini: {
     exports: ['ini'],
     programs: ['python3'],
@@ -122,4 +122,4 @@ install -d -o alice ${VENV}; echo mine >${VENV}/notes\nmkdir /srv/wheels; cd /sr
       volatile: /__pycache__|site-packages\/(pip|setuptools|pkg_resources)\//,
     }),
   },
-}
+} satisfies Record<string, Subject>

@@ -59,7 +59,7 @@ const checkout = (ref: string, force = false) => [git(SITE, { repo: '/var/repos/
 /** Git finds the checkout at this tag. */
 const isAt = (tag: string) => ({ [`git -C ${SITE} describe --exact-match --match '${tag}' --tags`]: tag })
 
-export const TREES: Readonly<Record<string, Subject>> = {
+export const TREES = {
   tree: {
     exports: ['tree'],
     trial: (t) => {
@@ -269,4 +269,4 @@ rm -rf .git/refs/remotes .git/logs .git/FETCH_HEAD && git prune && ! git cat-fil
       }
     },
   },
-}
+} satisfies Record<string, Subject>
