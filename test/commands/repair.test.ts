@@ -108,6 +108,13 @@ for (const [title, states, message, more] of REFUSALS)
     t.throws(() => decide(situation(states, more)), { instanceOf: CaravanError, message })
   })
 
+test('names silent servers in one order, whichever connection failed first', (t) => {
+  const silent = new Map(['node-2', 'node-1'].map((host) => [host, 'no response']))
+  const error = t.throws(() => decide(situation(['off', 'off', LEADERLESS], { silent })), { instanceOf: CaravanError })
+  t.is(error.message, 'Nomad has no leader, and node-1, node-2 may have newer data')
+  t.regex(error.details.hint ?? '', /--lost node-1,node-2$/)
+})
+
 test('names the loss before a recovery, and only then', (t) => {
   t.regex(
     decide(situation([LEADERLESS, NEW, NEW])).loss ?? '',

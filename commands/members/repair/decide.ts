@@ -122,7 +122,9 @@ const lossOf = (survivors: readonly Observed[], { agent: { title, holds } }: Sit
     : `${title} continues with the data of ${namesOf(survivors)}: changes of ${holds} that did not reach ${survivors.length === 1 ? 'it' : 'them'} are lost, and a last change that had failed may take effect`
 
 const refuseSilent = ({ agent, silent, named, lost, command }: Situation): void => {
-  const unknown = [...silent].filter(([host]) => !lost.includes(host))
+  const unknown = [...silent]
+    .filter(([host]) => !lost.includes(host))
+    .sort(([one], [other]) => one.localeCompare(other))
   if (unknown.length === 0) return
   const hosts = unknown.map(([host]) => host)
   throw new CaravanError(`${agent.title} has no leader, and ${hosts.join(', ')} may have newer data`, {
