@@ -27,6 +27,18 @@ export type TaskFiles = Readonly<{ allocations: readonly string[]; sizes: Sizes 
 const MOST_BYTES = 2 ** 22
 
 /**
+ * For awk: prints a file's lines (`|`), but not those at its end that the container has (`+`).
+ * It compares texts, not counts, because Nomad copies a container's lines late and can miss those of a short run.
+ */
+const OLDER_LINES = `
+/^[+]/ { in_container["|" substr($0, 2)]++ }
+/^[|]/ { line[++last] = $0 }
+END {
+  while (last > 0 && in_container[line[last]]-- > 0) last--
+  for (at = 1; at <= last; at++) print line[at]
+}`
+
+/**
  * Prints the lines of a job's tasks that neither a container nor the journal has. Each file begins with a line
  * `file SOURCE KEY SIZE SECONDS`. A task can write in its directory of logs, so no link is followed there.
  * `since`: seconds. Source: Nomad's "Filesystem", and its `logs` block
@@ -34,25 +46,28 @@ const MOST_BYTES = 2 ** 22
 export const taskFilesScript = ({ allocations, sizes }: TaskFiles, since: number, lines: number): string => `
 sizes=${quote([...sizes].map(([key, size]) => `${key} ${size}`).join('\n'))}
 read_from() { dd if="./$file" iflag=nofollow,nonblock,skip_bytes,count_bytes skip="$1" count=$((size - $1)) bs=64k status=none; }
+container_lines() {
+  [ -n "$created" ] || return 0
+  case $file in
+    *.stdout.*) docker logs --tail ${lines} "$task-$allocation" 2>/dev/null ;;
+    *) docker logs --tail ${lines} "$task-$allocation" 2>&1 >/dev/null ;;
+  esac
+}
 print_file() {
-  task=\${file%.std*} newer=0
+  task=\${file%.std*}
   start=$(printf '%s\\n' "$sizes" | awk -v key="$allocation/$file" '$1 == key { print $2 }')
   [ -z "$(journalctl -q -n 1 -o json "CONTAINER_NAME=$task-$allocation")" ] || return 0
   if created=$($has_docker && docker inspect -f '{{.Created}}' "$task-$allocation" 2>/dev/null); then
     # the container has the newest lines, and all that follow the last reading
     time=$(date -d "$created" +%s.%N)
     [ -z "$start" ] || start=$size
-    case $file in
-      *.stdout.*) newer=$(docker logs --tail ${lines} "$task-$allocation" 2>/dev/null | wc -l) ;;
-      *) newer=$(docker logs --tail ${lines} "$task-$allocation" 2>&1 >/dev/null | wc -l) ;;
-    esac
     [ "$(docker logs --tail ${lines} "$task-$allocation" 2>&1 | wc -l)" -lt ${lines} ] || start=$size
   fi
   [ -n "$start" ] || [ "\${time%.*}" -ge ${since} ] || start=$size
   echo "file $task-$allocation $allocation/$file $size $time"
   [ "\${start:=$((size > ${MOST_BYTES} ? size - ${MOST_BYTES} : 0))}" -lt "$size" ] || return 0
-  read_from "$start" | head -n -"$newer" | tail -n ${lines} | sed 's/^/|/'
-  echo
+  { container_lines | sed 's/^/+/'; echo; read_from "$start" | sed 's/^/|/'; } |
+    LC_ALL=C awk ${quote(OLDER_LINES)} | tail -n ${lines}
 }
 cd -P ${ALLOCATIONS} 2>/dev/null || exit 0
 base=$PWD

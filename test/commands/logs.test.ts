@@ -1,6 +1,11 @@
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import test from 'ava'
 import { parseSince } from '../../commands/logs/index.ts'
 import { parseLog } from '../../commands/logs/read.ts'
+import { taskFilesScript } from '../../commands/logs/task-files.ts'
 import fc from '../property.ts'
 
 test('reads any text of a task as one message, from the journal and from Docker', (t) => {
@@ -23,3 +28,23 @@ test('--since takes an age or a time, and rejects anything else', (t) => {
   for (const text of ['', '10', 'yesterday', '2026-13-01', '-1h'])
     t.throws(() => parseSince(text), { message: /such as 10m/ })
 })
+
+const CRASH = ['serving', 'panic: no URL', '', 'main.serve()']
+const NEXT_RUN = ['panic: no URL', '', 'main.main()']
+
+// Nomad copies a container's lines with a delay, and can miss those of a short run.
+for (const copied of [0, 1, 2, 3])
+  test(`prints a whole crash when Nomad's file has ${copied} of the next container's 3 lines`, (t) => {
+    const dir = realpathSync(mkdtempSync(join(tmpdir(), 'caravan-logs-')))
+    t.teardown(() => rmSync(dir, { recursive: true }))
+    mkdirSync(join(dir, 'a/alloc/logs'), { recursive: true })
+    writeFileSync(join(dir, 'a/alloc/logs/web.stderr.0'), `${[...CRASH, ...NEXT_RUN.slice(0, copied)].join('\n')}\n`)
+    const script = `echo now 9
+has_docker=true
+journalctl() { :; }
+docker() { if [ "$1" = inspect ]; then echo 2026-01-01T00:00:00Z; else echo '${NEXT_RUN.join('\n')}' >&2; fi; }
+${taskFilesScript({ allocations: ['a'], sizes: new Map() }, 0, 100).replace('/opt/nomad/data/alloc', dir)}`
+    const { ended } = parseLog(execFileSync('sh', ['-c', script], { encoding: 'utf8' }))
+    const printed = ended.map(({ message }) => message)
+    t.deepEqual(printed, CRASH)
+  })

@@ -70,7 +70,7 @@ const ON_NEW_MACHINES: Parts = {
   'lab/hetzner': ['hetzner', 'commands/machines', 'lab/hetzner'],
   'lab/import': ['commands/import', 'core/imported'],
   'lab/import-trial': ['commands/import', 'core/imported', 'core/resources'],
-  'lab/jobs-page': [...JOBS, 'docs/roles/jobs.md'],
+  'lab/jobs-page': [...JOBS, 'commands/logs', 'docs/roles/jobs.md'],
   'lab/lab': ['lab'],
   'lab/last-release': ['roles', 'templates', 'hashicorp', ...UNITS],
   'lab/laws': ['core/resources', 'testing'],
