@@ -9,6 +9,7 @@ import { PATH } from '../programs/known.ts'
 import { NEEDING_A_PUBLISHER, SLOW_FILES, type SlowFile } from './parts.ts'
 import { codeOf, REASONS, readPasses, recordPass, whyDue } from './passes.ts'
 import { passesWhole } from './run-file.ts'
+import { bootSavedCluster, deleteSavedCluster, hasSavedCluster, saveCluster } from './saved-cluster.ts'
 
 const OPTIONS = {
   check: { type: 'boolean' },
@@ -41,6 +42,23 @@ const renewMachines = async (file: SlowFile, programs: string | undefined): Prom
   await labReset({ log: console.log, ...(programs && suiteOf(file) === 'crate' && { programs }) })
 }
 
+const prepareMachines = async (file: SlowFile, programs: string | undefined): Promise<void> => {
+  if (file.machines !== 'cluster' && file.machines !== 'own cluster') return renewMachines(file, programs)
+  try {
+    if (!hasSavedCluster()) {
+      console.log('setting up a cluster, and saving its disks')
+      await renewMachines(file, programs)
+      await saveCluster()
+    }
+    console.log('booting the saved cluster')
+    await bootSavedCluster()
+  } catch (error) {
+    console.log(`the saved cluster failed, so ${file.name} gets new machines: ${(error as Error).message}`)
+    deleteSavedCluster()
+    await renewMachines(file, programs)
+  }
+}
+
 const runAndRecord = async (file: SlowFile): Promise<boolean> => {
   const commit = execFileSync('git', ['rev-parse', '--short=8', 'HEAD'], { encoding: 'utf8' }).trim()
   const code = codeOf(file.covers)
@@ -69,10 +87,11 @@ const runDue = async (files: readonly SlowFile[], minutes: number, programs: str
   for (const file of dueAmong(files)) {
     const lastSeconds = readPasses()[file.name]?.seconds ?? 0
     if (process.uptime() + lastSeconds > minutes * 60) continue
-    if (file.machines !== 'none' && file.machines !== running) await renewMachines(file, programs)
+    if (file.machines !== 'none' && file.machines !== running) await prepareMachines(file, programs)
     const hasPassed = await runAndRecord(file)
     if (!hasPassed) failed.push(file.name)
-    running = hasPassed && file.machines !== 'new' ? file.machines : undefined
+    const isShared = file.machines === 'cluster' || file.machines === 'shop'
+    running = hasPassed && isShared ? file.machines : undefined
   }
   return failed
 }

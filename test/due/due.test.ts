@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
@@ -7,6 +7,7 @@ import { needs } from '../programs/needs.ts'
 import { SLOW_FILES } from './parts.ts'
 import { codeOf, whyDue } from './passes.ts'
 import { passesWhole } from './run-file.ts'
+import { isFresh } from './saved-cluster.ts'
 
 const newDirectory = (t: ExecutionContext): string => {
   const directory = mkdtempSync(join(tmpdir(), 'caravan-due-'))
@@ -35,6 +36,17 @@ needs('git')('makes a file due after a release or a change of its own part', (t)
     t.is(whyDue(pass, after(change)), 'its part has changed', change)
     t.is(whyDue(pass, after('git clean -qf; git checkout -q .')), undefined, change)
   }
+})
+
+test('rejects a saved cluster that is incomplete, of other code, or four days old', (t) => {
+  const stamp = join(newDirectory(t), 'code')
+  t.false(isFresh(stamp, 'a'))
+  writeFileSync(stamp, 'a')
+  t.true(isFresh(stamp, 'a'))
+  t.false(isFresh(stamp, 'b'))
+  const fourDaysAgo = Date.now() / 1000 - 4 * 24 * 3600
+  utimesSync(stamp, fourDaysAgo, fourDaysAgo)
+  t.false(isFresh(stamp, 'a'))
 })
 
 test('starts the lab files that make their own machines in the order in which they are due', async (t) => {

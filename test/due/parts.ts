@@ -7,6 +7,7 @@ const trials = (group: string, resources: readonly string[]) => [
   ...['common', ...resources].map((folder) => `core/resources/${folder}`),
 ]
 
+export const PRODUCT = ['commands', 'core', 'hashicorp', 'hetzner', 'playbooks', 'roles', 'templates', 'versions.yaml']
 const ENGINE = ['core/converge', 'core/declare', 'core/remote']
 const AGENTS = [...role('consul', 'nomad'), 'hashicorp', 'core/converge/cluster']
 const BACKUPS = [...role('backup'), 'commands/backup']
@@ -43,8 +44,15 @@ const ON_SHOP: Parts = {
   'lab/visitor-path': [...HEALTH, ...role('haproxy', 'jobs')],
 }
 
-const ON_NEW_MACHINES: Parts = {
+/** These also begin with the lab's cluster, but leave it unfit for another file. */
+const ON_OWN_CLUSTER: Parts = {
   'lab/backup': BACKUPS,
+  'lab/leaving': [...SECRETS, ...LOGINS, 'docs/day-2/leaving.md'],
+  'lab/members': ['commands/members', ...AGENTS],
+  'lab/rotation': [...SECRETS, ...AGENTS],
+}
+
+const ON_NEW_MACHINES: Parts = {
   'lab/bad-compose': [...UNDO, ...COMPOSE, 'examples/compose-app'],
   'lab/bad-example': [...UNDO, ...UNITS, 'examples/web-and-database'],
   'lab/bad-input': ['core/inventory', 'commands/cli'],
@@ -75,11 +83,9 @@ const ON_NEW_MACHINES: Parts = {
   'lab/last-release': ['roles', 'templates', 'hashicorp', ...UNITS],
   'lab/laws': ['core/resources', 'testing'],
   'lab/least-secret': [...SECRETS, ...AGENTS],
-  'lab/leaving': [...SECRETS, ...LOGINS, 'docs/day-2/leaving.md'],
   'lab/lived-in': ['roles'],
   'lab/local': ['core/remote', 'core/inventory', 'docs/local.md'],
   'lab/logins': LOGINS,
-  'lab/members': ['commands/members', ...AGENTS],
   'lab/mirror': ['lab/mirror', 'core/artifacts'],
   'lab/netplan': ['roles/netplan', 'core/resources/network'],
   'lab/one-server': BACKUPS,
@@ -90,14 +96,12 @@ const ON_NEW_MACHINES: Parts = {
   'lab/publish': role('haproxy'),
   'lab/restore-faults': BACKUPS,
   'lab/rollout': ENGINE,
-  'lab/rotation': [...SECRETS, ...AGENTS],
   'lab/server-applications': BACKUPS,
   'lab/server-backups': BACKUPS,
   'lab/server-data': BACKUPS,
   'lab/setup': ['commands/setup'],
   'lab/shared-nginx': [...UNITS, 'core/converge/observe'],
-  // every change of the product makes this file due
-  'lab/site': ['commands', 'core', 'hashicorp', 'hetzner', 'playbooks', 'roles', 'templates', 'versions.yaml'],
+  'lab/site': PRODUCT,
   'lab/sqlite-backups': BACKUPS,
   'lab/ssh': ['core/remote'],
   'lab/sshd': [...LOGINS, 'test/lab/sshd.ts'],
@@ -154,7 +158,7 @@ export type SlowFile = Readonly<{
   /** Such as `lab/undo`. */
   name: string
   path: string
-  machines: 'none' | 'cluster' | 'shop' | 'new'
+  machines: 'none' | 'cluster' | 'shop' | 'own cluster' | 'new'
   /** Files and folders, with `path` among them. */
   covers: readonly string[]
 }>
@@ -169,5 +173,6 @@ export const SLOW_FILES = [
   ...filesOf('none', WITHOUT_LAB),
   ...filesOf('cluster', ON_CLUSTER),
   ...filesOf('shop', ON_SHOP),
+  ...filesOf('own cluster', ON_OWN_CLUSTER),
   ...filesOf('new', ON_NEW_MACHINES),
 ]

@@ -1,0 +1,53 @@
+/** A saved copy of the lab with its cluster, because a boot is faster than a first run. */
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { labDir, labNodes } from '../../lab/config.ts'
+import { labDown, labUp } from '../../lab/index.ts'
+import { turnOff } from '../../lab/machine.ts'
+import { run } from '../../lab/shell.ts'
+import { patiently, playbook } from '../lab/cluster.ts'
+import { NODES } from '../lab/machines.ts'
+import { PRODUCT } from './parts.ts'
+import { codeOf } from './passes.ts'
+
+/** A Consul server refuses to start after seven days offline. Source: Consul, `server_rejoin_age_max` */
+const MAX_AGE_MILLISECONDS = 3 * 24 * 3_600_000
+const RECOVERY_SECONDS = 300
+
+const SAVED = `${labDir()}-saved`
+const COPY = join(SAVED, 'lab')
+/** Written last, so a copy that was cut off is never used. */
+const STAMP = join(SAVED, 'code')
+
+const presentCode = (): string => `${codeOf([...PRODUCT, 'lab']).hash} ${process.env.CARAVAN_LAB_BUILD ?? ''}`
+
+export const isFresh = (stamp: string, code: string): boolean =>
+  existsSync(stamp) &&
+  readFileSync(stamp, 'utf8') === code &&
+  Date.now() - statSync(stamp).mtimeMs < MAX_AGE_MILLISECONDS
+
+export const hasSavedCluster = (): boolean => isFresh(STAMP, presentCode())
+
+export const deleteSavedCluster = (): void => {
+  rmSync(STAMP, { force: true })
+  rmSync(SAVED, { recursive: true, force: true })
+}
+
+/** Converges the lab's machines, shuts them down and copies their disks with the secrets and the lock. */
+export const saveCluster = async (): Promise<void> => {
+  deleteSavedCluster()
+  const code = presentCode()
+  await playbook('site', '--yes')
+  await Promise.all(labNodes(NODES.length).map(turnOff))
+  await run(['mkdir', '-m', '700', SAVED])
+  await run(['cp', '-aT', labDir(), COPY])
+  writeFileSync(STAMP, code)
+}
+
+/** Replaces the lab with the saved one, and waits until `status` passes. */
+export const bootSavedCluster = async (): Promise<void> => {
+  await labDown()
+  await run(['cp', '-aT', COPY, labDir()])
+  await labUp({ log: console.log })
+  await patiently(() => playbook('status'), RECOVERY_SECONDS)
+}
