@@ -17,6 +17,11 @@ const OPTIONS = {
   programs: { type: 'string' },
 } as const
 
+const USAGE = 'usage: npm run test:due -- [--check] [--minutes N] [--programs DIRECTORY] [FILE or SUITE]…'
+
+/** The time to set up, save and boot a cluster on two cores. */
+const CLUSTER_SECONDS = 300
+
 const SCRIPTS: Readonly<Record<string, string>> = { lab: 'test:lab:full', scale: 'test:fuzz' }
 
 const suiteOf = ({ name }: SlowFile): string => name.slice(0, name.indexOf('/'))
@@ -42,21 +47,28 @@ const renewMachines = async (file: SlowFile, programs: string | undefined): Prom
   await labReset({ log: console.log, ...(programs && suiteOf(file) === 'crate' && { programs }) })
 }
 
+const usesSavedCluster = ({ machines }: SlowFile): boolean => machines === 'cluster' || machines === 'own cluster'
+
+const startSavedCluster = async (file: SlowFile): Promise<void> => {
+  if (!hasSavedCluster()) {
+    console.log('setting up a cluster, and saving its disks')
+    await renewMachines(file, undefined)
+    await saveCluster()
+    await labDown()
+  }
+  console.log('booting the saved cluster')
+  await bootSavedCluster()
+}
+
 const prepareMachines = async (file: SlowFile, programs: string | undefined): Promise<void> => {
-  if (file.machines !== 'cluster' && file.machines !== 'own cluster') return renewMachines(file, programs)
-  try {
-    if (!hasSavedCluster()) {
-      console.log('setting up a cluster, and saving its disks')
-      await renewMachines(file, programs)
-      await saveCluster()
-    }
-    console.log('booting the saved cluster')
-    await bootSavedCluster()
-  } catch (error) {
-    console.log(`the saved cluster failed, so ${file.name} gets new machines: ${(error as Error).message}`)
+  if (!usesSavedCluster(file)) return renewMachines(file, programs)
+  // this fails if another checkout has the lab, which is not a fault of the saved disks
+  await labDown()
+  await startSavedCluster(file).catch(async (error: Error & { stdout?: string }) => {
+    console.log(`the saved cluster failed, so ${file.name} gets new machines: ${error.message}\n${error.stdout ?? ''}`)
     deleteSavedCluster()
     await renewMachines(file, programs)
-  }
+  })
 }
 
 const runAndRecord = async (file: SlowFile): Promise<boolean> => {
@@ -85,9 +97,14 @@ const runDue = async (files: readonly SlowFile[], minutes: number, programs: str
   const failed: string[] = []
   let running: SlowFile['machines'] | undefined
   for (const file of dueAmong(files)) {
+    const needsMachines = file.machines !== 'none' && file.machines !== running
     const lastSeconds = readPasses()[file.name]?.seconds ?? 0
-    if (process.uptime() + lastSeconds > minutes * 60) continue
-    if (file.machines !== 'none' && file.machines !== running) await prepareMachines(file, programs)
+    const seconds = lastSeconds + (needsMachines && usesSavedCluster(file) ? CLUSTER_SECONDS : 0)
+    if (process.uptime() + seconds > minutes * 60) {
+      console.log(`${file.name} is left out, because it may take ${Math.ceil(seconds / 60)} min`)
+      continue
+    }
+    if (needsMachines) await prepareMachines(file, programs)
     const hasPassed = await runAndRecord(file)
     if (!hasPassed) failed.push(file.name)
     const isShared = file.machines === 'cluster' || file.machines === 'shop'
@@ -111,7 +128,7 @@ const main = async (): Promise<void> => {
   process.exitCode = due.length === 0 ? 0 : 1
 }
 
-await main().catch((error: Error) => {
-  console.error(`test:due: ${error.message}`)
+await main().catch((error: NodeJS.ErrnoException) => {
+  console.error(error.code === 'ERR_PARSE_ARGS_UNKNOWN_OPTION' ? USAGE : `test:due: ${error.message}`)
   process.exitCode = 1
 })

@@ -1,8 +1,9 @@
 /** A saved copy of the lab with its cluster, because a boot is faster than a first run. */
-import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { labDir, labNodes } from '../../lab/config.ts'
-import { labDown, labUp } from '../../lab/index.ts'
+import { labDir, labNodes, type Node } from '../../lab/config.ts'
+import { machinePath } from '../../lab/disk.ts'
+import { labUp } from '../../lab/index.ts'
 import { turnOff } from '../../lab/machine.ts'
 import { run } from '../../lab/shell.ts'
 import { patiently, playbook } from '../lab/cluster.ts'
@@ -12,7 +13,7 @@ import { codeOf } from './passes.ts'
 
 /** A Consul server refuses to start after seven days offline. Source: Consul, `server_rejoin_age_max` */
 const MAX_AGE_MILLISECONDS = 3 * 24 * 3_600_000
-const RECOVERY_SECONDS = 300
+const RECOVERY_SECONDS = 180
 
 const SAVED = `${labDir()}-saved`
 const COPY = join(SAVED, 'lab')
@@ -44,10 +45,25 @@ export const saveCluster = async (): Promise<void> => {
   writeFileSync(STAMP, code)
 }
 
-/** Replaces the lab with the saved one, and waits until `status` passes. */
+/** A copied program has a new inode, so a run would install it again. Source: core/resources/artifact/stamp.sh */
+const renewInodes = (node: Node): void => {
+  const disk = machinePath(node, 'upper')
+  for (const stamp of globSync(join(disk, 'var/lib/caravan/artifacts/*'))) {
+    const renewed = readFileSync(stamp, 'utf8').replace(
+      /^\d+( [^/\n]+)(.*)/gm,
+      (_, facts: string, path: string) => `${statSync(join(disk, path), { bigint: true }).ino}${facts}${path}`,
+    )
+    writeFileSync(stamp, renewed)
+  }
+}
+
+/** Replaces a lab that is down with the saved one. Waits until `status` passes, and fails if a run would change anything. */
 export const bootSavedCluster = async (): Promise<void> => {
-  await labDown()
+  rmSync(labDir(), { recursive: true, force: true })
   await run(['cp', '-aT', COPY, labDir()])
+  for (const node of labNodes(NODES.length)) renewInodes(node)
   await labUp({ log: console.log })
+  console.log(`waiting up to ${RECOVERY_SECONDS} s for status to pass`)
   await patiently(() => playbook('status'), RECOVERY_SECONDS)
+  await playbook('site', '--check')
 }
