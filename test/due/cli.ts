@@ -1,6 +1,6 @@
 /** npm run test:due: runs the slow files that are due. CONTRIBUTING.md describes it. */
 import { execFileSync } from 'node:child_process'
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { didYouMean } from '../../core/text/nearest.ts'
 import { labDown, labReset } from '../../lab/index.ts'
@@ -8,7 +8,7 @@ import { inventoryPath } from '../../lab/inventory.ts'
 import { PATH } from '../programs/known.ts'
 import { NEEDING_A_PUBLISHER, SLOW_FILES, type SlowFile } from './parts.ts'
 import { codeOf, REASONS, readPasses, recordPass, whyDue } from './passes.ts'
-import { passesWhole } from './run-file.ts'
+import { passesWhole, usesOnly } from './run-file.ts'
 import { bootSavedCluster, deleteSavedCluster, hasSavedCluster, saveCluster } from './saved-cluster.ts'
 
 const OPTIONS = {
@@ -17,7 +17,8 @@ const OPTIONS = {
   programs: { type: 'string' },
 } as const
 
-const USAGE = 'usage: npm run test:due -- [--check] [--minutes N] [--programs DIRECTORY] [FILE or SUITE]…'
+const USAGE = `usage: npm run test:due -- [--check] [--minutes N] [--programs DIRECTORY] [FILE or SUITE]…
+Without --check, it replaces the lab's machines and files.`
 
 /** The time to set up, save and boot a cluster on two cores. */
 const CLUSTER_SECONDS = 300
@@ -76,9 +77,9 @@ const runAndRecord = async (file: SlowFile): Promise<boolean> => {
   const code = codeOf(file.covers)
   const script = SCRIPTS[suiteOf(file)] ?? `test:${suiteOf(file)}`
   const began = performance.now()
-  const hasPassed = await passesWhole(['npm', 'run', '-s', script, '--', file.path], (text) =>
-    process.stdout.write(text),
-  )
+  const command = ['npm', 'run', '-s', script, '--', file.path] as const
+  const isNarrowed = usesOnly(readFileSync(file.path, 'utf8'))
+  const hasPassed = (await passesWhole(command, (text) => process.stdout.write(text))) && !isNarrowed
   const seconds = Math.round((performance.now() - began) / 1000)
   if (hasPassed && codeOf(file.covers).hash !== code.hash) {
     console.log(`${file.name} is not recorded, because its part changed while it ran`)

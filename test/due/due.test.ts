@@ -6,7 +6,7 @@ import test, { type ExecutionContext } from 'ava'
 import { needs } from '../programs/needs.ts'
 import { SLOW_FILES } from './parts.ts'
 import { codeOf, whyDue } from './passes.ts'
-import { passesWhole } from './run-file.ts'
+import { passesWhole, usesOnly } from './run-file.ts'
 import { isFresh } from './saved-cluster.ts'
 
 const newDirectory = (t: ExecutionContext): string => {
@@ -47,6 +47,10 @@ test('rejects a saved cluster that is incomplete, of other code, or four days ol
   const fourDaysAgo = Date.now() / 1000 - 4 * 24 * 3600
   utimesSync(stamp, fourDaysAgo, fourDaysAgo)
   t.false(isFresh(stamp, 'a'))
+})
+
+test('detects a file that runs only some of its tests', (t) => {
+  t.deepEqual(['test.serial.only(', 'slow.only(', '...only('].map(usesOnly), [true, true, false])
 })
 
 test('starts the lab files that make their own machines in the order in which they are due', async (t) => {

@@ -5,6 +5,9 @@ import { stripVTControlCharacters } from 'node:util'
 /** Other variables of Caravan select cases, lower counts or keep machines, so a pass would not be whole. */
 const HARMLESS = ['CARAVAN_LAB', 'CARAVAN_LAB_BUILD', 'CARAVAN_SEED']
 
+/** ava does not report the tests that `only` leaves out. */
+export const usesOnly = (source: string): boolean => /\w\.only\(/.test(source)
+
 /** Runs a command that starts ava. Returns whether all of its tests ran and passed. */
 export const passesWhole = async (
   [program, ...words]: readonly [string, ...string[]],
