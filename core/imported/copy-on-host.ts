@@ -1,4 +1,5 @@
 /** The module `copy` with `remote_src`. Source: Ansible's modules/copy.py */
+
 import { hash } from 'node:crypto'
 import { basename, dirname, join, resolve } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
@@ -7,9 +8,10 @@ import { hostFunctions, sequence } from '../local/host-script.ts'
 import type { OwnershipOptions } from '../resources/common/ownership.ts'
 import { refuseUsersLinks } from '../resources/common/reads.ts'
 import { command, commandType } from '../resources/run/command.ts'
+import { upwards } from '../text/paths.ts'
 import { fitting } from './places.ts'
 import { sh } from './scripts.ts'
-import { removes, upwards } from './trail.ts'
+import { removes } from './trail.ts'
 
 const reads = hostFunctions('resources/common/reads.sh')
 

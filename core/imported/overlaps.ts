@@ -1,9 +1,11 @@
 /** A task may meet the work of an earlier one at its path, above or below it, or through a link. */
+
 import { dirname } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
 import { identityOf, type Resource } from '../declare/resource.ts'
+import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
-import { is, isBelow, names, namesAround, namesOf, pathOf, trailOf, upwards } from './trail.ts'
+import { is, isBelow, names, namesAround, namesOf, pathOf, trailOf } from './trail.ts'
 
 const isEdit = (resource: Resource): boolean => is(resource, 'line', 'block', 'ini', 'replace')
 

@@ -2,6 +2,7 @@
  * Ansible leaves paths below the directories of two users, as when a copied tree gets a new owner. No single user can
  * work along such a path. So root enters its directory, and the owner of that one works there. See pinned.sh.
  */
+
 import { basename, dirname } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
 import type { Reply } from '../declare/inquiry.ts'
@@ -12,9 +13,10 @@ import { eachProbe } from '../resources/common/each.ts'
 import { unexpectedOutput } from '../resources/common/observe.ts'
 import type { Ownership } from '../resources/common/ownership.ts'
 import { declaredOf } from '../resources/files/kept.ts'
+import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
 import { type Places, placesAt } from './places.ts'
-import { afterCommands, pathOf, upwards } from './trail.ts'
+import { afterCommands, is, pathOf } from './trail.ts'
 
 const sh = hostFunctions('imported/pinned.sh')
 
@@ -146,12 +148,23 @@ const pinnedType = (type: Type): Type => {
 /** Equal declarations merge only if they have one type. */
 const pinnedTypes = new WeakMap<Type, Type>()
 
+/** The resource at the path to which a declared link above it leads. */
+const pastLink = (places: Places, resource: Resource): Resource => {
+  const link = upwards(dirname(pathOf(resource) ?? '/')).findLast((above) => places.declared('symlink', above))
+  if (link === undefined) return resource
+  const { id, want } = resource
+  const moved = (path: string) => places.real(link) + path.slice(link.length)
+  return amended(resource, { id: moved(id), want: { ...want, ...(want.path && { path: moved(want.path) }) } })
+}
+
 /** The resource, which works inside its directory if the way there has several owners. */
-export const pinnedIfMixed = (declaring: Declaring, resource: Resource): Resource => {
+export const pinnedIfMixed = (declaring: Declaring, given: Resource): Resource => {
+  if (!is(given, ...EDITS, ...WHOLES)) return given
+  const resource = pastLink(placesAt(declaring), given)
   const { type, want } = resource
-  const directory = [...EDITS, ...WHOLES].includes(type.name) ? dirname(pathOf(resource) ?? '/') : '/'
+  const directory = dirname(pathOf(resource) ?? '/')
   // no user owns a directory at the top
-  if (upwards(directory).length < 2 || !needsPin(declaring, resource, directory)) return resource
+  if (upwards(directory).length < 2 || !needsPin(declaring, resource, directory)) return given
   if (!pinnedTypes.has(type)) pinnedTypes.set(type, pinnedType(type))
   // another want makes the run observe it again
   return amended(resource, { type: pinnedTypes.get(type) as Type, want: { ...want, isPinned: true } })

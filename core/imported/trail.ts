@@ -1,11 +1,10 @@
 /** The resources that imported roles have declared on a host so far, by their paths. */
+
 import { dirname, resolve } from 'node:path/posix'
 import { type Resource, writtenBy } from '../declare/resource.ts'
 import { revealed } from '../secrets/secret.ts'
+import { upwards } from '../text/paths.ts'
 import type { Declaring, Memory } from './frame.ts'
-
-/** The path and its parents, without `/`. */
-export const upwards = (path: string): readonly string[] => (path === '/' ? [] : [path, ...upwards(dirname(path))])
 
 export const isBelow = (path: string, top: string): boolean => path.startsWith(`${top}/`)
 

@@ -4,15 +4,22 @@ import { HOUR, saySkipped, slow } from './full.ts'
 import { benchFor, type Results, withAnsible, withCaravan } from './import-sequences/bench.ts'
 import { sequencesOf } from './import-sequences/sequences.ts'
 import { filesFor, importCases, type Result } from './import-trial/tools.ts'
-import { verdictOf } from './import-trial/verdict.ts'
+import { isListedRefusal, verdictOf } from './import-trial/verdict.ts'
 
 saySkipped('generated sequences of tasks beside the real Ansible')
 
 const { CARAVAN_SEED = '1', CARAVAN_SEQUENCES = '200', CARAVAN_ONLY, CARAVAN_CODE } = process.env
 
+/** A plan cannot refuse a state that an earlier task brings about. */
+const verdictOfRun = (theirs: Result, ours: Result) => {
+  const verdict = verdictOf(theirs, ours)
+  return verdict === 'differs' && isListedRefusal(ours.reason) ? 'refused in mid-run' : verdict
+}
+
 /** That of the first run that is not equal, because the next starts from another state. */
 const verdictOfRuns = (theirs: Results, ours: Results) =>
-  theirs.map((result, run) => verdictOf(result, ours[run] as Result)).find((verdict) => verdict !== 'equal') ?? 'equal'
+  theirs.map((result, run) => verdictOfRun(result, ours[run] as Result)).find((verdict) => verdict !== 'equal') ??
+  'equal'
 
 slow('ends both runs of each sequence as Ansible does, or with a hole or a listed refusal', async (t) => {
   t.timeout(2 * HOUR)

@@ -1,5 +1,5 @@
 /** A play with inquiries is applied in parts, because a change may alter the reply to a later inquiry. */
-import { type Resource, writtenBy } from '../../declare/resource.ts'
+import { type Resource, thingOf, writtenBy } from '../../declare/resource.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
 import { observeEntries } from '../observe/observe.ts'
@@ -17,12 +17,11 @@ const beginsPart = ({ type }: Resource): boolean =>
 const looksAtApply = (resource: Resource): boolean =>
   writtenBy(resource).every(({ edits, isInitial, becomes }) => (edits && !isInitial) || becomes === 'as it is')
 
-/** Whether a planned change before the entry may alter its work, or the guard of an imported command. */
-const isOutdated = ({ identity, resource }: Entry, planned: ReadonlyMap<string, Planned>): boolean => {
+/** Whether the change of a thing before the resource may alter its `own` work, or the guard of an imported command. */
+const isOutdated = (resource: Resource, own: Planned | undefined, changing: ReadonlySet<string>): boolean => {
   const { type, want, endsPart, follows = [] } = resource
-  const own = planned.get(identity)
   if (endsPart && type.name === 'command') return want.on === undefined && (own === undefined || own.isRecheck === true)
-  return follows.some((earlier) => planned.has(earlier)) && !(own && !resource.overrules && looksAtApply(resource))
+  return follows.some((earlier) => changing.has(earlier)) && !(own && !resource.overrules && looksAtApply(resource))
 }
 
 /** The rest of the play up to the first resource that begins a part after a change, or through the first change that ends a part. */
@@ -34,7 +33,9 @@ export const nextPart = (hostRun: HostRun, play: number, planned: readonly Plann
   // packages that follow each other stay one transaction
   const isBatched = ({ type }: Resource) => type === ending?.resource.type && type.batches?.applyAll !== undefined
   const byIdentity = new Map(planned.map((work) => [work.identity, work]))
-  const begins = (entry: Entry) => beginsPart(entry.resource) || isOutdated(entry, byIdentity)
+  const things = new Set(planned.map(({ resource }) => thingOf(resource)))
+  const begins = ({ identity, resource }: Entry) =>
+    beginsPart(resource) || isOutdated(resource, byIdentity.get(identity), things)
   const end = rest.findIndex(
     (entry, index) => start >= 0 && index > start && (begins(entry) || (index > last && !isBatched(entry.resource))),
   )

@@ -1,6 +1,7 @@
 /** Which observations of a host the run's own changes may have outdated. */
 import { basename } from 'node:path/posix'
 import { Unknown } from '../../declare/resource.ts'
+import { upwards } from '../../text/paths.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
 import type { Entry } from './compile.ts'
 
@@ -15,9 +16,6 @@ const READ_BY_ALL = [
 /** Undefined: any path. */
 const observedBy = ({ resource: { type, id, want } }: Entry, have: unknown): readonly string[] | undefined =>
   Unknown.is(have) ? undefined : type.observes?.(id, want, have)
-
-const upwards = (path: string): readonly string[] =>
-  path === '' ? [] : [path, ...upwards(path.slice(0, Math.max(0, path.lastIndexOf('/'))))]
 
 /** Returns a test for a path that is one of these, above or below one, or perhaps the same through a linked directory. */
 const touching = (changed: readonly string[]) => {

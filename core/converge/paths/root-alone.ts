@@ -2,6 +2,7 @@ import { ANY_USER, describe, type Resource, Unknown, type Written, writtenBy } f
 import { ConflictError, ProbeError } from '../../errors.ts'
 import { hoistFunctions, hostFunctions, sequence } from '../../local/host-script.ts'
 import { heredoc, quote, words } from '../../remote/shell.ts'
+import { upwards } from '../../text/paths.ts'
 import { componentOf, WHY } from './path-users.ts'
 
 const sh = hostFunctions('converge/paths/root-alone.sh')
@@ -13,8 +14,6 @@ const directoryOf = ({ path }: Written): string => parentOf(path) || '/'
 
 /** Has no trailing `/`, so the parent of `/etc` is ''. */
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))
-
-const upwards = (path: string): readonly string[] => (path === '' ? [] : [path, ...upwards(parentOf(path))])
 
 /** The probe has only the name of a directory's user, so the apply compares a number with it. */
 const isNumber = (user = ''): boolean => /^[1-9]\d*$/.test(user)

@@ -247,12 +247,15 @@ const planEntry = (
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }
   } catch (error) {
-    // Replacing the program does not resolve a foreign set-up.
-    if (!replaced || !(error instanceof ProbeError) || error instanceof ForeignError) throw error
-    const from = `(provisional, since the program that answers is replaced first: ${error.message})`
-    return notYet(entry, { from }, new Unknown(error.message))
+    const first = replaced ? 'the program that answers is replaced' : changeOfPath(entry, changed)
+    // An earlier change does not resolve a foreign set-up.
+    if (first === undefined || !(error instanceof ProbeError) || error instanceof ForeignError) throw error
+    return notYet(entry, { from: `(provisional, since ${first} first: ${error.message})` }, new Unknown(error.message))
   }
 }
+
+const changeOfPath = ({ resource }: Entry, changed: Progress['changed']): string | undefined =>
+  resource.follows?.some((thing) => changed.has(thing)) ? 'another task changes the path' : undefined
 
 /** Another group or mode does not take a directory from its owner, unless it shares the directory. */
 const mayMakeTrusted = ({ why }: Unknown, changes: readonly Change[] = []): boolean =>

@@ -1,13 +1,17 @@
 /** Work for every run, such as an imported command without a guard, is planned like a change. It is not drift. */
 
-import { describe, overruledBy } from '../../declare/resource.ts'
+import { describe, overruledBy, thingOf } from '../../declare/resource.ts'
 import type { HostRun } from '../host-run.ts'
 import { type HostPlan, type HostState, type Plan, type Planned, planHost } from './plan.ts'
 
 const recurs = ({ changes }: Planned): boolean => changes.some(({ was }) => was === 'recurring')
 
-export const overruledIn = (entries: HostState['entries']): ReadonlySet<string> =>
-  new Set(entries.flatMap(({ resource }) => overruledBy(resource)))
+/** The identities of the states that a later task overrules, with all their steps. */
+export const overruledIn = (entries: HostState['entries']): ReadonlySet<string> => {
+  const things = new Set(entries.flatMap(({ resource }) => overruledBy(resource)))
+  if (things.size === 0) return things
+  return new Set(entries.flatMap(({ identity, resource }) => (things.has(thingOf(resource)) ? identity : [])))
+}
 
 /** The plan that the host would have without that work, and without the states that a later task overrules. */
 export const driftOf = (state: HostState, plan: HostPlan): HostPlan => {

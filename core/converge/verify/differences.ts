@@ -1,5 +1,6 @@
-import type { Resource } from '../../declare/resource.ts'
+import { type Resource, thingOf, writtenBy } from '../../declare/resource.ts'
 import type { CaravanError } from '../../errors.ts'
+import { upwards } from '../../text/paths.ts'
 import { type HostRun, leaveRun, type RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
 import { planHost } from '../plan/plan.ts'
@@ -17,12 +18,26 @@ const leftToCommands = (entries: readonly Entry[], { made }: HostRun, { plays }:
   return new Set(before.filter(({ play, resource }) => plays[play]?.role.isImported && !resource.want.running))
 }
 
-/** An imported task may undo an earlier one at its path, or the guard of an earlier command. */
-const leftToTasks = ({ entries, made }: HostRun): readonly Entry[] => {
+const pathsOf = (resource: Resource): readonly string[] => writtenBy(resource).map(({ path }) => path)
+
+/** An imported task may undo an earlier one at its path or below it, or the guard of an earlier command. */
+const leftToTasks = ({ entries, made }: HostRun, { plays }: RunInput): readonly Entry[] => {
+  const identities = new Set(made.map(({ identity }) => identity))
   const followed = new Set(made.flatMap(({ resource }) => resource.follows ?? []))
   const last = entries.findIndex(({ identity }) => identity === made.at(-1)?.identity)
+  const imported = entries.filter(({ play }) => plays[play]?.role.isImported)
+  const changedLater = new Set<string>()
+  const belowChanges = new Set<Entry>()
+  for (const entry of imported.toReversed()) {
+    const paths = pathsOf(entry.resource)
+    if (paths.flatMap(upwards).some((path) => changedLater.has(path))) belowChanges.add(entry)
+    if (identities.has(entry.identity)) for (const path of paths) changedLater.add(path)
+  }
   return entries.filter(
-    ({ identity, resource }, index) => followed.has(identity) || (index < last && isImportedCommand(resource)),
+    (entry, index) =>
+      belowChanges.has(entry) ||
+      followed.has(thingOf(entry.resource)) ||
+      (index < last && isImportedCommand(entry.resource)),
   )
 }
 
@@ -37,7 +52,9 @@ export const reportDifferences = (hostRun: HostRun, input: RunInput): void => {
   const overruled = overruledIn(hostRun.entries)
   const entries = hostRun.entries.filter(({ identity }) => !overruled.has(identity))
   const ofCommands = leftToCommands(entries, hostRun, input)
-  const ofTasks = leftToTasks(hostRun).filter((entry) => !ofCommands.has(entry) && !overruled.has(entry.identity))
+  const ofTasks = leftToTasks(hostRun, input).filter(
+    (entry) => !ofCommands.has(entry) && !overruled.has(entry.identity),
+  )
   const excused = new Set([...ofCommands, ...ofTasks])
   for (const { details } of ofTasks.flatMap((entry) => differencesIn([entry], hostRun)))
     input.emit({

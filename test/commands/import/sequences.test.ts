@@ -170,6 +170,14 @@ const SEQUENCES: Readonly<Record<string, readonly [readonly string[], Readonly<R
     ['file: path=DIR/d state=directory owner=daemon', 'shell: mkdir -p DIR/d/e/f', 'file: path=DIR/d/e state=absent', 'shell: ls DIR/d >DIR/seen'], { seen: '' }],
   "writes in a user's directory below one that this user cannot enter": [
     ['file: path=DIR/d state=directory mode=0750', 'file: path=DIR/d/e state=directory owner=daemon', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
+  'removes a directory that two tasks have declared': [
+    ['file: path=DIR/d state=directory mode=0750', 'file: path=DIR/d state=directory owner=daemon', 'file: path=DIR/d state=absent'], { d: undefined }],
+  "gives a user the directory above root's edited file": [
+    ['shell: mkdir -p DIR/d/e creates=DIR/d', 'lineinfile: path=DIR/d/e/a line=a create=yes', 'file: path=DIR/d state=directory owner=daemon'], { 'd/e/a': 'a\n' }],
+  'sets the mode of a file that has replaced a link': [
+    ['copy: dest=DIR/t content=t', 'file: path=DIR/a src=t state=link force=yes', 'copy: dest=DIR/a content=a', 'shell: cp DIR/a DIR/b', 'file: path=DIR/a mode=0600'], { t: 't', b: 'a' }],
+  "edits root's file in a user's directory through a link": [
+    ['file: path=DIR/d state=directory owner=daemon', 'file: path=DIR/d/e state=directory owner=root mode=0750', 'file: path=DIR/l src=d/e state=link', 'copy: dest=DIR/l/a content=a', 'lineinfile: path=DIR/l/a line=b'], { 'd/e/a': 'a\nb\n' }],
   'creates the directories of an edited file': [
     ['lineinfile: path=DIR/d/e/a line=a create=yes'], { 'd/e/a': 'a\n' }],
 }

@@ -96,7 +96,7 @@ export const endOf = (events: readonly RunEvent[]): Omit<Result, 'snapshot'> => 
   const error = events.find((event) => event.event === 'error')?.error
   if (error === undefined) return { end: 'done' }
   const end = events.some(({ event }) => event === 'applying') ? 'failed' : 'refused'
-  return { end, reason: `${error.message} ${error.detail ?? ''}` }
+  return { end, reason: `${error.resource ?? ''} ${error.message} ${error.detail ?? ''}` }
 }
 
 /** Each case gets its own run, because the changes of others would make a refusal provisional. */
