@@ -10,7 +10,7 @@ import { attempted } from './attempted.ts'
 import { fitted, requireOpenParent } from './fit.ts'
 import { type Declaring, final, labelIn } from './frame.ts'
 import { notified } from './handlers.ts'
-import { asLaterState } from './later-state.ts'
+import { asLaterState, updateState } from './later-state.ts'
 import { followHostname } from './name-facts.ts'
 import { amongOverlaps } from './overlaps.ts'
 import { pinnedIfMixed } from './pinned.ts'
@@ -53,7 +53,9 @@ const registering = (declaring: Declaring, positions: Positions, name: string): 
 
 const amongEarlier = (declaring: Declaring, resource: Resource): Resource => {
   const joined = joinedTo(declaring.resources, resource)
-  return joined === resource ? amongOverlaps(declaring, asLaterState(declaring, resource)) : joined
+  if (joined === resource) return amongOverlaps(declaring, asLaterState(declaring, resource))
+  updateState(declaring, joined)
+  return joined
 }
 
 /** Each resource is declared at once, because the next of its task may depend on it. */

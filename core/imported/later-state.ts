@@ -1,7 +1,7 @@
 /** Ansible may take a thing through several states in one run, as with a template that a later task edits. */
 import { amended } from '../declare/amended.ts'
 import { mergeResources, sameWant } from '../declare/merge.ts'
-import { identityOf, type Resource, thingOf, writtenBy } from '../declare/resource.ts'
+import { identityOf, pathIdentity, type Resource, thingOf, writtenBy } from '../declare/resource.ts'
 import { revealed } from '../secrets/secret.ts'
 import type { Declaring } from './frame.ts'
 import { isUndoneBy } from './overlaps.ts'
@@ -60,4 +60,14 @@ export const asLaterState = (declaring: Declaring, resource: Resource): Resource
     .map((rival) => rival.identity)
   const paths = { writes: () => writtenBy(resource), ...type.paths }
   return amended(resource, { type: { ...type, paths, owners: { identity: () => identity, overrules } } })
+}
+
+/** Later tasks are compared with this resource, which replaces the declared state of its path. */
+export const updateState = ({ memory: { states } }: Declaring, resource: Resource): void => {
+  const whole = pathIdentity(resource.id)
+  const updated = (states.get(whole) ?? []).map(({ given, identity }) => ({
+    identity,
+    given: identity === identityOf(resource) ? amended(given, { want: resource.want }) : given,
+  }))
+  states.set(whole, updated)
 }

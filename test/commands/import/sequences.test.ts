@@ -178,6 +178,8 @@ const SEQUENCES: Readonly<Record<string, readonly [readonly string[], Readonly<R
     ['copy: dest=DIR/t content=t', 'file: path=DIR/a src=t state=link force=yes', 'copy: dest=DIR/a content=a', 'shell: cp DIR/a DIR/b', 'file: path=DIR/a mode=0600'], { t: 't', b: 'a' }],
   "edits root's file in a user's directory through a link": [
     ['file: path=DIR/d state=directory owner=daemon', 'file: path=DIR/d/e state=directory owner=root mode=0750', 'file: path=DIR/l src=d/e state=link', 'copy: dest=DIR/l/a content=a', 'lineinfile: path=DIR/l/a line=b'], { 'd/e/a': 'a\nb\n' }],
+  'gives a file another owner after a task for its permissions': [
+    ['copy: dest=DIR/a content=a', 'file: path=DIR/a owner=root mode=0755', 'copy: dest=DIR/a content=a owner=daemon'], { a: 'a' }],
   'creates the directories of an edited file': [
     ['lineinfile: path=DIR/d/e/a line=a create=yes'], { 'd/e/a': 'a\n' }],
 }
