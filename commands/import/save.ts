@@ -1,9 +1,10 @@
 import { lstatSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { CaravanError } from '../../core/errors.ts'
-import { shown } from './read/yaml.ts'
+import { isFile, shown } from './read/yaml.ts'
 import type { Draft } from './write/draft.ts'
-import { pathOf, textOf } from './write/module.ts'
+import { pathOf, textOf, textOfShared } from './write/module.ts'
+import { sharedAmong } from './write/shared.ts'
 
 /** The prefix keeps `site.yml` apart from Caravan's own `site`. */
 export const commandOf = ({ name }: Draft): string => `play-${name}`
@@ -38,8 +39,12 @@ const create = (path: string, text: string): boolean => {
 
 export const save = async (drafts: readonly Draft[], project: string) => {
   const files = new Map<string, string>()
+  const newRoles = drafts.filter((draft) => draft.isRole && !isFile(pathOf(draft, project)))
+  const shared = sharedAmong(newRoles, project)
+  for (const one of shared) files.set(one.path, await textOfShared(one))
   for (const draft of drafts) {
-    files.set(pathOf(draft, project), await textOf(draft, project))
+    const called = shared.filter(({ callers }) => callers.includes(draft))
+    files.set(pathOf(draft, project), await textOf(draft, project, called))
     if (!draft.isRole) files.set(join(project, 'playbooks', `${commandOf(draft)}.mjs`), scriptOf(draft))
   }
   const saved = { written: [] as string[], kept: [] as string[] }

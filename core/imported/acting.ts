@@ -1,15 +1,17 @@
 /** The parts of `Vars` that declare `file` and `command` with Ansible's defaults. */
 import { statSync } from 'node:fs'
 import { basename, extname } from 'node:path'
+import type { OwnershipOptions } from '../resources/common/ownership.ts'
 import { type FileOptions, file } from '../resources/files/file.ts'
 import { type CommandOptions, command } from '../resources/run/command.ts'
 import { CONVERSIONS } from './conversions.ts'
 import { copies } from './copies.ts'
 import { isUsualDirectory } from './destination.ts'
 import { everyRun } from './every-run.ts'
+import { directories } from './paths.ts'
 import type { filesAt } from './reading.ts'
 import { about } from './scope.ts'
-import { always, hidden } from './scripts.ts'
+import { always, hidden, sh } from './scripts.ts'
 import { notify, type Task } from './tasks.ts'
 import { absolute } from './texts.ts'
 
@@ -69,7 +71,23 @@ const asCommand = <Options extends Unguarded>(options: Options): Options => ({
   ...options,
 })
 
+const changesOfAll = (path: string, { owner, group, mode }: OwnershipOptions) =>
+  [
+    owner !== undefined && { what: 'owner', run: sh`chown -hR ${owner} ${path}/.`, test: ['-user', owner] },
+    group !== undefined && { what: 'group', run: sh`chgrp -hR ${group} ${path}/.`, test: ['-group', group] },
+    // chmod clears the set-ID bits of a directory only for five digits
+    mode !== undefined && { what: 'mode', run: sh`chmod -R 0${mode} ${path}`, test: ['-perm', mode] },
+  ].filter((change) => change !== false)
+
 export const runningWith = (label: (name: string) => string) => ({
+  /** Like `directories`. Everything in it gets this owner, group and mode too, as with `recurse`. */
+  wholeDirectory: (path: string, ownership: OwnershipOptions = {}): Task => [
+    directories(path, ownership),
+    changesOfAll(path, ownership).map(({ what, run, test }) => {
+      const unless = sh`! find -H ${path} ! -type l ! ${test} 2>&1 | grep -q .`
+      return command(label(`${what} of all in ${path}`), asCommand({ run, unless }))
+    }),
+  ],
   /** A `command` in `sh`, with an hour. Without `user`, it starts in /root. With `on`, it has `alreadyDone`. */
   shell: (name: string, { notify: handlers, ...options }: CommandOptions & Notifying): Task =>
     notifying(handlers, command(label(name), asCommand({ ...(options.on && { alreadyDone: true }), ...options }))),

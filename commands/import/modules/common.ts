@@ -82,3 +82,9 @@ export const isFollowed = (task: Options): boolean => task.has('@notify') || rea
 
 /** The only text of a constant list, if it has just one. */
 export const soleOf = (list: Code): Code | undefined => /^\[("(?:[^"\\]|\\.)*")\]$/.exec(list)?.[1]
+
+/** A resource for each name of a list. */
+export const forEachName = (list: Code, resource: (name: Code) => Code): Code => {
+  const sole = soleOf(list)
+  return sole === undefined ? `${list}.map((name) => ${resource('name')})` : resource(sole)
+}

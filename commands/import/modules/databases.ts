@@ -1,7 +1,7 @@
 import { unsupported } from '../../../core/imported/stop.ts'
 import { type Code, call, literal, several } from '../write/code.ts'
 import type { Mappings, Options } from '../write/options.ts'
-import { isAbsent, unguarded } from './common.ts'
+import { forEachName, isAbsent, unguarded } from './common.ts'
 
 /** Caravan's types use the socket of the host's own server. */
 const localLogin = (task: Options, administrator: string): void => {
@@ -70,7 +70,7 @@ export const DATABASES: Mappings = {
     const is = (type: string) => task.raw('type') === type
     const database = task.need('text', is('database') ? 'objs|obj|database|db|login_db' : 'database|db|login_db')
     const names = task.read('list', 'objs|obj')
-    const grant = call('postgresGrant', 'name', {
+    const grant = {
       on: task.choose('type', 'table', kinds),
       database: is('group') ? undefined : database,
       privileges: task.read('list', 'privs|priv'),
@@ -79,15 +79,15 @@ export const DATABASES: Mappings = {
       grantOption: task.flag('grant_option|admin_option'),
       absent: isAbsent(task),
       port: postgresLogin(task),
-    })
-    return `${task.need('list', 'roles|role')}.map((name) => ${grant})`
+    }
+    return forEachName(task.need('list', 'roles|role'), (name) => call('postgresGrant', name, grant))
   },
 
   mysql_db: (task) => {
     const login = mysqlLogin(task)
     const options = { charset: task.read('text', 'encoding'), collation: task.read('text', 'collation'), login }
-    const each = (resource: Code) => `${task.need('list', 'name|db')}.map((name) => ${resource})`
-    const present = () => each(call('mysqlDatabase', 'name', options))
+    const each = (resource: (name: Code) => Code) => forEachName(task.need('list', 'name|db'), resource)
+    const present = () => each((name) => call('mysqlDatabase', name, options))
     const load = () => {
       if (/\.(gz|bz2|xz|zst)$/.test(task.raw('target')))
         unsupported('the dump is compressed', 'write a command() that loads it')
@@ -95,7 +95,7 @@ export const DATABASES: Mappings = {
         unguarded(task, { run: call('loadDump', task.need('path', 'target'), { database, login }) })
       return task.take('name|db')?.value === 'all' ? into() : several(present(), into(task.need('text', 'name|db')))
     }
-    const absent = () => each(call('dropDatabase', 'name', { login }))
+    const absent = () => each((name) => call('dropDatabase', name, { login }))
     return task.choose('state', 'present', { present, absent, import: load })
   },
 

@@ -1,7 +1,7 @@
 import { unsupported } from '../../../core/imported/stop.ts'
-import { type Code, call, type Entries, literal, script, several } from '../write/code.ts'
+import { type Code, call, type Entries, literal, script } from '../write/code.ts'
 import type { Mappings, Options } from '../write/options.ts'
-import { fileOptions, guarded, ifSet, isFollowed, keptOwnership, ownership, permissionsOf, unlogged } from './common.ts'
+import { fileOptions, isFollowed, keptOwnership, ownership, permissionsOf, unlogged } from './common.ts'
 import { parentModeOf, withRelativeMode } from './relative-mode.ts'
 
 const contentOptions = (task: Options): Entries => {
@@ -37,20 +37,7 @@ const copyFromRole = (task: Options): Code => {
 
 const directory = (task: Options, path: Code): Code => {
   const plain = call('directories', path, { ...ownership(task), parentMode: parentModeOf(task) })
-  const { owner, group, mode } = ownership(task)
-  const everywhere = (value: Code | undefined, test: string, change: (value: Code) => Code) =>
-    ifSet(value, (own) => {
-      const unless = script`! find -H ${path} ! -type l ! ${literal(`-${test}`)} ${own} 2>&1 | grep -q .`
-      return guarded(task, change(own), unless, test)
-    })
-  // chmod clears the set-ID bits of a directory only for five digits
-  const recursive = () =>
-    several(
-      plain,
-      everywhere(owner, 'user', (name) => script`chown -hR ${name} ${path}/.`),
-      everywhere(group, 'group', (name) => script`chgrp -hR ${name} ${path}/.`),
-      everywhere(mode, 'perm', (digits) => script`chmod -R 0${digits} ${path}`),
-    )
+  const recursive = () => task.method('wholeDirectory', path, ownership(task))
   return task.either('recurse', false, recursive, () => plain)
 }
 

@@ -1,7 +1,7 @@
 import { unsupported } from '../../../core/imported/stop.ts'
 import { type Code, call, literal, script, several } from '../write/code.ts'
 import type { Mapping, Mappings, Options } from '../write/options.ts'
-import { guarded, lasting, soleOf, unguarded } from './common.ts'
+import { forEachName, guarded, lasting, unguarded } from './common.ts'
 
 /** The setting stays in Ansible's file, which would otherwise override that of `sysctl()` at boot. */
 const sysctl: Mapping = (task) => {
@@ -69,9 +69,7 @@ export const SYSTEM: Mappings = {
 
   locale_gen: (task) => {
     task.expect('state', 'present')
-    const names = task.need('list', 'name')
-    const sole = soleOf(names)
-    return sole === undefined ? `${names}.map((name) => ${call('locale', 'name')})` : call('locale', sole)
+    return forEachName(task.need('list', 'name'), (name) => call('locale', name))
   },
 
   modprobe: (task) => {

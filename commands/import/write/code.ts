@@ -26,7 +26,7 @@ const escaped = (text: string): string =>
     (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
 
-const inBackticks = (text: string): string =>
+export const inBackticks = (text: string): string =>
   text
     .replaceAll(/[`\\]|\$(?=\{)/g, '\\$&')
     .split('\n')

@@ -45,7 +45,7 @@ export type Draft = Readonly<{
   /** The handlers that have become `restartOn` or `reloadOn`. */
   restarted: Set<string>
   /** By their file, and the keywords that their tasks inherit. */
-  functions: Map<string, { name: string; body: Code; isForDebian: boolean }>
+  functions: Map<string, { name: string; body: Code; isForDebian: boolean; path?: string }>
   /** The functions that other roles call. */
   exported: Set<string>
   /** The options of `importedRole`. */

@@ -1,11 +1,12 @@
 /** Makes the text of a file from a draft. */
 import { readFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { findRole } from '../read/roles.ts'
 import { isFile } from '../read/yaml.ts'
 import { type Code, call, literal, named, namesIn, text, withoutMarks, withoutStrings } from './code.ts'
 import type { Draft } from './draft.ts'
 import { IMPORTS } from './names.ts'
+import type { Shared } from './shared.ts'
 import { readsProperty, typesCode } from './typed-vars.ts'
 
 /** Stands for the type of `vars`, which is known only at the end. */
@@ -56,9 +57,9 @@ const inOrder = (names: readonly string[]): readonly string[] => {
 
 const WIDTH = 120
 
-const importsOf = (draft: Draft, body: Code, project: string): readonly string[] => {
+const packageImports = (body: Code): readonly string[] => {
   const used = namesIn(body)
-  const ofPackages = Object.entries(IMPORTS).flatMap(([from, all]) => {
+  return Object.entries(IMPORTS).flatMap(([from, all]) => {
     const { types = [], values = [] } = Object.groupBy(inOrder(all.filter((name) => used.has(name))), (name) =>
       /^[A-Z]/.test(name) ? 'types' : 'values',
     )
@@ -69,16 +70,22 @@ const importsOf = (draft: Draft, body: Code, project: string): readonly string[]
     if (together.length <= WIDTH || types.length === 0) return together
     return [`import type { ${types} } from '${from}'`, `import { ${values} } from '${from}'`]
   })
-  const roles = new Map(
-    [...draft.imports].filter(([, local]) => used.has(local)).map((entry) => [entry[0].name, entry]),
-  )
-  const ofRoles = inOrder([...roles.keys()]).map((name) => {
-    const [role, local] = roles.get(name) as [Draft, string]
-    const functions = inOrder([...role.exported]).filter((own) => used.has(`${local}_${own}`))
-    const more = functions.length === 0 ? '' : `, { ${functions.map((own) => `${own} as ${local}_${own}`)} }`
-    return `import ${local}${more} from ${literal(relative(dirname(pathOf(draft, project)), pathOf(role, project)))}`
-  })
-  return [...ofPackages, ...ofRoles]
+}
+
+/** The imports of other roles and of shared functions. */
+const localImports = (draft: Draft, body: Code, project: string, shared: readonly Shared[]): readonly string[] => {
+  const used = namesIn(body)
+  const from = (path: string) => literal(relative(dirname(pathOf(draft, project)), path).replace(/^(?!\.\.\/)/, './'))
+  const ofRoles = [...draft.imports]
+    .filter(([, local]) => used.has(local))
+    .map(([role, local]) => {
+      const functions = inOrder([...role.exported]).filter((own) => used.has(`${local}_${own}`))
+      const more = functions.length === 0 ? '' : `, { ${functions.map((own) => `${own} as ${local}_${own}`)} }`
+      return [role.name, `import ${local}${more} from ${from(pathOf(role, project))}`] as const
+    })
+  const ofShared = shared.map(({ name, path }) => [basename(path), `import { ${name} } from ${from(path)}`] as const)
+  const byName = new Map([...ofRoles, ...ofShared])
+  return inOrder([...byName.keys()]).map((name) => byName.get(name) as string)
 }
 
 const roleOf = (draft: Draft, project: string, isTyped: boolean): Code => {
@@ -95,18 +102,32 @@ const roleOf = (draft: Draft, project: string, isTyped: boolean): Code => {
 /** Characters. Prettier needs too much time and memory for more. */
 const MOST_FORMATTED = 300_000
 
-export const textOf = async (draft: Draft, project: string): Promise<string> => {
-  const functions = [...draft.functions.values()].map(
-    ({ name, body }) => (draft.exported.has(name) ? 'export ' : '') + functionOf(name, body),
-  )
-  const types = typesCode(draft, [...functions, ...Object.values(draft.definition)].join())
-  const top = draft.head.join('') + (draft.isRole ? roleOf(draft, project, types !== undefined) : '')
-  const body = [...(types === undefined ? [] : [`const VARS = ${types} as const`]), top, ...functions]
+const formatted = async (body: Code, types: Code | undefined, imports: readonly string[]): Promise<string> => {
+  const typed = [...(types === undefined ? [] : [`const VARS = ${types} as const`]), body]
     .join('\n\n')
     .replaceAll(TYPE_OF_VARS, named('Vars') + (types === undefined ? '' : '<typeof VARS>'))
   const { format } = await import('prettier')
-  const code = withoutMarks(`${importsOf(draft, body, project).join('\n')}\n\n${body}`)
+  const code = withoutMarks(`${[...packageImports(typed), ...imports].join('\n')}\n\n${typed}`)
   const style = { parser: 'babel-ts', printWidth: WIDTH, semi: false, singleQuote: true }
   // the line breaks of the first pass change how a chain of calls is laid out
   return code.length > MOST_FORMATTED ? code : format(await format(code, style), style)
+}
+
+/** `shared`: those of its functions that stand in other files. */
+export const textOf = (draft: Draft, project: string, shared: readonly Shared[]): Promise<string> => {
+  const functions = [...draft.functions.values()]
+    .filter(({ name }) => !shared.some((other) => other.name === name))
+    .map(({ name, body }) => (draft.exported.has(name) ? 'export ' : '') + functionOf(name, body))
+  const types = typesCode(
+    draft,
+    [...functions, ...shared.map(({ body }) => body), ...Object.values(draft.definition)].join(),
+  )
+  const top = draft.head.join('') + (draft.isRole ? roleOf(draft, project, types !== undefined) : '')
+  const body = [top, ...functions].join('\n\n')
+  return formatted(body, types, localImports(draft, body, project, shared))
+}
+
+export const textOfShared = ({ name, body, types }: Shared): Promise<string> => {
+  const remark = types === undefined ? '' : '// Each role that calls it needs these vars in its own VARS.\n'
+  return formatted(`${remark}export ${functionOf(name, body)}`, types, [])
 }

@@ -1,5 +1,6 @@
-import { type Code, named, namesIn, several } from './code.ts'
+import { type Code, literal, named, namesIn, several } from './code.ts'
 import { IMPORTS, newName, RESERVED } from './names.ts'
+import { stemsOf, textsAround } from './stems.ts'
 
 /** A text, a pattern or a number that is a whole value. */
 const VALUE = /(`(?:[^`\\]|\\.)*`|"(?:[^"\\]|\\.)*"|(?<=: )(?:\/(?:\[(?:\\.|[^\]\\])*\]|\\.|[^/\\[])+\/i?|\d+\b))/s
@@ -9,6 +10,19 @@ const EXACT = /\b(type|on|within|occurrence|dump|pass|attributes): [^:]*$/
 
 /** A function, or a template literal inside another. */
 const NESTED = /=>|\$\{[^}]*`/
+
+/** One call for an array of names, if each of these columns is a text with that name in it. */
+const overStems = (rows: readonly (readonly Code[])[], columns: readonly number[], name: string): Code | undefined => {
+  const valuesAt = (index: number) => rows.map((row) => row[index] ?? '')
+  const [stems] = columns.map((index) => stemsOf(valuesAt(index))).filter((found) => found !== undefined)
+  if (stems === undefined) return undefined
+  const parts = (rows[0] ?? []).map((part, index) => {
+    if (!columns.includes(index)) return part
+    const texts = textsAround(stems, valuesAt(index))
+    return texts && (texts.length === 2 && texts.join('') === '' ? name : `\`${texts.join(`\${${name}}`)}\``)
+  })
+  return parts.includes(undefined) ? undefined : `${literal(stems)}.map((${name}) => ${parts.join('')})`
+}
 
 /** One call for an array of the values in which these codes differ, or else the codes themselves. */
 export const overItems = (codes: readonly Code[]): Code => {
@@ -29,7 +43,10 @@ export const overItems = (codes: readonly Code[]): Code => {
     ...RESERVED.filter((name) => name !== 'name' && !IMPORTS.caravan?.includes(name)),
     ...namesIn(first.join('')),
   ])
-  const fields = [...Map.groupBy(columns, valuesAt).values()].map((indices) => {
+  const groups = [...Map.groupBy(columns, valuesAt).values()]
+  const withStems = groups.length > 1 && overStems(rows, columns, newName(new Set(taken), 'name', 'Value'))
+  if (withStems) return withStems
+  const fields = groups.map((indices) => {
     const [index = 0] = indices
     const word = /(\w+): \[?$/.exec(first[index - 1] ?? '')?.[1] ?? (first[index]?.startsWith('"/') ? 'path' : 'name')
     return { index, indices, name: newName(taken, word, 'Value') }

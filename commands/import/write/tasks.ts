@@ -43,7 +43,7 @@ export const functionFor = (path: string, at: string, place: Place): string => {
     throw wrong(at, `files are included in over ${MOST_FUNCTIONS} ways, which is the limit`, 'split the role')
   const name =
     known?.name ?? newName(draft.names, relative(join(draft.directory, 'tasks'), path).replace(/\.\w+$/, ''), 'Tasks')
-  const written = { name, body: '', isForDebian: place.isForDebian }
+  const written = { name, body: '', isForDebian: place.isForDebian, path }
   draft.functions.set(key, written)
   const file = readYaml(path)
   const tasks = tasksIn(file.top, file)

@@ -126,8 +126,12 @@ export const placeFor = (task: Task, outer: Place): Place => ({
   isForDebian: outer.isForDebian && !conditionsOf(task).some((condition) => isAlways(false, condition, DEBIAN)),
 })
 
-export const inScope = ({ scope }: Wrapping, body: Code): Code =>
-  scope && namesIn(body).has(scope.name) ? `const ${scope.name} = ${scope.code}\n${body}` : body
+export const inScope = ({ scope }: Wrapping, body: Code): Code => {
+  if (scope === undefined || !namesIn(body).has(scope.name)) return body
+  const [, callee, argument] = /^yield\* (\W\w+)\((\W\w+)\)$/.exec(body) ?? []
+  if (argument === named(scope.name)) return `yield* ${callee}(${scope.code})`
+  return `const ${scope.name} = ${scope.code}\n${body}`
+}
 
 const isOneStatement = (body: Code): boolean =>
   /^(yield|if|for)\b|^\S+\.\w+\(/.test(body) && !withoutStrings(body).includes('\n')

@@ -1,6 +1,6 @@
 // Vars as typed properties. Each case must declare what the same task declares when its Jinja is rendered in the run.
 import { spawnSync } from 'node:child_process'
-import { symlinkSync, writeFileSync } from 'node:fs'
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import test from 'ava'
 import type { Play } from '../../../core/declare/play.ts'
@@ -44,6 +44,9 @@ const CASES: readonly (readonly [task: string, code: string])[] = [
   ['{ file: "path={{ home }} state=directory", loop: "{{ users }}" }', 'each.home'],
   ['{ group: "name={{ item }}", with_items: "{{ missing }}", when: missing is defined }', 'each.item'],
   ['{ file: "path={{ dir }}{{ item.a }} owner={{ item.b }} state=directory", loop: [{ a: x, b: ada }, { a: y, b: bob }] }', "owner: 'bob' }"],
+  ['{ file: "src={{ dir }}all/{{ item }}.conf dest=/on/{{ item }} state=link", loop: [ssl, php.8] }', "['ssl', 'php.8'].map((name) => link(`/on/${name}`, `${vars.dir}all/${name}.conf`))"],
+  ['{ file: "src=/all/{{ item }} dest=/on/{{ item }} state=link", loop: ["{{ stage }}", "{{ word }}"] }', '`/all/${vars.word}`'],
+  ['{ copy: { dest: "/{{ item }}", content: "`{{ item }}\\t\\n{{ item }}" }, loop: [a, u] }', "path: '/u'"],
 ]
 // biome-ignore-end lint/suspicious/noTemplateCurlyInString: see above
 
@@ -66,18 +69,21 @@ for (const [task, expected] of CASES)
     t.deepEqual(resourcesOf(role).map(whole), plays.flatMap((play) => resourcesOf(play.role)).map(whole))
   })
 
-test('makes a typo in a var and a wrong type errors of the type checker', async (t) => {
-  const tasks = CASES.map(([task]) => `- ${task}`).join('\n')
-  const { project, code } = await importedApp(t, tasks, { 'defaults/main.yml': DEFAULTS })
+const typeErrorsIn = (project: string): string => {
   symlinkSync(resolve('node_modules/@types'), join(project, 'node_modules/@types'))
   writeFileSync(
     join(project, 'tsconfig.json'),
     JSON.stringify({ extends: resolve('tsconfig.json'), include: ['roles'] }),
   )
+  return String(spawnSync(process.execPath, [resolve('node_modules/.bin/tsc')], { cwd: project }).stdout)
+}
+
+test('makes a typo in a var and a wrong type errors of the type checker', async (t) => {
+  const tasks = CASES.map(([task]) => `- ${task}`).join('\n')
+  const { project, code } = await importedApp(t, tasks, { 'defaults/main.yml': DEFAULTS })
   const edited = code.replace('vars.db.name', 'vars.db.nmae').replace('(vars.names)', '(vars.port)')
   writeFileSync(join(project, 'roles/app/edited.ts'), edited)
-  const { stdout } = spawnSync(process.execPath, [resolve('node_modules/.bin/tsc')], { cwd: project })
-  t.deepEqual(String(stdout).match(/^\S+(?=\(\d)|nmae|'number'/gm), [
+  t.deepEqual(typeErrorsIn(project).match(/^\S+(?=\(\d)|nmae|'number'/gm), [
     'roles/app/edited.ts',
     "'number'",
     'roles/app/edited.ts',
@@ -89,4 +95,31 @@ test('stops at a value that does not fit its type, and never prints another one'
   const tasks = '- set_fact: { port: "0080" }\n- copy: dest=/a content="port {{ port }}"'
   const { role } = await importedApp(t, tasks, { 'defaults/main.yml': 'port: 80' })
   t.like(resourcesOf(role), [{ want: { reason: 'port: it is not a whole number' } }])
+})
+
+const includingRole = (name: string) => ({
+  [`roles/${name}/defaults/main.yml`]: `own: ${name}-own`,
+  [`roles/${name}/tasks/main.yml`]: `- group: name={{ own }}
+- { include_tasks: ../../../shared/account.yml, vars: { account: ${name} } }`,
+})
+
+const SHARING = { 'shared/account.yml': '- group: name={{ account }}', ...includingRole('a'), ...includingRole('b') }
+
+const groupsOf = async (project: string, name: string): Promise<readonly string[]> =>
+  resourcesOf((await import(join(project, 'roles', name, 'index.ts'))).default).map(({ id }) => id)
+
+test('writes a file of tasks once that several roles include', async (t) => {
+  const project = projectWith(t, SHARING)
+  await importIn(project, 'roles')
+  t.regex(readFileSync(join(project, 'roles/account.tasks.ts'), 'utf8'), /group\(vars\.account\)/)
+  t.notRegex(readFileSync(join(project, 'roles/a/index.ts'), 'utf8'), /vars\.account/)
+  t.deepEqual([...(await groupsOf(project, 'a')), ...(await groupsOf(project, 'b'))], ['a-own', 'a', 'b-own', 'b'])
+  t.is(typeErrorsIn(project), '')
+})
+
+test('gives each role its own copy of those tasks if their file exists', async (t) => {
+  const project = projectWith(t, { ...SHARING, 'roles/account.tasks.ts': '// mine' })
+  await importIn(project, 'roles')
+  t.is(readFileSync(join(project, 'roles/account.tasks.ts'), 'utf8'), '// mine')
+  t.deepEqual(await groupsOf(project, 'b'), ['b-own', 'b'])
 })
