@@ -74,10 +74,18 @@ const foreignEvent = ({ role, resource, changes }: Foreign, play: string): Forei
 })
 
 /** The error for a resource that still differs in the final verification. */
-export const notConverged = ({ role, resource, changes, kind }: Planned): CaravanError => {
+export const notConverged = ({ role, resource, changes, kind }: Planned, wasPlanned: boolean): CaravanError => {
   const details = { role, resource: describe(resource), at: resource.at }
   if (kind === 'wait') return new WaitError('passed during apply, fails now', details)
   const differs = changes.map(({ property, from, to }) => `${property}: ${from} → ${to}`).join('; ')
+  if (!wasPlanned)
+    return new ConvergenceError(
+      `was right before the changes of this run, and now differs: ${differs.slice(0, 4000)}`,
+      {
+        ...details,
+        hint: 'look for a resource that changes the same thing or its input, and declare that one first',
+      },
+    )
   return new ConvergenceError(`was applied and still differs: ${differs.slice(0, 4000)}`, {
     ...details,
     hint: 'something on the host reverts it, such as a second owner or a program that rewrites its own files',

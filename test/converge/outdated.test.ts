@@ -1,6 +1,8 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import test, { type ExecutionContext } from 'ava'
 import { declare, type Resource } from '../../core/declare/resource.ts'
+import { file } from '../../core/resources/files/file.ts'
+import { symlink } from '../../core/resources/files/symlink.ts'
 import { note, noteType, type ToyHost, toyHost, toyRun } from './toy.ts'
 
 /** A file whose observation depends only on its own path. */
@@ -72,7 +74,31 @@ test('fails when a change undoes the same file under another path', async (t) =>
     web: (dir) => [ownFile(`${dir}/real/a`, 'one'), ownFile(`${dir}/linked/a`, 'two')],
   })
   t.is(exit, 1)
-  t.regex(errors.join(), /changed since the plan|still differs/)
+  t.regex(errors.join(), /changed since the plan|now differs/)
+})
+
+test('observes a file again whatever its path, because a link or a mount may join two paths', async (t) => {
+  const toy = toyHost(t)
+  const { resource, count } = watcher(['/srv'], { effect: 'files' })
+  await toyRun([toy], { web: (dir) => [ownFile(`${dir}/a`, 'a')], later: () => [resource] })
+  t.is(count(), 2)
+})
+
+test('observes everything after a changed link', async (t) => {
+  t.is(await observations(t, 'srv', symlink), 2)
+})
+
+test('fails when a new link takes a file away that it reaches through another link', async (t) => {
+  const toy = toyHost(t)
+  for (const name of ['one', 'two']) mkdirSync(`${toy.dir}/${name}`)
+  symlinkSync('one', `${toy.dir}/current`)
+  symlinkSync('current', `${toy.dir}/shop`)
+  const declared = (target: string) => ({
+    web: (dir: string) => [file(`${dir}/shop/env`, { content: 'a' })],
+    later: (dir: string) => [symlink(`${dir}/current`, target)],
+  })
+  t.is((await toyRun([toy], declared('one'))).exit, 0)
+  t.regex((await toyRun([toy], declared('two'))).errors.join(), /^was right before the changes of this run, and now/)
 })
 
 test('sends the final probe with the checks after the last change', async (t) => {

@@ -8,7 +8,8 @@ import type { Entry } from './compile.ts'
 /** The facts or the programs of any probe read these. */
 const READ_BY_ALL = [
   ...['/bin', '/sbin', '/lib', '/usr', '/etc/alternatives', '/etc/ld.so.preload', '/etc/environment'],
-  ...['/etc/passwd', '/etc/group', '/etc/shadow', '/etc/nsswitch.conf'],
+  ...['/etc/passwd', '/etc/group', '/etc/shadow', '/etc/gshadow', '/etc/nsswitch.conf'],
+  ...['/etc/userdb', '/run/userdb', '/var/lib/extrausers'],
   ...['/etc/hostname', '/etc/hosts', '/etc/resolv.conf', '/etc/os-release', '/etc/debian_version'],
   ...['/etc/cloud', '/etc/ssh', '/var/lib/cloud'],
 ]
@@ -26,8 +27,9 @@ const touching = (changed: readonly string[]) => {
     above.has(path) || names.has(basename(path)) || paths.has('/') || upwards(path).some((one) => paths.has(one))
 }
 
-const changesOnlyFiles = ({ resource }: Entry): boolean =>
-  (resource.effect ?? resource.type.effect) === 'files' && resource.deadMan === undefined
+const isOfFiles = ({ resource }: Entry): boolean => (resource.effect ?? resource.type.effect) === 'files'
+
+const changesOnlyFiles = (entry: Entry): boolean => isOfFiles(entry) && entry.resource.deadMan === undefined
 
 /** Undefined: the changes on this host may have affected anything. */
 const changedPaths = ({ made, stale }: HostRun) => {
@@ -37,7 +39,10 @@ const changedPaths = ({ made, stale }: HostRun) => {
   return READ_BY_ALL.some(isTouched) ? undefined : isTouched
 }
 
-/** After a change of files alone, these are the planned work, and what may read those files. Otherwise they are all. */
+/**
+ * After a change of files alone, these are the planned work, what may read those files, and all files, because a link
+ * or a mount may join two paths. Otherwise they are all.
+ */
 export const outdatedAmong = (entries: readonly Entry[], hostRun: HostRun): readonly Entry[] => {
   const isTouched = changedPaths(hostRun)
   if (isTouched === undefined) return entries
@@ -47,6 +52,7 @@ export const outdatedAmong = (entries: readonly Entry[], hostRun: HostRun): read
       approved.has(entry.identity) ||
       !haves.has(entry.identity) ||
       entry.resource.one ||
+      isOfFiles(entry) ||
       (observedBy(entry, haves.get(entry.identity))?.some(isTouched) ?? true),
   )
 }

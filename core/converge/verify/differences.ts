@@ -41,10 +41,17 @@ const leftToTasks = ({ entries, made }: HostRun, { plays }: RunInput): readonly 
   )
 }
 
-const differencesIn = (entries: readonly Entry[], { host, haves }: HostRun): readonly CaravanError[] => {
+const differencesIn = (
+  entries: readonly Entry[],
+  { host, haves, approved, made }: HostRun,
+): readonly CaravanError[] => {
   const state = { host: host.name, entries, haves }
   const { problems, planned } = driftOf(state, planHost(state))
-  return [...problems, ...planned.map((work) => notWorking(work, haves) ?? notConverged(work))]
+  const wasPlanned = (identity: string) => approved.has(identity) || made.some((work) => work.identity === identity)
+  return [
+    ...problems,
+    ...planned.map((work) => notWorking(work, haves) ?? notConverged(work, wasPlanned(work.identity))),
+  ]
 }
 
 /** Fails a host for each resource that differs in its last probe. */

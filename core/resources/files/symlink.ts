@@ -37,8 +37,8 @@ const LONGEST = 4095
 
 export const symlinkType: ResourceType<SymlinkWant, SymlinkHave> = {
   name: 'symlink',
+  // without `observes`, because a link changes what other paths lead to
   effect: 'files',
-  observes: (path) => [path],
   probe: (all) => sh.call('probe_symlinks', ...all.map(({ id }) => id)),
   parse: (output, all) => {
     const end = output.lastIndexOf('\n', output.length - 2) + 1

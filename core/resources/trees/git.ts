@@ -83,7 +83,6 @@ const readsOf = ({ repo, key = '', owner }: GitWant): readonly Read[] =>
 export const gitType: ResourceType<GitWant, GitHave> = reading(readsOf, {
   name: 'git',
   effect: codeUnlessNew,
-  observes: (path, { key = path }) => [path, key],
   ...eachProbe<GitWant, GitHave>('git', probeGit, parseGit),
   diff,
   apply: ({ id, want, have }) =>
