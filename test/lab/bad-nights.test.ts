@@ -36,9 +36,10 @@ slow('names a second process that shares a port of HAProxy', async (t) => {
   t.is((await statusWith(/^✖ node-2: a process outside haproxy.service .*\(pid \d+\) listens on 0.0.0.0:80/m)).exit, 1)
 })
 
-const QUERY = 'GET /v1/catalog/services?index=99999999&wait=100s HTTP/1.0'
+// with HTTP/1.1, a connection outlasts its query, however long the commands take
+const QUERY = 'GET /v1/catalog/services?index=99999999&wait=100s HTTP/1.1'
 const HOLD = `trap "" PIPE; for i in $(seq 230); do
-  exec {fd}<>/dev/tcp/127.0.0.1/8500; { echo "${QUERY}"; echo; } >&$fd
+  exec {fd}<>/dev/tcp/127.0.0.1/8500; { echo "${QUERY}"; echo Host: consul; echo; } >&$fd
 done; exec sleep 600`
 
 // Source: hashicorp/consul, issues 11030 and 9169
@@ -49,7 +50,7 @@ slow("quotes Consul's 429 with the busy client, and repair restarts nothing", as
   const { text } = await statusWith(/^✖ node-3: Consul refuses requests: 429 .*too many.*sleep \(pid \d+\) holds/m)
   t.notRegex(text, /no leader|repair/)
   const { exit, output } = await paste(`npx caravan repair --inventory ${await shopInventory()} node-3 --yes`)
-  t.is(exit, 1)
+  t.is(exit, 1, output)
   t.regex(output, /Waiting up to.*refuses requests/s)
   await on('node-3', 'systemctl stop hold')
   await servesAgain(t)
