@@ -56,14 +56,14 @@ const blockIn = (task: Options, path: Code): Code => {
   for (const name of ['append_newline', 'prepend_newline']) task.expect(name, 'false')
   task.expect('marker_begin', 'BEGIN')
   task.expect('marker_end', 'END')
-  // block() would create a missing file
+  // Ansible fails without the file, while block() would create it or do nothing
   const existing = () =>
     call('ready', task.label('its file exists'), { check: script`test -e ${path}`, within: literal('1s') })
   const precondition = task.either('create', false, () => '', existing)
   const marker = task.readOr('text', 'marker', '# {mark} ANSIBLE MANAGED BLOCK')
   const validate = task.read('validator', 'validate')
   const content = task.readOr('content', 'block|content', '')
-  const absent = () => call('block', path, { marker, absent: 'true', validate })
+  const absent = () => several(precondition, call('block', path, { marker, absent: 'true', validate }))
   const present = several(
     precondition,
     call('block', path, { marker, content: unlogged(task, content), ...position(task), validate }),

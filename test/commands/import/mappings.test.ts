@@ -46,7 +46,7 @@ const CASES: readonly (readonly [task: string, ...expected: Expected[]])[] = [
   ['lineinfile: path=/a regexp=^\\s+$ state=absent', c.line('/a', { match: /^(?:\s+|$)$/, absent: true })],
   ['lineinfile: path=/a regexp=^x line=y state=absent', c.line('/a', { match: /^x/, absent: true })],
   ['blockinfile: path=/a block=x', 'ready app: blockinfile: its file exists', c.block('/a', { marker: '# {mark} ANSIBLE MANAGED BLOCK', content: 'x' })],
-  [`blockinfile: { path: /a, block: "{{ '' }}", marker: "#{mark}" }`, c.block('/a', { marker: '#{mark}', absent: true })],
+  [`blockinfile: { path: /a, block: "{{ '' }}", marker: "#{mark}" }`, 'ready app: blockinfile: its file exists', c.block('/a', { marker: '#{mark}', absent: true })],
   ['ini_file: path=/a section=web option=port value={{ port }}', c.ini('/a', { section: 'web', settings: { port: '80' }, separator: ' = ', create: true })],
   ['replace: path=/a regexp=old replace=new', 'replace /a // old'],
   ['get_url: url=https://example.com/tool dest=/usr/local/bin mode=0755', 'download /usr/local/bin/tool', 'permissions /usr/local/bin/tool'],
