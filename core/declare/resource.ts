@@ -251,7 +251,8 @@ export type ResourceType<Want, Have> = Readonly<{
   parse: (output: string, all: readonly Resource<Want>[]) => Observed<Have>
   /**
    * @internal The only paths, with all below them, whose change can outdate this observation. Default: any path.
-   * A type that spreads another and observes more resets it. See converge/observe/outdated.ts.
+   * A type that spreads another and observes more resets it. A link or a directory must not have it, because its change
+   * can affect other paths. See converge/observe/outdated.ts.
    */
   observes?: ((id: string, want: Want, have: Have) => readonly string[]) | undefined
   /** The differences, in the order in which they are changed. Empty: nothing to do. */

@@ -1,8 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import test, { type ExecutionContext } from 'ava'
 import { declare, type Resource } from '../../core/declare/resource.ts'
-import { file } from '../../core/resources/files/file.ts'
-import { symlink } from '../../core/resources/files/symlink.ts'
+import { absent, directory, file, group, packages, symlink, user } from '../../index.ts'
 import { note, noteType, type ToyHost, toyHost, toyRun } from './toy.ts'
 
 /** A file whose observation depends only on its own path. */
@@ -84,8 +83,15 @@ test('observes a file again whatever its path, because a link or a mount may joi
   t.is(count(), 2)
 })
 
-test('observes everything after a changed link', async (t) => {
-  t.is(await observations(t, 'srv', symlink), 2)
+for (const [what, change] of Object.entries({ link: symlink, directory: (path: string) => directory(path) }))
+  test(`observes everything after a changed ${what}`, async (t) => {
+    t.is(await observations(t, 'srv', change), 2)
+  })
+
+test('skips only types whose inputs a site does not choose', (t) => {
+  const inputsOf = ({ type, id, want }: Resource) => type.observes?.(id, want, { state: 'absent' }) ?? ['/']
+  const always = [user('ada'), group('ada'), absent('/srv/a'), ...packages([{ name: 'git', latest: true }])]
+  t.deepEqual(always.map(inputsOf), [['/'], ['/'], ['/'], ['/']])
 })
 
 test('fails when a new link takes a file away that it reaches through another link', async (t) => {

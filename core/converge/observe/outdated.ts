@@ -8,8 +8,7 @@ import type { Entry } from './compile.ts'
 /** The facts or the programs of any probe read these. */
 const READ_BY_ALL = [
   ...['/bin', '/sbin', '/lib', '/usr', '/etc/alternatives', '/etc/ld.so.preload', '/etc/environment'],
-  ...['/etc/passwd', '/etc/group', '/etc/shadow', '/etc/gshadow', '/etc/nsswitch.conf'],
-  ...['/etc/userdb', '/run/userdb', '/var/lib/extrausers'],
+  ...['/etc/passwd', '/etc/group', '/etc/shadow', '/etc/nsswitch.conf'],
   ...['/etc/hostname', '/etc/hosts', '/etc/resolv.conf', '/etc/os-release', '/etc/debian_version'],
   ...['/etc/cloud', '/etc/ssh', '/var/lib/cloud'],
 ]

@@ -76,7 +76,6 @@ type Existing = UserHave & ExistingUser
 export const userType: ResourceType<UserWant, UserHave> = {
   name: 'user',
   effect: 'none',
-  observes: (_, { home = [] }, have) => [home, have.state === 'absent' ? [] : have.home].flat(),
   probe: probeUsers,
   parse: parseUsers,
   diff: (want, have, plan) => {

@@ -30,13 +30,11 @@ const readsOf = (want: PackageWant): readonly Read[] =>
 export const packageType: ResourceType<PackageWant, PackageHave> = reading(readsOf, {
   name: 'package',
   effect: codeUnlessNew,
-  observes: (_, want) => [
-    '/etc/apt',
-    '/etc/dpkg',
-    '/var/lib/apt',
-    '/var/lib/dpkg',
-    ...readsOf(want).map(({ path }) => path),
-  ],
+  observes: (_, want) =>
+    // the latest version may come from a repository in any directory
+    want.state === 'installed' && (want.latest || want.newest)
+      ? ['/']
+      : ['/etc/apt', '/etc/dpkg', '/var/lib/apt', '/var/lib/dpkg', ...readsOf(want).map(({ path }) => path)],
   probe: probePackages,
   parse: parsePackages,
   diff: (want, have, plan) => {

@@ -28,7 +28,6 @@ export type AbsentHave = PathState & Readonly<{ kept?: string }>
 export const absentType: ResourceType<AbsentWant, AbsentHave> = {
   name: 'absent',
   effect: 'files',
-  observes: (path) => [path],
   probe: (all) =>
     sequence(
       lookAt(

@@ -57,7 +57,6 @@ const parentsOf = (path: string): readonly string[] =>
 export const directoryType: ResourceType<DirectoryWant, PathState> = {
   name: 'directory',
   effect: 'files',
-  observes: (path) => [path],
   ...pathProbe(
     'directory',
     NO_CONTENT,

@@ -37,7 +37,6 @@ const LONGEST = 4095
 
 export const symlinkType: ResourceType<SymlinkWant, SymlinkHave> = {
   name: 'symlink',
-  // without `observes`, because a link changes what other paths lead to
   effect: 'files',
   probe: (all) => sh.call('probe_symlinks', ...all.map(({ id }) => id)),
   parse: (output, all) => {

@@ -194,7 +194,6 @@ const changedPaths = ({ id, want }: Resource<TreeWant>, have: TreeHave | Unknown
 export const treeType: ResourceType<TreeWant, TreeHave> = {
   name: 'tree',
   effect: 'files',
-  observes: (path) => [path],
   ...eachProbe<TreeWant, TreeHave>('tree', probeTree, (output, { id }) => parseTree(output, id)),
   diff: diffTree,
   apply,
