@@ -16,7 +16,7 @@ import { declaredOf } from '../resources/files/kept.ts'
 import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
 import { type Places, placesAt } from './places.ts'
-import { afterCommands, is, pathOf } from './trail.ts'
+import { afterCommands, allAt, is, pathOf } from './trail.ts'
 
 const sh = hostFunctions('imported/pinned.sh')
 
@@ -56,13 +56,11 @@ const isMixed = (owners: readonly string[]): boolean =>
 const EDITS = ['line', 'block', 'ini', 'replace']
 const WHOLES = ['file', 'directory', 'symlink', 'permissions', 'download', 'absent']
 
-const declaredAt = (places: Places, path: string): Partial<Ownership> =>
-  Object.assign(
-    {},
-    ...['directory', 'permissions'].map((type) => {
-      const { want } = places.declared(type, path) ?? {}
-      return want && Object.fromEntries(Object.entries(declaredOf(want)).filter(([, value]) => value !== undefined))
-    }),
+const declaredAt = (declaring: Declaring, path: string): Partial<Ownership> =>
+  Object.fromEntries(
+    allAt(declaring, path, 'directory', 'permissions')
+      .flatMap(({ want }) => Object.entries(declaredOf(want)))
+      .filter(([, value]) => value !== undefined),
   )
 
 const ownerAfter = ({ owner, group, mode }: Partial<Ownership>, found = 'root'): string => {
@@ -74,7 +72,7 @@ const ownerAfter = ({ owner, group, mode }: Partial<Ownership>, found = 'root'):
 const needsPin = (declaring: Declaring, { type, want }: Resource, directory: string): boolean => {
   const places = placesAt(declaring)
   const way = upwards(directory).toReversed()
-  const declared = way.map((path) => declaredAt(places, path))
+  const declared = way.map((path) => declaredAt(declaring, path))
   const isShared = declared.some(({ mode = '' }) => /[2367].?$/.test(mode))
   if (isShared || (type.name === 'permissions' && want.recursive)) return false
   const found = ownersOnHost(

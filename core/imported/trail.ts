@@ -88,12 +88,25 @@ export const removes = (resource: Resource, path: string): boolean =>
     ? !('copied' in resource) && REMOVING.some((word) => wordsOf(resource).has(word)) && names(resource, path)
     : is(resource, 'absent') && (resource.id === path || isBelow(path, resource.id))
 
+const stepsAt = (declaring: Declaring, path: string, types: readonly string[]): readonly Step[] =>
+  trailOf(declaring)
+    .byPath.get(path)
+    ?.filter(({ resource }) => resource.id === path && is(resource, ...types)) ?? []
+
+const isRemovedLater = (declaring: Declaring, { resource: { id }, position: since }: Step): boolean => {
+  const { byPath, commands } = trailOf(declaring)
+  const others = [...upwards(id).flatMap((above) => byPath.get(above) ?? []), ...commands]
+  return others.some(({ resource, position }) => position > since && removes(resource, id))
+}
+
 /** The last resource of these types at the path. Undefined: there is none, or a later task has removed the path. */
 export const lastAt = (declaring: Declaring, path: string, ...types: readonly string[]): Resource | undefined => {
-  const { byPath, commands } = trailOf(declaring)
-  const last = byPath.get(path)?.findLast(({ resource }) => resource.id === path && is(resource, ...types))
-  if (last === undefined || is(last.resource, 'absent')) return last?.resource
-  const others = [...upwards(path).flatMap((above) => byPath.get(above) ?? []), ...commands]
-  const isRemoved = others.some(({ resource, position }) => position > last.position && removes(resource, path))
-  return isRemoved ? undefined : last.resource
+  const last = stepsAt(declaring, path, types).at(-1)
+  return last === undefined || (!is(last.resource, 'absent') && isRemovedLater(declaring, last))
+    ? undefined
+    : last.resource
 }
+
+/** The resources of these types at the path since it was last removed, in their order. */
+export const allAt = (declaring: Declaring, path: string, ...types: readonly string[]): readonly Resource[] =>
+  stepsAt(declaring, path, types).flatMap((step) => (isRemovedLater(declaring, step) ? [] : step.resource))

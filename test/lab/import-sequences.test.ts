@@ -10,10 +10,12 @@ saySkipped('generated sequences of tasks beside the real Ansible')
 
 const { CARAVAN_SEED = '1', CARAVAN_SEQUENCES = '200', CARAVAN_ONLY, CARAVAN_CODE } = process.env
 
-/** A plan cannot refuse a state that an earlier task brings about. */
+/** The tasks bring these two about, so the generator cannot leave them out. docs/import.md lists both. */
 const verdictOfRun = (theirs: Result, ours: Result) => {
   const verdict = verdictOf(theirs, ours)
-  return verdict === 'differs' && isListedRefusal(ours.reason) ? 'refused in mid-run' : verdict
+  if (verdict !== 'differs') return verdict
+  if (theirs.reason?.startsWith('src file does not exist')) return 'a link without its target'
+  return isListedRefusal(ours.reason) ? 'refused in mid-run' : verdict
 }
 
 /** That of the first run that is not equal, because the next starts from another state. */

@@ -47,9 +47,6 @@ export const guarded = (task: Options, run: Code, unless: Code, part?: string): 
 export const lasting = (task: Options, run: Code, unless: Code, part?: string): Code =>
   task.command('shell', { run, unless, after: '[]' }, part)
 
-export const ifSet = (value: Code | undefined, resource: (value: Code) => Code): Code | undefined =>
-  value && (isOptional(value) ? `(${value}) === undefined ? [] : ${resource(value)}` : resource(value))
-
 /** `no_log` keeps the text out of plans. */
 export const unlogged = (task: Options, code: Code): Code => (task.has('@no_log') ? call('hidden', code) : code)
 

@@ -247,15 +247,21 @@ const planEntry = (
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }
   } catch (error) {
-    const first = replaced ? 'the program that answers is replaced' : changeOfPath(entry, changed)
+    const first = replaced ? 'the program that answers is replaced' : changeOfPath(entry, planned)
     // An earlier change does not resolve a foreign set-up.
     if (first === undefined || !(error instanceof ProbeError) || error instanceof ForeignError) throw error
     return notYet(entry, { from: `(provisional, since ${first} first: ${error.message})` }, new Unknown(error.message))
   }
 }
 
-const changeOfPath = ({ resource }: Entry, changed: Progress['changed']): string | undefined =>
-  resource.follows?.some((thing) => changed.has(thing)) ? 'another task changes the path' : undefined
+/** An edit or a new owner leaves the kind of a path as it is. */
+const replacesPath = (resource: Resource): boolean =>
+  writtenBy(resource).some(({ edits, becomes }) => !edits && becomes !== 'as it is')
+
+const changeOfPath = ({ resource: { follows = [] } }: Entry, planned: readonly Planned[]): string | undefined =>
+  followsIn(planned)((earlier) => follows.includes(thingOf(earlier)) && replacesPath(earlier))
+    ? 'another task changes the path'
+    : undefined
 
 /** Another group or mode does not take a directory from its owner, unless it shares the directory. */
 const mayMakeTrusted = ({ why }: Unknown, changes: readonly Change[] = []): boolean =>

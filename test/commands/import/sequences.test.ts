@@ -133,6 +133,15 @@ test("does not edit root's file through a link in such a directory", async (t) =
   t.notRegex(JSON.stringify(events), /hunter2/)
 })
 
+test("refuses the owner of a user's link before it edits the target", async (t) => {
+  const { run, read, path } = await openSite(t, ['blockinfile: path=DIR/d/a block=new owner=daemon'])
+  mkdirSync(path('d'))
+  writeFileSync(path('d/real'), 'old\n')
+  symlinkSync('real', path('d/a'))
+  for (const name of ['d', 'd/real']) chownSync(path(name), DAEMON, 0)
+  t.deepEqual([(await run()).errors, read('d/real')], [['it is a symlink'], 'old\n'])
+})
+
 // only a plan, because an apply would rename this computer
 test('gives the tasks after hostname the new name', async (t) => {
   const facts = '{{ ansible_hostname }},{{ ansible_nodename }},{{ ansible_facts.fqdn[:9] }}'
@@ -180,6 +189,8 @@ const SEQUENCES: Readonly<Record<string, readonly [readonly string[], Readonly<R
     ['file: path=DIR/d state=directory owner=daemon', 'file: path=DIR/d/e state=directory owner=root mode=0750', 'file: path=DIR/l src=d/e state=link', 'copy: dest=DIR/l/a content=a', 'lineinfile: path=DIR/l/a line=b'], { 'd/e/a': 'a\nb\n' }],
   'gives a file another owner after a task for its permissions': [
     ['copy: dest=DIR/a content=a', 'file: path=DIR/a owner=root mode=0755', 'copy: dest=DIR/a content=a owner=daemon'], { a: 'a' }],
+  "writes in a directory that an earlier task has taken from its parent's user": [
+    ['shell: mkdir -p DIR/d/e; chown -R daemon DIR/d', 'file: path=DIR/d/e state=directory owner=root', 'file: path=DIR/d/e state=directory', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
   'creates the directories of an edited file': [
     ['lineinfile: path=DIR/d/e/a line=a create=yes'], { 'd/e/a': 'a\n' }],
 }
