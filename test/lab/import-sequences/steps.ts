@@ -57,6 +57,9 @@ export const stepsFor = (dice: Dice, model: Model) => {
     const options = { creates, extra_opts: strips ? ['--strip-components=1'] : undefined, ...more }
     return { unarchive: { src, dest: at(strips ? 'app' : '.'), ...options } }
   }
+  let hasArchive = false
+  /** An `archive` leaves a file of its own that a command has replaced. */
+  const outsideArchive = () => FILES.filter((path) => !hasArchive || !/^(tree|app)\/(one|sub\/two)$/.test(path))
   const owner = () => rarely({ owner: 'daemon' }, { owner: 'daemon', group: 'adm' })
 
   // biome-ignore format: one step a paragraph
@@ -123,10 +126,13 @@ export const stepsFor = (dice: Dice, model: Model) => {
     // a story names the archive, and expects its top directory
     unpack: (given?: string) => on(() => choose(ARCHIVES, 'archive'), (path) => unpacking(at(path), { remote_src: true, ...owner() }, !given))(given),
     unpackUrl: () => unpacking(`${SERVER}/tree.${pick('tar.gz', 'zip')}`, { remote_src: true, ...owner() }),
-    unpackOwn: () => unpacking('tree.tar.gz', { ...owner() }),
+    unpackOwn: () => {
+      hasArchive = true
+      return unpacking('tree.tar.gz', { ...owner() })
+    },
 
     move: on(() => choose(ALL, 'file', 'directory'), (from) => {
-      const others = (kindOf(from) === 'file' ? FILES : ['app', 'old']).filter((path) => !from.startsWith(path))
+      const others = (kindOf(from) === 'file' ? outsideArchive() : ['app', 'old']).filter((path) => !from.startsWith(path))
       const to = choose(others, 'missing')
       if (to === undefined) return undefined
       model.copy(from, to)
@@ -140,7 +146,7 @@ export const stepsFor = (dice: Dice, model: Model) => {
       return { command: pick({ cmd: `rm -rf ${at(path)}`, removes: maybe(at(path)) }, { cmd: `rm -r ${path}`, chdir: dir, removes: path }) }
     }),
 
-    build: on(() => choose(FILES, 'missing'), (path) => {
+    build: on(() => choose(outsideArchive(), 'missing'), (path) => {
       put(path, 'file')
       return { shell: { cmd: `echo port 7 >${at(path)}`, creates: at(path) } }
     }),
