@@ -13,6 +13,7 @@ import { fitting } from './places.ts'
 import { sh } from './scripts.ts'
 import { removes } from './trail.ts'
 
+const copies = hostFunctions('imported/copy-on-host.sh')
 const reads = hostFunctions('resources/common/reads.sh')
 
 type Options = OwnershipOptions & Readonly<{ onlyCreate?: boolean }>
@@ -42,9 +43,9 @@ const copyFile = (from: string, to: string, options: Options): Scripts => {
   return { run: `{ ${unless} || { ${write}; }; }`, unless }
 }
 
-/** An existing directory keeps its mode. cp drops set-user-ID, which would make a user's program run as root. */
+/** An existing directory keeps its mode. */
 const copyDirectory = (from: string, to: string): Scripts => {
-  const copy = sh`cp -RT --remove-destination ${from} ${to}`
+  const copy = sh`copy_tree ${from} ${to}`
   const create = `umask 0; ${copy} && ${sh`chmod --reference ${from} ${to}`}`
   return {
     run: `if ${sh`test -e ${to}`}; then ${copy}; else ${create}; fi`,
@@ -83,11 +84,11 @@ export const copyOnHost = (source: string, destination: string, options: Options
       ? [copyDirectory(`${from}/`, `${path}/`), ...owning(`${path}/`, options), ...owning(path, ofLink)]
       : [copyFile(from, path, options), ...owning(path, options)]
     const unless = options.onlyCreate ? sh`test -e ${path}` : steps.map(({ unless }) => unless).join(' && ')
+    const parent = isDirectory && destination.endsWith('/') ? to : dirname(path)
+    const run = [sh`mkdir -p ${parent}`, ...steps.map((step) => step.run)].join(' && ')
     return command(`copy ${source} to ${destination}`, {
-      run: [
-        sh`mkdir -p ${isDirectory && destination.endsWith('/') ? to : dirname(path)}`,
-        ...steps.map(({ run }) => run),
-      ].join(' && '),
+      // a plan shows the first line
+      run: isDirectory ? `# copy the directory\n${copies.define('copy_tree')}${run}` : run,
       unless: isSourceRemoved ? `${sh`{ test ! -e ${from} && test -e ${path}; }`} || { ${unless}; }` : unless,
       shell: 'sh',
     })

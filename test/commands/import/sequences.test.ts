@@ -142,6 +142,25 @@ test("refuses the owner of a user's link before it edits the target", async (t) 
   t.deepEqual([(await run()).errors, read('d/real')], [['it is a symlink'], 'old\n'])
 })
 
+test('keeps the owners of replaced files, and the set-group-ID of new directories, in a copy on the host', async (t) => {
+  const tasks = ['to', 'new'].map((name) => `copy: src=DIR/from/ dest=DIR/${name} remote_src=yes`)
+  const { run, read, path } = await openSite(t, tasks)
+  const files = ['to/old/a b', 'to/old/-c\nd']
+  for (const name of ['from/old', 'from/shared', 'to/old']) mkdirSync(path(name), { recursive: true })
+  for (const name of ['from/old', 'from/shared']) chmodSync(path(name), 0o2755)
+  for (const name of files) {
+    writeFileSync(path(name.replace('to', 'from')), 'new')
+    writeFileSync(path(name), 'old')
+    chownSync(path(name), DAEMON, WWW_DATA)
+  }
+  t.deepEqual([(await run()).errors, ...files.map(read)], [[], 'new', 'new'])
+  for (const name of files) t.like(statSync(path(name)), { uid: DAEMON, gid: WWW_DATA })
+  t.deepEqual(
+    ['to/old', 'to/shared', 'new/shared'].map((name) => statSync(path(name)).mode),
+    [0o40755, 0o42755, 0o42755],
+  )
+})
+
 // only a plan, because an apply would rename this computer
 test('gives the tasks after hostname the new name', async (t) => {
   const facts = '{{ ansible_hostname }},{{ ansible_nodename }},{{ ansible_facts.fqdn[:9] }}'

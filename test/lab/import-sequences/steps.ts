@@ -19,12 +19,7 @@ export const stepsFor = (dice: Dice, model: Model) => {
   const at = (path: string) => (path === '.' ? dir : `${dir}/${path}`)
   const owners = () => ({ owner: rarely('daemon', 'www-data', 'root'), group: rarely('adm', 'root') })
   const ofFile = () => ({ ...owners(), mode: maybe('0644', '0640', '0755', '0664') })
-  let hasSetGroup = false
-  const ofDirectory = () => {
-    const options = { ...owners(), mode: maybe('0755', '0750', '2755') }
-    hasSetGroup ||= options.mode === '2755'
-    return options
-  }
+  const ofDirectory = () => ({ ...owners(), mode: maybe('0755', '0750', '2755') })
   const putTree = (top: string) => {
     for (const name of ['one', 'sub/two']) put(`${top}/${name}`, 'file')
   }
@@ -110,8 +105,7 @@ export const stepsFor = (dice: Dice, model: Model) => {
     copyOnHost: on(() => choose([...FILES, 'tree', 'app'], 'file', 'directory'), (from) => {
       const isFile = kindOf(from) === 'file'
       const to = isFile ? choose(FILES.filter((path) => path !== from), 'file', 'missing') : from === 'app' ? 'old' : 'app'
-      // the copy of a directory drops set-group-ID inside it
-      if (to === undefined || (!isFile && hasSetGroup && kindOf(`${from}/sub`) === 'directory')) return undefined
+      if (to === undefined) return undefined
       model.copy(from, to)
       return { copy: { src: at(from) + (isFile ? '' : '/'), dest: at(to), remote_src: true, ...(isFile && { ...ofFile(), force: rarely(false) }) } }
     }),
