@@ -36,18 +36,29 @@ slow('names a second process that shares a port of HAProxy', async (t) => {
   t.is((await statusWith(/^✖ node-2: a process outside haproxy.service .*\(pid \d+\) listens on 0.0.0.0:80/m)).exit, 1)
 })
 
-// with HTTP/1.1, a connection outlasts its query, however long the commands take
-const QUERY = 'GET /v1/catalog/services?index=99999999&wait=100s HTTP/1.1'
-const HOLD = `trap "" PIPE; for i in $(seq 230); do
-  exec {fd}<>/dev/tcp/127.0.0.1/8500; { echo "${QUERY}"; echo Host: consul; echo; } >&$fd
-done; exec sleep 600`
+/** It keeps trying, because each connection that another program ends would let a request in. */
+const HOLD = `import socket, time
+held = []
+while True:
+    connection = socket.create_connection(("127.0.0.1", 8500))
+    connection.settimeout(0.02)
+    try:
+        connection.sendall(b"GET /v1/catalog/services?index=99999999&wait=100s HTTP/1.1\\nHost: consul\\n\\n")
+        connection.recv(1)
+    except TimeoutError:
+        held.append(connection)
+        continue
+    except OSError:
+        pass
+    connection.close()
+    time.sleep(0.05)`
 
 // Source: hashicorp/consul, issues 11030 and 9169
 slow("quotes Consul's 429 with the busy client, and repair restarts nothing", async (t) => {
   t.teardown(() => on('node-3', 'systemctl stop hold || :'))
   const before = await invocationOf('node-3', 'consul')
-  await on('node-3', `echo '${HOLD}' >/run/hold; systemd-run -q --collect -u hold bash /run/hold`)
-  const { text } = await statusWith(/^✖ node-3: Consul refuses requests: 429 .*too many.*sleep \(pid \d+\) holds/m)
+  await on('node-3', `printf %s '${HOLD}' >/run/hold; systemd-run -q --collect -u hold python3 /run/hold`)
+  const { text } = await statusWith(/^✖ node-3: Consul refuses requests: 429 .*too many.*python3 \(pid \d+\) holds/m)
   t.notRegex(text, /no leader|repair/)
   const { exit, output } = await paste(`npx caravan repair --inventory ${await shopInventory()} node-3 --yes`)
   t.is(exit, 1, output)
