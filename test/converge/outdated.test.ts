@@ -2,6 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import test, { type ExecutionContext } from 'ava'
 import { declare, type Resource } from '../../core/declare/resource.ts'
 import { absent, directory, file, group, packages, symlink, user } from '../../index.ts'
+import { needs } from '../programs/needs.ts'
 import { note, noteType, type ToyHost, toyHost, toyRun } from './toy.ts'
 
 /** A file whose observation depends only on its own path. */
@@ -84,7 +85,7 @@ test('observes a file again whatever its path, because a link or a mount may joi
 })
 
 for (const [what, change] of Object.entries({ link: symlink, directory: (path: string) => directory(path) }))
-  test(`observes everything after a changed ${what}`, async (t) => {
+  needs('root')(`observes everything after a changed ${what}`, async (t) => {
     t.is(await observations(t, 'srv', change), 2)
   })
 
@@ -94,7 +95,7 @@ test('skips only types whose inputs a site does not choose', (t) => {
   t.deepEqual(always.map(inputsOf), [['/'], ['/'], ['/'], ['/']])
 })
 
-test('fails when a new link takes a file away that it reaches through another link', async (t) => {
+needs('root')('fails when a new link takes a file away that it reaches through another link', async (t) => {
   const toy = toyHost(t)
   for (const name of ['one', 'two']) mkdirSync(`${toy.dir}/${name}`)
   symlinkSync('one', `${toy.dir}/current`)
