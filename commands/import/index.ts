@@ -13,6 +13,7 @@ import { rolesIn } from './read/roles.ts'
 import { isDirectory, isFile, shown } from './read/yaml.ts'
 import { playbookOf, reportOf, summaryOf } from './report.ts'
 import { commandOf, save } from './save.ts'
+import { listDependencies } from './write/dependencies.ts'
 import { type Draft, newDraft } from './write/draft.ts'
 import { pathOf, wouldHide } from './write/module.ts'
 import { writePlaybook } from './write/playbook.ts'
@@ -56,6 +57,7 @@ export const draftsOf = (
   for (const path of paths)
     attempt(() => (isFile(path) ? playbooks.push(writePlaybook(path, library, project)) : addRoles(path)))
   for (const top of library.tops.values()) attempt(() => finishRole(top))
+  for (const { draft } of library.tops.values()) listDependencies(draft)
   return { drafts: [...[...library.tops.values()].map(({ draft }) => draft), ...playbooks], errors: [...errors] }
 }
 

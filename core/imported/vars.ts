@@ -33,7 +33,8 @@ export type Definition = Readonly<{
   related?: readonly string[]
   /** The vars that its code reads as properties, with their types. */
   vars?: Types
-  dependencies?: TaskList
+  /** The roles that run before it, or a function that calls `dependOn` for each. */
+  dependencies?: readonly Includable[] | TaskList
   tasks: TaskList
   handlers?: readonly Handler[]
   /** Copies of other roles' handlers, for a play without these roles. */
@@ -171,7 +172,9 @@ export const addHandlers = (frame: Frame, rank: number, handlers: readonly Handl
 
 function* tasksOf(definition: Definition, caller: Frame, rank: number, tasks = definition.tasks): Tasks {
   const frame = { ...frameIn(definition, caller), rank }
-  yield* definition.dependencies?.(varsAt(frame)) ?? []
+  const { dependencies = [] } = definition
+  if (typeof dependencies === 'function') yield* dependencies(varsAt(frame))
+  else for (const role of dependencies) yield* varsAt(frame).dependOn(role)
   addHandlers(frame, RANKS.borrowed, definition.borrowed)
   addHandlers(frame, rank, definition.handlers)
   yield* tasks(varsAt(frame))

@@ -6,7 +6,7 @@ import { JinjaError } from '../../../core/templates/jinja/values.ts'
 import { SCRIPT } from '../modules/commands.ts'
 import { leavesOf, type Task, withInner } from '../read/tasks.ts'
 import { isFalse, textsIn } from '../read/yaml.ts'
-import { type Code, call, literal, quoted } from './code.ts'
+import { type Code, call, comment, literal, quoted } from './code.ts'
 import { type Place, record } from './draft.ts'
 import { quoteOf } from './quote.ts'
 import { holdsSecret } from './secrets.ts'
@@ -71,22 +71,29 @@ export const holeAt = (origin: string, { message, details }: CaravanError, lines
     task: lines && literal(lines),
   })
 
-const withDuties = (reason: CaravanError, { keywords }: Task): CaravanError => {
+const withDuties = (way: string | undefined, { keywords }: Task): string | undefined => {
   const duties = ['notify', 'register'].filter((name) => keywords.has(name)).map((name) => `${name}()`)
-  const hint = `${reason.details.hint ?? USUAL_WAY}. Keep its ${duties.join(' and ')}`
-  return duties.length === 0 ? reason : new CaravanError(reason.message, { hint })
+  return duties.length === 0 ? way : `${way ?? USUAL_WAY}. Keep its ${duties.join(' and ')}`
 }
 
-/** The expression for a task that a person has to write. */
-export const holeFor = (task: Task, reason: CaravanError, place: Place): Code => {
+/** The task as a comment. Empty if it may hold a secret. */
+const quoteFor = (task: Task): Code =>
+  withInner(task).some((own) => hasSecret(own) || isUnlogged(own)) ? '' : quoted(quoteOf(task))
+
+/**
+ * A task that a person has to write: the hole, and the comments above its statement. A way that changes the code is
+ * one of these. One that ends with a new import is in the hole, so that a plan shows it.
+ */
+export const holeFor = (task: Task, reason: CaravanError, place: Place): Readonly<{ remarks: Code; hole: Code }> => {
   const leaves = leavesOf(task)
   for (const leaf of leaves) {
     record(place, leaf.at, reason.message)
     for (const name of assignedBy(leaf)) place.draft.origins.set(name, 'hole')
   }
-  return holeAt(originOf(task, place), withDuties(reason, task))
+  const way = withDuties(reason.details.hint, task)
+  const isForCode = way !== undefined && !way.includes('import again')
+  return {
+    remarks: quoteFor(task) + (isForCode ? comment(`TODO: ${way}.`) : ''),
+    hole: holeAt(originOf(task, place), new CaravanError(reason.message, isForCode ? {} : { hint: way })),
+  }
 }
-
-/** The task as a comment for its hole. Empty if it may hold a secret. */
-export const quoteFor = (task: Task): Code =>
-  withInner(task).some((own) => hasSecret(own) || isUnlogged(own)) ? '' : quoted(quoteOf(task))

@@ -12,7 +12,7 @@ import { type Code, comment, dataOf, literal, named, object } from './code.ts'
 import { asJinja, conditionsOf } from './conditions.ts'
 import { constantItems } from './constant-loops.ts'
 import { type Place, record, sharedOrigins } from './draft.ts'
-import { asReason, hasSecret, holeAt, holeFor, originOf, quoteFor } from './holes.ts'
+import { asReason, hasSecret, holeAt, holeFor, originOf } from './holes.ts'
 import { assignedBelow, candidatesFor, includedName, includedNames, isInclude } from './includes.ts'
 import { becomes, hasTag, inheriting, reasonAgainst, tagsOf, unusual } from './keywords.ts'
 import { newName } from './names.ts'
@@ -179,9 +179,9 @@ const groupWrapping = (task: Task, place: Place): Wrapping => {
 
 const blockCode = ({ keywords, file }: Task, place: Place): Code => {
   const holesIn = (part: string) =>
-    tasksIn(keywords.get(part), file).map(
-      (task) => `${quoteFor(task)}yield ${holeFor(task, reasonAgainst(part), place)}\n`,
-    )
+    tasksIn(keywords.get(part), file)
+      .map((task) => holeFor(task, reasonAgainst(part), place))
+      .map(({ remarks, hole }) => `${remarks}yield ${hole}\n`)
   return [writeTasks(tasksIn(keywords.get('block'), file), place), ...holesIn('rescue'), ...holesIn('always')].join(
     '\n',
   )
@@ -248,7 +248,8 @@ const codeOrHole = (task: Task, place: Place): Code => {
     return writeTask(withPlainPassword(task), isPrint ? { loops: [], condition: '', place } : wrappingOf(task, place))
   } catch (error) {
     for (const handler of textsOf(task.keywords.get('notify'))) place.draft.notified.add(handler)
-    return quoteFor(task) + reachable(task, place, holeFor(task, asReason(error), place))
+    const { remarks, hole } = holeFor(task, asReason(error), place)
+    return remarks + reachable(task, place, hole)
   }
 }
 

@@ -124,3 +124,20 @@ test('keeps any text of a loop as text', async (t) => {
     texts,
   )
 })
+
+test('writes plain dependencies as an array, and runs each once', async (t) => {
+  const files = { ...OTHER, 'meta/main.yml': 'dependencies: [other, { role: other }]' }
+  const { role, code } = await importedApp(t, `- ${show('app')}`, files)
+  t.regex(code, /dependencies: \[other, other\]/)
+  t.deepEqual(names(resourcesOf(role)), ['file /other-0', 'file /app'])
+})
+
+test('loads a role whose dependency includes its tasks', async (t) => {
+  const { role, code } = await importedApp(t, `- ${show('app')}`, {
+    'meta/main.yml': 'dependencies: [other]',
+    '../other/tasks/main.yml': '- { include_role: name=app tasks_from=more, when: n is defined }',
+    'tasks/more.yml': `- ${show('more')}`,
+  })
+  t.regex(code, /function\* dependencies/)
+  t.deepEqual(names(resourcesOf(role)), ['file /app'])
+})

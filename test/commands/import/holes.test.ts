@@ -144,3 +144,13 @@ for (const [where, tasks] of Object.entries({
     t.regex(code, /lxd/)
     t.notRegex(code, /hunter2/)
   })
+
+test('writes the likely way above the hole, with what its task did besides', async (t) => {
+  const { code } = await importedApp(t, '- { uri: url=http://localhost, register: page }')
+  t.regex(code, /\/\/ TODO: declare ready\(\) .*\. Keep its register\(\)\.\n +yield hole\(.*\)\n/)
+})
+
+test('lets the plan show a way that needs a new import', async (t) => {
+  const { role } = await importedApp(t, '- include_role: name=missing')
+  t.is(resourcesOf(role)[0]?.want.way, 'install it with ansible-galaxy, and import again')
+})
