@@ -13,7 +13,7 @@ import { notified } from './handlers.ts'
 import { asLaterState, updateState } from './later-state.ts'
 import { followHostname } from './name-facts.ts'
 import { amongOverlaps } from './overlaps.ts'
-import { pinnedIfMixed } from './pinned.ts'
+import { pinnedIfNeeded } from './pinned.ts'
 import { holeType } from './stop.ts'
 import type { Task, Tasks } from './tasks.ts'
 import { addToTrail } from './trail.ts'
@@ -60,7 +60,7 @@ const amongEarlier = (declaring: Declaring, resource: Resource): Resource => {
 
 /** Each resource is declared at once, because the next of its task may depend on it. */
 const add = (declaring: Declaring, given: Resource, mayFail: boolean): number => {
-  const pinned = pinnedIfMixed(declaring, given)
+  const pinned = pinnedIfNeeded(declaring, given)
   const resource = amongEarlier(declaring, mayFail ? attempted(pinned) : pinned)
   requireOpenParent(declaring, resource)
   const position = declaring.resources.push(resource) - 1

@@ -10,7 +10,7 @@ import { directories } from './paths.ts'
 import { type Fit, movedTo, type Places, placesAt } from './places.ts'
 import { refuseSharedParent } from './shared-parent.ts'
 import { Unsupported } from './stop.ts'
-import { pathOf } from './trail.ts'
+import { declaredAt, pathOf } from './trail.ts'
 import { asInAnsible } from './variants.ts'
 
 /** The owner and the mode belong to the target of a link, unless a task replaces the link. */
@@ -39,12 +39,13 @@ const withParents = (resource: Resource, places: Places): readonly Resource[] =>
 }
 
 /** The apply would fail half way, because the user who works in place of root cannot write in another's directory. */
-const refuseClosedParent = (resource: Resource, places: Places): void => {
+const refuseClosedParent = (resource: Resource, places: Places, declaring: Declaring): void => {
   for (const { path } of writtenBy(resource)) {
     const parent = dirname(path)
     const { want } = places.declared('directory', parent) ?? resource
     const { user, isShared } = (want.isRoots && places.creatorOf(parent)) || {}
-    const mayWork = want.owner === user || /^\d+$/.test(want.owner) || (isShared && want.owner !== 'root')
+    const { owner = want.owner } = declaredAt(declaring, parent)
+    const mayWork = owner === user || /^\d+$/.test(owner) || (isShared && owner !== 'root')
     if (user !== undefined && !mayWork)
       throw new Unsupported(`${user} works in ${parent} in place of root, and needs to be its owner`, {
         at: resource.at,
@@ -56,7 +57,7 @@ const refuseClosedParent = (resource: Resource, places: Places): void => {
 export const requireOpenParent = (declaring: Declaring, resource: Resource): void => {
   if (resource.want.isPinned) return
   const places = placesAt(declaring)
-  refuseClosedParent(resource, places)
+  refuseClosedParent(resource, places, declaring)
   refuseSharedParent(resource, places, declaring)
 }
 

@@ -1,45 +1,33 @@
 /**
  * Ansible leaves paths below the directories of two users, as when a copied tree gets a new owner. No single user can
  * work along such a path. So root enters its directory, and the owner of that one works there. See pinned.sh.
+ * An edit of a file that this owner cannot read takes the same way. See private-file.ts.
  */
 
 import { basename, dirname } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
-import type { Reply } from '../declare/inquiry.ts'
-import { declare, type Resource, type ResourceType, Unknown, writtenBy } from '../declare/resource.ts'
+import { type Resource, Unknown, writtenBy } from '../declare/resource.ts'
 import { hostFunctions, sequence } from '../local/host-script.ts'
 import { escapeField } from '../remote/shell.ts'
 import { eachProbe } from '../resources/common/each.ts'
-import { unexpectedOutput } from '../resources/common/observe.ts'
 import type { Ownership } from '../resources/common/ownership.ts'
-import { declaredOf } from '../resources/files/kept.ts'
 import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
+import { oneLineQuestion } from './one-line.ts'
 import { type Places, placesAt } from './places.ts'
-import { afterCommands, allAt, is, pathOf } from './trail.ts'
+import { editPrivate, mayBePrivate, OPENED, probePrivate } from './private-file.ts'
+import { afterCommands, declaredAt, is, pathOf } from './trail.ts'
 
 const sh = hostFunctions('imported/pinned.sh')
 
-const ownersType: ResourceType<Readonly<{ directory: string; withModes: boolean }>, Reply> = {
-  name: 'owners',
-  effect: 'none',
-  probe: (all) => sequence(...all.map(({ want }) => sh.call('print_owners', want.directory, want.withModes))),
-  parse: (output, all) => {
-    const lines = output.split('\n').slice(0, -1)
-    if (lines.length !== all.length) unexpectedOutput('owners', output)
-    return lines.map((stdout) => ({ status: 0, stdout, stderr: '' }))
-  },
-  diff: () => [],
-  apply: () => ':',
-  inquires: 'with its part',
-}
+const askOwners = oneLineQuestion('owners', (want: Readonly<{ directory: string; withModes: boolean }>) =>
+  sh.call('print_owners', want.directory, want.withModes),
+)
 
 /** Those of the existing components, from the top. */
 const ownersOnHost = (declaring: Declaring, directory: string, withModes: boolean): readonly string[] => {
   const id = afterCommands(declaring, `owners ${withModes ? 'and modes ' : ''}of ${directory}`)
-  const replies = declaring.input.host.pass?.().replies
-  if (replies !== undefined) declaring.resources.push(declare(ownersType, id, { directory, withModes }))
-  return replies?.get(id)?.stdout.match(/\S+/g) ?? []
+  return askOwners(declaring, id, { directory, withModes })?.match(/\S+/g) ?? []
 }
 
 /** A directory of root's that only this group can enter has the owner `:GROUP`. See `print_owners`. */
@@ -56,46 +44,43 @@ const isMixed = (owners: readonly string[]): boolean =>
 const EDITS = ['line', 'block', 'ini', 'replace']
 const WHOLES = ['file', 'directory', 'symlink', 'permissions', 'download', 'absent']
 
-const declaredAt = (declaring: Declaring, path: string): Partial<Ownership> =>
-  Object.fromEntries(
-    allAt(declaring, path, 'directory', 'permissions')
-      .flatMap(({ want }) => Object.entries(declaredOf(want)))
-      .filter(([, value]) => value !== undefined),
-  )
-
 const ownerAfter = ({ owner, group, mode }: Partial<Ownership>, found = 'root'): string => {
   if (isUser(owner ?? found)) return owner ?? found
   if (mode === undefined) return isClosed(found) ? found : 'root'
   return /[1357]$/.test(mode) ? 'root' : /[1357].$/.test(mode) ? `:${group ?? ''}` : ':'
 }
 
-const needsPin = (declaring: Declaring, { type, want }: Resource, directory: string): boolean => {
+const needsPin = (declaring: Declaring, resource: Resource): boolean => {
+  const { type, want } = resource
+  const path = pathOf(resource) ?? '/'
+  const directory = dirname(path)
+  // no user owns a directory at the top
+  if (upwards(directory).length < 2) return false
   const places = placesAt(declaring)
   const way = upwards(directory).toReversed()
-  const declared = way.map((path) => declaredAt(declaring, path))
+  const declared = way.map((above) => declaredAt(declaring, above))
   const isShared = declared.some(({ mode = '' }) => /[2367].?$/.test(mode))
   if (isShared || (type.name === 'permissions' && want.recursive)) return false
-  const found = ownersOnHost(
-    declaring,
-    directory,
-    declared.some(({ owner }) => isUser(owner)),
-  )
-  if (found.includes('-') || way.some((path) => places.declared('symlink', path))) return false
+  const getsUser = declared.some(({ owner }) => isUser(owner))
+  const found = ownersOnHost(declaring, directory, getsUser)
+  const planned = declared.map((own, depth) => ownerAfter(own, found[depth]))
+  const users = [...planned, ...found].filter(isUser)
+  const isPrivate = is(resource, ...EDITS) && mayBePrivate(declaring, path, users, getsUser)
+  if (found.includes('-') || way.some((above) => places.declared('symlink', above))) return false
   const exists = found.length === way.length
   // these two also work without their directory
   if (!exists && (type.name === 'absent' || (type.name === 'directory' && !places.declared('directory', directory))))
     return false
-  const planned = declared.map((own, depth) => ownerAfter(own, found[depth]))
-  if (type.name === 'absent') return [...planned, ...found].some(isUser)
-  return isMixed(planned) || (exists && isMixed(found))
+  if (type.name === 'absent') return users.length > 0
+  return isPrivate || isMixed(planned) || (exists && isMixed(found))
 }
 
 type Type = Resource['type']
 
 /** The id and the want for a script in the directory. Only an edit has more than its path in the id. */
-const inDirectory = (type: Type, id: string, want: Resource['want']) => {
+const inDirectory = (type: Type, id: string, want: Resource['want'], ownName?: string) => {
   const path = pathOf({ type, id, want, at: '' }) ?? id
-  const name = `./${basename(path)}`
+  const name = ownName ?? `./${basename(path)}`
   const own = { ...want, ...(want.path && { path: name }), ...(want.parents && { parents: false, ownParents: false }) }
   return { enter: sh.call('enter_without_links', dirname(path)), name, id: name + id.slice(path.length), want: own }
 }
@@ -109,12 +94,17 @@ const pinnedProbe = (type: Type) => {
     (id, want) => {
       const here = inDirectory(type, id, want)
       const probe = type.probe(resourceOf(here))
+      if (!EDITS.includes(type.name)) return sequence(here.enter, probe)
       // a probe reports its own failure, so that must not end the shell
-      const asReader = () => sh.call('as_reader', here.name, sequence('set +e', probe))
-      return sequence(here.enter, EDITS.includes(type.name) ? asReader() : probe)
+      const asReader = sh.call('as_reader', here.name, sequence('set +e', probe))
+      const ofOpened = type.probe(resourceOf(inDirectory(type, id, want, OPENED)))
+      return sequence(here.enter, probePrivate(here.name, ofOpened, asReader))
     },
     (output, { id, want }) => {
       const [have] = type.parse(output, resourceOf(inDirectory(type, id, want)))
+      // the descriptor of a private file is a link to it
+      if (EDITS.includes(type.name) && have?.target === pathOf({ type, id, want, at: '' }))
+        return { ...have, target: undefined }
       // root has read it, and the owner of the directory may have swapped the file
       return type.name === 'file' && !Unknown.is(have) ? { ...have, content: undefined } : have
     },
@@ -130,6 +120,7 @@ const pinnedType = (type: Type): Type => {
     effect: 'data',
     apply: async (input) => {
       const { enter, name, ...here } = inDirectory(type, input.id, input.want)
+      if (EDITS.includes(type.name)) return sequence(enter, editPrivate(name, await type.apply({ ...input, ...here })))
       if (type.name !== 'absent') return sequence(enter, await type.apply({ ...input, ...here }))
       const removing = sh.call('remove_here', input.id, input.want.recursive, escapeField(input.id))
       return sequence(sh.call('end_without_path', input.id), enter, removing)
@@ -146,23 +137,25 @@ const pinnedType = (type: Type): Type => {
 /** Equal declarations merge only if they have one type. */
 const pinnedTypes = new WeakMap<Type, Type>()
 
-/** The resource at the path to which a declared link above it leads. */
-const pastLink = (places: Places, resource: Resource): Resource => {
-  const link = upwards(dirname(pathOf(resource) ?? '/')).findLast((above) => places.declared('symlink', above))
+/** The resource at the path to which a declared link leads, if one is at `from` or above. */
+const pastLink = (places: Places, resource: Resource, from: string): Resource => {
+  const link = upwards(from).findLast((above) => places.declared('symlink', above))
   if (link === undefined) return resource
   const { id, want } = resource
   const moved = (path: string) => places.real(link) + path.slice(link.length)
   return amended(resource, { id: moved(id), want: { ...want, ...(want.path && { path: moved(want.path) }) } })
 }
 
-/** The resource, which works inside its directory if the way there has several owners. */
-export const pinnedIfMixed = (declaring: Declaring, given: Resource): Resource => {
+/** The resource, which works inside its directory if no single user can do its work. */
+export const pinnedIfNeeded = (declaring: Declaring, given: Resource): Resource => {
   if (!is(given, ...EDITS, ...WHOLES)) return given
-  const resource = pastLink(placesAt(declaring), given)
+  const [places, path] = [placesAt(declaring), pathOf(given) ?? '/']
+  const followsLink = is(given, ...EDITS) && places.declared('symlink', path) !== undefined
+  const resource = (followsLink ? [path, dirname(path)] : [dirname(path)])
+    .map((from) => pastLink(places, given, from))
+    .find((own) => needsPin(declaring, own))
+  if (resource === undefined) return given
   const { type, want } = resource
-  const directory = dirname(pathOf(resource) ?? '/')
-  // no user owns a directory at the top
-  if (upwards(directory).length < 2 || !needsPin(declaring, resource, directory)) return given
   if (!pinnedTypes.has(type)) pinnedTypes.set(type, pinnedType(type))
   // another want makes the run observe it again
   return amended(resource, { type: pinnedTypes.get(type) as Type, want: { ...want, isPinned: true } })

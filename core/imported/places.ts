@@ -1,11 +1,10 @@
 /** Ansible's modules look at a path before they choose their work. An imported role asks for that with its probe. */
 import { resolve } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
-import type { Reply } from '../declare/inquiry.ts'
-import { declare, type Resource, type ResourceType } from '../declare/resource.ts'
-import { hostFunctions, sequence } from '../local/host-script.ts'
-import { unexpectedOutput } from '../resources/common/observe.ts'
+import type { Resource } from '../declare/resource.ts'
+import { hostFunctions } from '../local/host-script.ts'
 import type { Declaring } from './frame.ts'
+import { oneLineQuestion } from './one-line.ts'
 import { afterCommands, is, lastAt as lastOfTrail, removes } from './trail.ts'
 
 const sh = hostFunctions('imported/places.sh')
@@ -22,27 +21,14 @@ export type Place = Readonly<{
   target: string | undefined
 }>
 
-const placeType: ResourceType<Readonly<{ path: string; asksForUser: boolean }>, Reply> = {
-  name: 'place',
-  effect: 'none',
-  probe: (all) => sequence(...all.map(({ want }) => sh.call('print_place', want.path, want.asksForUser))),
-  parse: (output, all) => {
-    const lines = output.match(/^(missing|file|directory) (true|false) \S* \S*$/gm) ?? []
-    if (lines.length !== all.length) unexpectedOutput('place', output)
-    return lines.map((stdout) => ({ status: 0, stdout, stderr: '' }))
-  },
-  diff: () => [],
-  apply: () => ':',
-  inquires: 'with its part',
-}
+const askPlace = oneLineQuestion('place', (want: Readonly<{ path: string; asksForUser: boolean }>) =>
+  sh.call('print_place', want.path, want.asksForUser),
+)
 
 /** A path counts as missing until the host has replied, so one probe asks for all. */
 const onHost = (declaring: Declaring, path: string, asksForUser: boolean): Place => {
-  const { input, resources } = declaring
   const id = afterCommands(declaring, `${asksForUser ? 'user' : 'kind'} of ${path}`)
-  const replies = input.host.pass?.().replies
-  if (replies !== undefined) resources.push(declare(placeType, id, { path, asksForUser }))
-  const [kind = 'missing', isLink, user, target] = replies?.get(id)?.stdout.split(' ') ?? []
+  const [kind = 'missing', isLink, user, target] = askPlace(declaring, id, { path, asksForUser })?.split(' ') ?? []
   return {
     kind: kind as Place['kind'],
     isKnown: isLink !== undefined,

@@ -2,6 +2,8 @@
 
 import { dirname, resolve } from 'node:path/posix'
 import { type Resource, writtenBy } from '../declare/resource.ts'
+import type { Ownership } from '../resources/common/ownership.ts'
+import { declaredOf } from '../resources/files/kept.ts'
 import { revealed } from '../secrets/secret.ts'
 import { upwards } from '../text/paths.ts'
 import type { Declaring, Memory } from './frame.ts'
@@ -110,3 +112,11 @@ export const lastAt = (declaring: Declaring, path: string, ...types: readonly st
 /** The resources of these types at the path since it was last removed, in their order. */
 export const allAt = (declaring: Declaring, path: string, ...types: readonly string[]): readonly Resource[] =>
   stepsAt(declaring, path, types).flatMap((step) => (isRemovedLater(declaring, step) ? [] : step.resource))
+
+/** Those of owner, group and mode that the resource sets. */
+export const ownershipOf = ({ want }: Resource): Partial<Ownership> =>
+  Object.fromEntries(Object.entries(declaredOf(want)).filter(([, value]) => value !== undefined))
+
+/** What the tasks so far give a directory. */
+export const declaredAt = (declaring: Declaring, path: string): Partial<Ownership> =>
+  Object.assign({}, ...allAt(declaring, path, 'directory', 'permissions').map(ownershipOf))

@@ -4,18 +4,18 @@ import { HOUR, saySkipped, slow } from './full.ts'
 import { benchFor, type Results, withAnsible, withCaravan } from './import-sequences/bench.ts'
 import { sequencesOf } from './import-sequences/sequences.ts'
 import { filesFor, importCases, type Result } from './import-trial/tools.ts'
-import { isListedRefusal, verdictOf } from './import-trial/verdict.ts'
+import { verdictOf } from './import-trial/verdict.ts'
 
 saySkipped('generated sequences of tasks beside the real Ansible')
 
 const { CARAVAN_SEED = '1', CARAVAN_SEQUENCES = '200', CARAVAN_ONLY, CARAVAN_CODE } = process.env
 
-/** The tasks bring these two about, so the generator cannot leave them out. docs/import.md lists both. */
+/** Ansible fails at a link whose target an earlier run has taken away. docs/import.md lists that difference. */
 const verdictOfRun = (theirs: Result, ours: Result) => {
   const verdict = verdictOf(theirs, ours)
-  if (verdict !== 'differs') return verdict
-  if (theirs.reason?.startsWith('src file does not exist')) return 'a link without its target'
-  return isListedRefusal(ours.reason) ? 'refused in mid-run' : verdict
+  return verdict === 'differs' && theirs.reason?.startsWith('src file does not exist')
+    ? 'a link without its target'
+    : verdict
 }
 
 /** That of the first run that is not equal, because the next starts from another state. */

@@ -113,6 +113,16 @@ give_path() {
   (give_opened "$path" "$owner" "$mode")
 }
 
+# open_here PATH
+# Follows `pin_directory`, and opens the path as descriptor 8. Fails if that has passed a symlink or a hard link.
+open_here() {
+  local name="${1##*/}" opened=/proc/self/fd/8
+  [ -f "./$name" ] || [ -d "./$name" ] || fail_with "$1 is neither a file nor a directory"
+  exec 8<"./$name"
+  [ "$(readlink -n $opened && echo .)" = "${PWD%/}/$name." ] || refuse_path "$1 is a link"
+  [ -d $opened ] || [ "$(stat -L -c %h $opened)" = 1 ] || refuse_path "$1 is a link"
+}
+
 # give_opened PATH OWNER MODE
 # Root changes the open file, so nobody can swap a link in after the check.
 give_opened() {
@@ -122,11 +132,8 @@ give_opened() {
     change_owner "$owner" -h -- "./$name"
     return
   fi
-  [ -f "./$name" ] || [ -d "./$name" ] || fail_with "$path is neither a file nor a directory"
-  exec 8<"./$name"
-  [ "$(readlink -n $opened && echo .)" = "${PWD%/}/$name." ] || refuse_path "$path is a link"
+  open_here "$path"
   if [ ! -d $opened ]; then
-    [ "$(stat -L -c %h $opened)" = 1 ] || refuse_path "$path is a link"
     case $mode in [2-7]???) fail_with "${writer_kind#* }, so $path cannot be set-user-ID or set-group-ID" ;; esac
   fi
   [ -z "$owner" ] || change_owner "$owner" -- $opened

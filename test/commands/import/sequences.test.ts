@@ -210,6 +210,8 @@ const SEQUENCES: Readonly<Record<string, readonly [readonly string[], Readonly<R
     ['copy: dest=DIR/a content=a', 'file: path=DIR/a owner=root mode=0755', 'copy: dest=DIR/a content=a owner=daemon'], { a: 'a' }],
   "writes in a directory that an earlier task has taken from its parent's user": [
     ['shell: mkdir -p DIR/d/e; chown -R daemon DIR/d', 'file: path=DIR/d/e state=directory owner=root', 'file: path=DIR/d/e state=directory', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
+  "writes in a user's new directory after a task for its mode": [
+    ['file: path=DIR/d state=directory owner=daemon', 'file: path=DIR/d/e state=directory owner=daemon', 'file: path=DIR/d/e state=directory mode=0755', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
   'creates the directories of an edited file': [
     ['lineinfile: path=DIR/d/e/a line=a create=yes'], { 'd/e/a': 'a\n' }],
 }
