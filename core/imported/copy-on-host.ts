@@ -11,7 +11,7 @@ import { command, commandType } from '../resources/run/command.ts'
 import { upwards } from '../text/paths.ts'
 import { fitting } from './places.ts'
 import { sh } from './scripts.ts'
-import { removes } from './trail.ts'
+import { is, isBelow, pathOf, removes } from './trail.ts'
 
 const copies = hostFunctions('imported/copy-on-host.sh')
 const reads = hostFunctions('resources/common/reads.sh')
@@ -111,9 +111,19 @@ export const copyOnHost = (source: string, destination: string, options: Options
 
 type Copy = Resource & Readonly<{ copied?: Readonly<{ from: string; withoutSource: Resource['want'] }> }>
 
-/** A copy whose source a later task removes is not drift until the next run brings that source back. */
-export const beforeRemovals = (resource: Copy, index: number, all: readonly Resource[]): Resource => {
-  const { copied } = resource
-  const isRemoved = copied !== undefined && all.slice(index + 1).some((later) => removes(later, copied.from))
-  return isRemoved ? amended(resource, { want: copied.withoutSource }) : resource
+const mayBring = (resource: Resource, path: string): boolean => {
+  const own = pathOf(resource)
+  if (own === undefined) return is(resource, 'command', 'package')
+  return (
+    !is(resource, 'absent') &&
+    (own === path || isBelow(own, path) || (!is(resource, 'directory') && isBelow(path, own)))
+  )
+}
+
+/** A copy whose source a later task removes is not drift until an earlier task of the next run brings that source back. */
+export const beforeRemovals = (resource: Copy, before: readonly Resource[], after: readonly Resource[]): Resource => {
+  const { from, withoutSource } = resource.copied ?? {}
+  const isPassing =
+    from !== undefined && after.some((own) => removes(own, from)) && before.some((own) => mayBring(own, from))
+  return isPassing ? amended(resource, { want: withoutSource }) : resource
 }

@@ -38,15 +38,20 @@ const withParents = (resource: Resource, places: Places): readonly Resource[] =>
   return isMissing ? [amended(directories(parent), { at: resource.at }), resource] : [resource]
 }
 
+/** The user who creates the resource's new parent in place of root, if the tasks give that directory to another. */
+export const shutOutUser = (declaring: Declaring, resource: Resource, parent: string): string | undefined => {
+  const places = placesAt(declaring)
+  const { want } = places.declared('directory', parent) ?? resource
+  const { user, isShared } = (want.isRoots && places.creatorOf(parent)) || {}
+  const { owner = want.owner } = declaredAt(declaring, parent)
+  return owner === user || /^\d+$/.test(owner) || (isShared && owner !== 'root') ? undefined : user
+}
+
 /** The apply would fail half way, because the user who works in place of root cannot write in another's directory. */
-const refuseClosedParent = (resource: Resource, places: Places, declaring: Declaring): void => {
-  for (const { path } of writtenBy(resource)) {
-    const parent = dirname(path)
-    const { want } = places.declared('directory', parent) ?? resource
-    const { user, isShared } = (want.isRoots && places.creatorOf(parent)) || {}
-    const { owner = want.owner } = declaredAt(declaring, parent)
-    const mayWork = owner === user || /^\d+$/.test(owner) || (isShared && owner !== 'root')
-    if (user !== undefined && !mayWork)
+const refuseClosedParent = (resource: Resource, declaring: Declaring): void => {
+  for (const parent of writtenBy(resource).map(({ path }) => dirname(path))) {
+    const user = shutOutUser(declaring, resource, parent)
+    if (user !== undefined)
       throw new Unsupported(`${user} works in ${parent} in place of root, and needs to be its owner`, {
         at: resource.at,
         hint: `give that directory the owner ${user}`,
@@ -56,9 +61,8 @@ const refuseClosedParent = (resource: Resource, places: Places, declaring: Decla
 
 export const requireOpenParent = (declaring: Declaring, resource: Resource): void => {
   if (resource.want.isPinned) return
-  const places = placesAt(declaring)
-  refuseClosedParent(resource, places, declaring)
-  refuseSharedParent(resource, places, declaring)
+  refuseClosedParent(resource, declaring)
+  refuseSharedParent(resource, placesAt(declaring), declaring)
 }
 
 export const fitted = (declaring: Declaring, given: Resource & Readonly<{ fit?: Fit }>): readonly Resource[] => {

@@ -12,6 +12,7 @@ import { escapeField } from '../remote/shell.ts'
 import { eachProbe } from '../resources/common/each.ts'
 import type { Ownership } from '../resources/common/ownership.ts'
 import { upwards } from '../text/paths.ts'
+import { shutOutUser } from './fit.ts'
 import type { Declaring } from './frame.ts'
 import { oneLineQuestion } from './one-line.ts'
 import { type Places, placesAt } from './places.ts'
@@ -72,7 +73,8 @@ const needsPin = (declaring: Declaring, resource: Resource): boolean => {
   if (!exists && (type.name === 'absent' || (type.name === 'directory' && !places.declared('directory', directory))))
     return false
   if (type.name === 'absent') return users.length > 0
-  return isPrivate || isMixed(planned) || (exists && isMixed(found))
+  if (isPrivate || isMixed(planned) || (exists && isMixed(found))) return true
+  return shutOutUser(declaring, resource, directory) !== undefined
 }
 
 type Type = Resource['type']

@@ -212,6 +212,8 @@ const SEQUENCES: Readonly<Record<string, readonly [readonly string[], Readonly<R
     ['shell: mkdir -p DIR/d/e; chown -R daemon DIR/d', 'file: path=DIR/d/e state=directory owner=root', 'file: path=DIR/d/e state=directory', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
   "writes in a user's new directory after a task for its mode": [
     ['file: path=DIR/d state=directory owner=daemon', 'file: path=DIR/d/e state=directory owner=daemon', 'file: path=DIR/d/e state=directory mode=0755', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
+  "writes in a directory that another user gets after a command that seems to remove its parent": [
+    ['file: path=DIR/d state=directory owner=daemon', 'shell: rm -f DIR/old; ls DIR/d', 'file: path=DIR/d/e state=directory owner=www-data', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
   'creates the directories of an edited file': [
     ['lineinfile: path=DIR/d/e/a line=a create=yes'], { 'd/e/a': 'a\n' }],
 }
@@ -228,4 +230,13 @@ test('does not count a copy as drift after a later task has removed its source',
   const { run } = await openSite(t, tasks)
   await run()
   t.is((await run({ check: true })).exit, 0)
+})
+
+test('fails at a copy whose source an earlier run has removed for good, as Ansible does', async (t) => {
+  const { run, path } = await openSite(t, [
+    'copy: src=DIR/a dest=DIR/b remote_src=yes',
+    'file: path=DIR/a state=absent',
+  ])
+  writeFileSync(path('a'), 'a')
+  t.deepEqual([(await run()).exit, (await run()).exit], [0, 1])
 })
