@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync, statSync, 
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { CaravanError, UsageError } from '../../core/errors.ts'
 import { isPlainInventory } from '../../core/inventory/cluster-name.ts'
-import { defaultInventory, isAnsible } from '../../core/inventory/source.ts'
+import { defaultInventory, inventoryFlagIn, isAnsible } from '../../core/inventory/source.ts'
 import { caravanRoot } from '../../core/local/project.ts'
 import { isNewProject, releaseOfProject, shellOfProject } from '../../core/local/project-shell.ts'
 import { quote } from '../../core/local/quote.ts'
@@ -91,6 +91,7 @@ const rolePackage = (directory: string, source: string | undefined): Package => 
     type: 'module',
     exports: `./${entry}`,
     ...given,
+    ...typeFor(directory, given),
     scripts: { test: 'ava', types: 'tsc', ...given.scripts },
     dependencies,
     peerDependencies: { caravan: `>=${version()}`, ...given.peerDependencies },
@@ -118,8 +119,8 @@ const chooseKind = async (project: string, given: string | undefined): Promise<K
   const kind = given ?? kindOf(project)
   if (kind === 'cluster' || kind === 'servers') return kind
   if (kind !== undefined) throw new UsageError(`--for takes ${KINDS.join(', ')} or roles, not ${kind}`)
-  const inventory = defaultInventory(project)
-  const choices = isAnsible(inventory) || isPlainInventory(inventory) ? KINDS.toReversed() : KINDS
+  const choices =
+    hasAnsibleInventory(project) || isPlainInventory(defaultInventory(project)) ? KINDS.toReversed() : KINDS
   const ui = createUi({ json: false, verbose: false, diff: false })
   try {
     return (
@@ -136,13 +137,16 @@ const hasOwnMotd = async (project: string): Promise<boolean> => {
   return findRole('motd', project) !== undefined
 }
 
+const hasAnsibleInventory = (project: string): boolean =>
+  isAnsible(defaultInventory(project)) || inventoryFlagIn(project) !== ''
+
 const withoutExample = (plays: string): string => plays.replace(', play(motd)', '').replaceAll(/^.*\bmotd\b.*\n/gm, '')
 
 const copyMissing = async (project: string, files: ReadonlyMap<string, string>): Promise<readonly string[]> => {
   // the example role belongs to the example plays, and inventory.yaml would hide an inventory of Ansible
   const hasPlays = kindOf(project) !== undefined
   const lacksExample = hasPlays || (await hasOwnMotd(project))
-  const hasInventory = isAnsible(defaultInventory(project))
+  const hasInventory = hasAnsibleInventory(project)
   return [...files].flatMap(([path, from]) => {
     const to = join(project, path)
     if (existsSync(to) || (lacksExample && path.includes('motd')) || (hasInventory && path.startsWith('inventory.')))
@@ -165,6 +169,13 @@ type Package = Record<string, unknown> &
     caravan?: object
   }>
 
+/** `npm init` writes `commonjs`, with which Node loads no role. That stays only if the directory has scripts of its own. */
+const typeFor = (directory: string, { type }: Package): Package =>
+  type === 'commonjs' &&
+  globSync('**/*.js', { cwd: directory, exclude: ['**/node_modules', 'roles/*/files'] }).length === 0
+    ? { type: 'module' }
+    : {}
+
 /** Adds missing entries to package.json. Versions are exact, so that colleagues and CI run the same code. */
 const writePackage = (project: string, source: string | undefined, node: boolean): readonly string[] => {
   const own = packageIn(project)
@@ -176,6 +187,7 @@ const writePackage = (project: string, source: string | undefined, node: boolean
     private: true,
     type: 'module',
     ...own,
+    ...typeFor(project, own),
     scripts: { test: 'ava', types: 'tsc && tsc -p playbooks', ...own.scripts },
     dependencies: { caravan, zx: dependencies.zx, ...own.dependencies },
     devDependencies: {
@@ -259,15 +271,17 @@ const install = (project: string): void => {
 
 const nextSteps = (project: string, kind: Kind): string => {
   const directory = relative(process.cwd(), project)
-  const inventory = defaultInventory(project)
+  const flag = inventoryFlagIn(project)
   const ignored = readFileSync(join(project, '.gitignore'), 'utf8')
   const unignored = ['node_modules', '.caravan'].filter((name) => !ignored.includes(name))
   return [
     '',
     ...(directory === '' ? [] : [`cd ${quote(directory)}`]),
-    ...(isAnsible(inventory)
+    ...(hasAnsibleInventory(project)
       ? [
-          `npx caravan exec uptime       on the hosts in ./${relative(project, inventory)}`,
+          flag === ''
+            ? `npx caravan exec uptime       on the hosts in ./${relative(project, defaultInventory(project))}`
+            : `npx caravan exec uptime${flag}    on those hosts. Give each command its inventory with -i`,
           existsSync(join(project, 'templates/motd/motd.conf.ejs'))
             ? 'npx caravan site --check      what the example role motd would change there'
             : 'npx caravan import . --check  which of your playbooks come whole',
@@ -275,6 +289,9 @@ const nextSteps = (project: string, kind: Kind): string => {
       : ['npx caravan setup             asks for your machines, and offers to run the site']),
     `npx caravan site --lab        the same on ${kind === 'cluster' ? 'three ' : ''}machines that this computer makes for itself`,
     'npx caravan init --ci github  a plan on each pull request; or gitlab',
+    ...(packageIn(project).type === 'module'
+      ? []
+      : ['', 'Playbooks need "type": "module" in package.json. Set it, and rename your own .js files to .cjs.']),
     ...(unignored.length === 0 ? [] : ['', `Add to your .gitignore: ${unignored.join(' ')}`]),
     '',
   ].join('\n')

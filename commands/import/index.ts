@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { CaravanError, throwAll, UsageError } from '../../core/errors.ts'
+import { inventoryFlagIn } from '../../core/inventory/source.ts'
 import { safeJson, safeLine } from '../../core/text/safe.ts'
 import { type KnownVars, knownVarsAt } from './read/inventory.ts'
 import { playbooksIn } from './read/playbooks.ts'
@@ -77,7 +78,7 @@ const nextSteps = (drafts: readonly Draft[], project: string): readonly string[]
       ? []
       : [`Begin a project: npx caravan init --for servers ${shown(project)}`]),
     playbook
-      ? `Next: npx caravan ${commandOf(playbook)} --check`
+      ? `Next: npx caravan ${commandOf(playbook)} --check${inventoryFlagIn(project)}`
       : `Next: import ${role} in playbooks/plays.mjs, and add a play() for it`,
     'See: npx caravan docs import',
   ]

@@ -102,15 +102,21 @@ const notesOf = (drafts: readonly Draft[], verbose: boolean): readonly string[] 
 const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
   [...new Set(sets.flatMap((set) => [...set]))].sort()
 
+const BY_SU = /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m
+
 /** The obstacles that belong to no task. */
 const obstaclesOf = (drafts: readonly Draft[]): readonly string[] => {
   const keys = unionOf(drafts.map(({ shownKeys }) => shownKeys))
   const { roles = [], tags = [] } = Object.groupBy(unionOf(drafts.map(({ partialTags }) => partialTags)), (tag) =>
     drafts.some(({ isRole, name }) => isRole && name === tag) ? 'roles' : 'tags',
   )
-  const { locked = [], values } = drafts[0]?.known ?? {}
+  const { locked = [], refusals = [], values, logsInAsRoot } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
+  const withSu = logsInAsRoot ? [] : drafts.filter(({ text }) => BY_SU.test(text)).map(({ name }) => name)
   return [
+    ...refusals.map((refusal) => `Login: ${refusal}.`),
+    withSu.length > 0 &&
+      `Login: become_method: su is left out in ${[...new Set(withSu)].join(', ')}. Unless the login is root, it needs sudo, which gets its become password.`,
     keys.length > 0 &&
       `Vaults: if plans may show these keys, set this in a plain file of group_vars/all: caravan_shown_keys: [${all.join(', ')}]`,
     locked.length > 0 &&

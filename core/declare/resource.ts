@@ -82,6 +82,8 @@ export type Resource<Want = any> = Readonly<{
   stampsToRenew?: readonly string[]
   /** @internal True: it may change anything, so the rest of its play is observed again. See converge/apply/parts.ts. */
   endsPart?: true
+  /** @internal The type without the tolerance of `attempt`. See imported/attempted.ts. */
+  strictType?: Resource['type']
   /** @internal The identities of earlier resources whose change outdates its observation. See imported/overlaps.ts. */
   follows?: readonly string[]
   /** @internal Those of them whose state it ends. It adds to `owners.overrules` of its type. */

@@ -78,11 +78,7 @@ export const adjusted = (
   const last = new Map(units.map(({ id, want }) => [id, want.running]))
   const stopped = new Set([...last.keys()].filter((id) => !last.get(id)))
   return resources
-    .map((resource, index) =>
-      'copied' in resource
-        ? beforeRemovals(resource, [...earlier, ...resources.slice(0, index)], resources.slice(index + 1))
-        : resource,
-    )
+    .map((resource) => beforeRemovals(resource, resources, earlier))
     .map((resource) => (BRING_FILES.includes(resource.type.name) ? amended(resource, { endsPart: true }) : resource))
     .flatMap((resource) =>
       resource.type.name === 'service' ? asService(resource, stopped) : withReload(resource, label),

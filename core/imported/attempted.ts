@@ -28,5 +28,5 @@ export const attempted = (resource: Resource): Resource => {
     // `set -e` has no effect before `||`
     apply: async (input) => compose`set +e\n(\nset -e\n${await strict.apply(input)}\n)\nexit 0`,
   }
-  return amended(resource, { type })
+  return amended(resource, { type, strictType: resource.type })
 }

@@ -25,7 +25,10 @@ export const SHOWN_SECRET = 'it is a secret, and plans would show it'
 const text = (value: Value): string => {
   const result = mapped(value, str)
   if (!isSecret(result)) return result
-  return unsupported(SHOWN_SECRET, 'if they may, add its key to caravan_shown_keys (docs/ansible.md#vaults)')
+  return unsupported(
+    SHOWN_SECRET,
+    'if they may, add its key in the vault to caravan_shown_keys. npx caravan import . --check names the key',
+  )
 }
 
 const secret = (value: Value): Secret => {
@@ -194,3 +197,10 @@ export type Converted<Own extends Kind> = ReturnType<(typeof CONVERSIONS)[Own]>
 /** Whether Ansible takes this value for an option that is not set. */
 export const isUnset = (kind: Kind, value: Value): boolean =>
   value === null || (value === '' && !['content', 'line', 'list', 'hash'].includes(kind))
+
+/** The words that a value may stand for in an option such as `state`. A text such as `no` also stands for a flag. */
+export const meaningsOf = (given: Value): readonly string[] => {
+  const value = plain(given)
+  const word = typeof value === 'boolean' ? String(value) : str(value ?? '')
+  return [word, String(flagIn(word) ?? word)]
+}

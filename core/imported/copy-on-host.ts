@@ -121,9 +121,15 @@ const mayBring = (resource: Resource, path: string): boolean => {
 }
 
 /** A copy whose source a later task removes is not drift until an earlier task of the next run brings that source back. */
-export const beforeRemovals = (resource: Copy, before: readonly Resource[], after: readonly Resource[]): Resource => {
-  const { from, withoutSource } = resource.copied ?? {}
-  const isPassing =
-    from !== undefined && after.some((own) => removes(own, from)) && before.some((own) => mayBring(own, from))
+export const beforeRemovals = (
+  resource: Copy,
+  resources: readonly Resource[],
+  earlier: readonly Resource[],
+): Resource => {
+  if (resource.copied === undefined) return resource
+  const { from, withoutSource } = resource.copied
+  const index = resources.indexOf(resource)
+  const [before, after] = [[...earlier, ...resources.slice(0, index)], resources.slice(index + 1)]
+  const isPassing = after.some((own) => removes(own, from)) && before.some((own) => mayBring(own, from))
   return isPassing ? amended(resource, { want: withoutSource }) : resource
 }

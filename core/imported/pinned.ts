@@ -1,11 +1,12 @@
 /**
  * Ansible leaves paths below the directories of two users, as when a copied tree gets a new owner. No single user can
  * work along such a path. So root enters its directory, and the owner of that one works there. See pinned.sh.
- * An edit of a file that this owner cannot read takes the same way. See private-file.ts.
+ * A file that this owner cannot read takes the same way. See private-file.ts.
  */
 
 import { basename, dirname } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
+import { isHiddenFrom } from '../declare/hidden.ts'
 import { type Resource, Unknown, writtenBy } from '../declare/resource.ts'
 import { hostFunctions, sequence } from '../local/host-script.ts'
 import { escapeField } from '../remote/shell.ts'
@@ -16,7 +17,7 @@ import { shutOutUser } from './fit.ts'
 import type { Declaring } from './frame.ts'
 import { oneLineQuestion } from './one-line.ts'
 import { type Places, placesAt } from './places.ts'
-import { editPrivate, mayBePrivate, OPENED, probePrivate } from './private-file.ts'
+import { applyPrivate, mayBePrivate, OPENED, probePrivate } from './private-file.ts'
 import { afterCommands, declaredAt, is, pathOf } from './trail.ts'
 
 const sh = hostFunctions('imported/pinned.sh')
@@ -51,6 +52,9 @@ const ownerAfter = ({ owner, group, mode }: Partial<Ownership>, found = 'root'):
   return /[1357]$/.test(mode) ? 'root' : /[1357].$/.test(mode) ? `:${group ?? ''}` : ':'
 }
 
+const isPrivateFile = (resource: Resource, user: string): boolean =>
+  is(resource, 'file') && writtenBy(resource).some((written) => isHiddenFrom(user, written))
+
 const needsPin = (declaring: Declaring, resource: Resource): boolean => {
   const { type, want } = resource
   const path = pathOf(resource) ?? '/'
@@ -61,13 +65,16 @@ const needsPin = (declaring: Declaring, resource: Resource): boolean => {
   const way = upwards(directory).toReversed()
   const declared = way.map((above) => declaredAt(declaring, above))
   const isShared = declared.some(({ mode = '' }) => /[2367].?$/.test(mode))
-  if (isShared || (type.name === 'permissions' && want.recursive)) return false
+  if (type.name === 'permissions' && want.recursive) return false
   const getsUser = declared.some(({ owner }) => isUser(owner))
   const found = ownersOnHost(declaring, directory, getsUser)
   const planned = declared.map((own, depth) => ownerAfter(own, found[depth]))
-  const users = [...planned, ...found].filter(isUser)
-  const isPrivate = is(resource, ...EDITS) && mayBePrivate(declaring, path, users, getsUser)
-  if (found.includes('-') || way.some((above) => places.declared('symlink', above))) return false
+  const users = found.includes('-') ? [] : [...planned, ...found].filter(isUser)
+  const isPrivate = is(resource, ...EDITS)
+    ? mayBePrivate(declaring, path, { users, getsUser })
+    : users.some((user) => isPrivateFile(resource, user))
+  if (way.some((above) => places.declared('symlink', above))) return false
+  if (isShared || found.includes('-')) return isPrivate
   const exists = found.length === way.length
   // these two also work without their directory
   if (!exists && (type.name === 'absent' || (type.name === 'directory' && !places.declared('directory', directory))))
@@ -122,10 +129,14 @@ const pinnedType = (type: Type): Type => {
     effect: 'data',
     apply: async (input) => {
       const { enter, name, ...here } = inDirectory(type, input.id, input.want)
-      if (EDITS.includes(type.name)) return sequence(enter, editPrivate(name, await type.apply({ ...input, ...here })))
-      if (type.name !== 'absent') return sequence(enter, await type.apply({ ...input, ...here }))
-      const removing = sh.call('remove_here', input.id, input.want.recursive, escapeField(input.id))
-      return sequence(sh.call('end_without_path', input.id), enter, removing)
+      if (type.name === 'absent') {
+        const removing = sh.call('remove_here', input.id, input.want.recursive, escapeField(input.id))
+        return sequence(sh.call('end_without_path', input.id), enter, removing)
+      }
+      const script = await type.apply({ ...input, ...here })
+      if (EDITS.includes(type.name)) return sequence(enter, applyPrivate('edit', name, script))
+      const isPrivate = isPrivateFile({ type, id: input.id, want: input.want, at: '' }, '')
+      return sequence(enter, isPrivate ? applyPrivate('write', name, script) : script)
     },
     paths: {
       ...type.paths,
@@ -139,9 +150,8 @@ const pinnedType = (type: Type): Type => {
 /** Equal declarations merge only if they have one type. */
 const pinnedTypes = new WeakMap<Type, Type>()
 
-/** The resource at the path to which a declared link leads, if one is at `from` or above. */
-const pastLink = (places: Places, resource: Resource, from: string): Resource => {
-  const link = upwards(from).findLast((above) => places.declared('symlink', above))
+/** The resource at the path to which this link leads. */
+const pastLink = (places: Places, resource: Resource, link: string | undefined): Resource => {
   if (link === undefined) return resource
   const { id, want } = resource
   const moved = (path: string) => places.real(link) + path.slice(link.length)
@@ -152,9 +162,10 @@ const pastLink = (places: Places, resource: Resource, from: string): Resource =>
 export const pinnedIfNeeded = (declaring: Declaring, given: Resource): Resource => {
   if (!is(given, ...EDITS, ...WHOLES)) return given
   const [places, path] = [placesAt(declaring), pathOf(given) ?? '/']
-  const followsLink = is(given, ...EDITS) && places.declared('symlink', path) !== undefined
-  const resource = (followsLink ? [path, dirname(path)] : [dirname(path)])
-    .map((from) => pastLink(places, given, from))
+  const linkAbove = upwards(dirname(path)).findLast((above) => places.declared('symlink', above))
+  const followsLink = is(given, ...EDITS) && places.real(path) !== path
+  const resource = (followsLink ? [path, linkAbove] : [linkAbove])
+    .map((link) => pastLink(places, given, link))
     .find((own) => needsPin(declaring, own))
   if (resource === undefined) return given
   const { type, want } = resource

@@ -6,10 +6,10 @@ import { fileVars } from '../inventory/ansible/role-files.ts'
 import { projectRoot } from '../local/project.ts'
 import type { Secret } from '../secrets/secret.ts'
 import { renderTemplate } from '../templates/jinja/index.ts'
-import { plain, str } from '../templates/jinja/python.ts'
+import { plain } from '../templates/jinja/python.ts'
 import { MORE_VARS, mapScalars, type Value } from '../templates/jinja/values.ts'
 import { callSite } from '../text/call-site.ts'
-import { CONVERSIONS, type Converted, flagIn, isUnset, type Kind } from './conversions.ts'
+import { CONVERSIONS, type Converted, isUnset, type Kind, meaningsOf } from './conversions.ts'
 import { type Data, type Frame, final } from './frame.ts'
 import { about, evaluated, rendered, type Source, scopeAt, searchPathOf, siteOf } from './scope.ts'
 import { unsupported } from './stop.ts'
@@ -50,15 +50,6 @@ export const readingAt = (frame: Frame) => {
       refuseFalseText(frame, condition)
       return plain(rendered(frame, `{% if ${condition} %}yes{% endif %}`)) === 'yes'
     })
-  const wordOf = (source: Source): string => {
-    const value = plain(evaluated(frame, source))
-    return typeof value === 'boolean' ? String(value) : str(value ?? '')
-  }
-  // a text such as `no` also stands for a flag
-  const meaningsOf = (source: Source): readonly string[] => {
-    const word = wordOf(source)
-    return [word, String(flagIn(word) ?? word)]
-  }
   return {
     ...readers<never>(frame, required),
     /** The same readers, which return undefined for `omit`, null and empty text. */
@@ -73,7 +64,7 @@ export const readingAt = (frame: Frame) => {
       const [, choice] = about(
         source,
         () =>
-          Object.entries(choices).find(([name]) => meaningsOf(source).includes(name)) ??
+          Object.entries(choices).find(([name]) => meaningsOf(evaluated(frame, source)).includes(name)) ??
           unsupported(`the role is written only for ${names.join(', ')}`, 'add this case'),
       )
       return typeof choice === 'function' ? choice() : choice
@@ -81,7 +72,7 @@ export const readingAt = (frame: Frame) => {
     /** A hole, unless the option is not set or has one of these values. */
     expect: (option: string, source: Source, ...values: readonly string[]): undefined =>
       about(source, () =>
-        meaningsOf(source).some((word) => ['', ...values].includes(word))
+        meaningsOf(evaluated(frame, source)).some((word) => ['', ...values].includes(word))
           ? undefined
           : unsupported(`this value of ${option} is not supported`),
       ),

@@ -4,6 +4,7 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { parseDocument } from 'yaml'
 import { InventoryError } from '../errors.ts'
 import { keepsFirstRelease, projectRoot } from '../local/project.ts'
+import { quote } from '../local/quote.ts'
 import { aliasComplaints } from '../text/yaml.ts'
 import { ansibleConfig, pathOf } from './ansible-config.ts'
 
@@ -109,3 +110,20 @@ export const siblingSharingSecrets = (path: string): string | undefined =>
     .map((name) => join(dirname(path), name))
     .filter(looksLikeInventory)
     .find((other) => homeOf(other) === homeOf(path) && nameByDirectory(other) === nameByDirectory(path))
+
+const NOT_OF_PROJECT = /^(node_modules|roles|molecule|templates|files|(group|host)_vars)$/
+
+/** The inventories of Ansible that a project has, relative to it. Only `-i` selects one that is not the default. */
+export const inventoriesIn = (project: string): readonly string[] =>
+  globSync('{,*/,*/*/}*', { cwd: project, exclude: (path) => NOT_OF_PROJECT.test(basename(path)) })
+    .filter((path) => USUAL.includes(basename(path)) || ENVIRONMENT.test(basename(path)))
+    .filter(
+      (path) => statSync(join(project, path), { throwIfNoEntry: false })?.isFile() && isAnsible(join(project, path)),
+    )
+    .sort()
+
+/** The flag that a project needs for one of its inventories of Ansible, with a space before it. Empty: it needs none. */
+export const inventoryFlagIn = (project: string): string => {
+  const [first] = existsSync(defaultInventory(project)) ? [] : inventoriesIn(project)
+  return first === undefined ? '' : ` -i ${quote(first)}`
+}

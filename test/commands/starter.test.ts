@@ -1,4 +1,4 @@
-import { appendFileSync, readdirSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { kindOf, playbooksFor, reduceToServers } from '../../commands/shared/starter.ts'
@@ -60,3 +60,25 @@ for (const kind of ['servers', 'cluster'] as const)
     t.notRegex(stdout + readFileSync(join(project, 'playbooks/plays.mjs'), 'utf8'), /motd/)
     t.is(kindOf(project), kind)
   })
+
+const initIn = async (project: string): Promise<string> =>
+  (await runHere('commands/caravan.mjs', ['init', '--no-install', '--for', 'servers', project])).stdout
+
+test.serial('init writes no example inventory beside that of an environment', async (t) => {
+  const project = directoryWith(t, {})
+  mkdirSync(join(project, 'environments/dev'), { recursive: true })
+  writeFileSync(join(project, 'environments/dev/hosts'), 'web-1\n')
+  t.regex(await initIn(project), /exec uptime -i environments\/dev\/hosts/)
+  t.false(existsSync(join(project, 'inventory.yaml')))
+})
+
+test.serial('init replaces the commonjs of npm init, unless the directory has scripts of its own', async (t) => {
+  const manifest = { 'package.json': '{ "type": "commonjs" }' }
+  const [empty, withScript] = [directoryWith(t, manifest), directoryWith(t, { ...manifest, 'build.js': '' })]
+  t.notRegex(await initIn(empty), /"type": "module"/)
+  t.regex(await initIn(withScript), /Playbooks need "type": "module"/)
+  t.deepEqual(
+    [empty, withScript].map((project) => JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).type),
+    ['module', 'commonjs'],
+  )
+})

@@ -1,13 +1,12 @@
 /** The vars that a repository gives its hosts, as far as its files show them. */
 import { existsSync, globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { CaravanError } from '../../../core/errors.ts'
-import { load, readText, varsInText } from '../../../core/inventory/ansible/load.ts'
+import { readText, varsInText } from '../../../core/inventory/ansible/load.ts'
 import { VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
 import { type Vault, vaultOf } from '../../../core/inventory/ansible/vault-password.ts'
 import { ansibleConfig, pathOf } from '../../../core/inventory/ansible-config.ts'
-import { defaultInventory, isAnsible } from '../../../core/inventory/source.ts'
 import { isVault } from '../../../core/secrets/encryption.ts'
+import { hostsIn, orNothing, refusalsOf } from './hosts.ts'
 import { ancestorsOf, SKIPPED } from './roles.ts'
 import { isDirectory, isFile, type Written } from './yaml.ts'
 
@@ -19,6 +18,8 @@ export type KnownVars = Readonly<{
   vault: Vault
   /** Whether ansible.cfg or the inventory names root as the login, and nobody else. */
   logsInAsRoot?: boolean
+  /** The settings of connections at which a run would stop. */
+  refusals?: readonly string[]
 }>
 
 export const NO_VARS: KnownVars = { values: new Map(), locked: [], vault: vaultOf({}) }
@@ -35,16 +36,6 @@ export const holdsVault = ({ value, isSecret }: Written): boolean => isSecret ==
 
 const hasMark = (value: unknown): boolean =>
   value instanceof Object && (VAULT in value || Object.values(value).some(hasMark))
-
-/** A run reports a broken inventory. The import only loses what it could have known. */
-const orNothing = <Item>(read: () => readonly Item[]): readonly Item[] => {
-  try {
-    return read()
-  } catch (error) {
-    if (error instanceof CaravanError) return []
-    throw error
-  }
-}
 
 const rootOf = (path: string): string | undefined =>
   ancestorsOf(isDirectory(path) ? path : dirname(path)).find((directory) =>
@@ -65,11 +56,6 @@ const filesOfVars = (root: string) => [
   ...filesMatching(root, ['{,*/}*.{yml,yaml}', '{,*/}roles/*/{vars,defaults}/**']).filter(({ text }) => isVault(text)),
 ]
 
-const inlineVars = (root: string, vault: Vault): readonly Vars[] => {
-  const inventory = defaultInventory(root)
-  return existsSync(inventory) && isAnsible(inventory) ? load(inventory, [], vault).hosts.map(({ vars }) => vars) : []
-}
-
 /** `path`: a playbook or a directory in the repository. */
 export const knownVarsAt = (path: string): KnownVars => {
   const root = rootOf(path)
@@ -79,11 +65,13 @@ export const knownVarsAt = (path: string): KnownVars => {
   const vault = vaultOf(setting === undefined ? {} : { vaultPasswordFile: pathOf(setting) })
   const files = [...new Map(filesOfVars(root).map((own) => [own.file, own])).values()]
   const read = files.map(({ file, text }) => ({ file, text, layers: orNothing(() => [varsInText(text, file, vault)]) }))
-  const values = valuesByName([...orNothing(() => inlineVars(root, vault)), ...read.flatMap(({ layers }) => layers)])
+  const hosts = hostsIn(root, vault)
+  const values = valuesByName([...hosts.map(({ vars }) => vars), ...read.flatMap(({ layers }) => layers)])
   const logins = [config?.get('defaults.remote_user') ?? [], values.get('ansible_user') ?? []].flat()
   return {
     values,
     logsInAsRoot: logins.length > 0 && logins.every(({ value }) => value === 'root'),
+    refusals: refusalsOf(hosts, config ?? new Map(), vault),
     locked: read.flatMap(({ file, text, layers }) => (layers.length === 0 && isVault(text) ? file : [])),
     vault,
   }

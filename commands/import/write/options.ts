@@ -1,5 +1,5 @@
 /** Gives a mapping the options of its task as code, and records which of them it has used. */
-import { CONVERSIONS, isUnset, type Kind } from '../../../core/imported/conversions.ts'
+import { CONVERSIONS, isUnset, type Kind, meaningsOf } from '../../../core/imported/conversions.ts'
 import { Unsupported, unsupported } from '../../../core/imported/stop.ts'
 import { resolved } from '../../../core/inventory/ansible/resolve.ts'
 import { isComputed, unmarked, type Vars } from '../../../core/inventory/ansible/value.ts'
@@ -20,6 +20,8 @@ export type Given = Readonly<{
   plain: (kind: Kind, written: Written) => Code | undefined
   /** Is told of each option with Jinja. */
   foresee: (kind: Kind, written: Written) => void
+  /** Tries the values that known hosts have for an option with Jinja. `check` throws Unsupported as a run would. */
+  tryValues: (name: string, written: Written, check: (value: Value) => unknown) => void
   used: Set<string>
   /** Calls that must precede the resource. */
   checks: Code[]
@@ -41,12 +43,14 @@ const about = (name: string, work: () => Code): Code => {
 }
 
 /** A `name` may list aliases, as in `path|dest`. */
-const readers = ({ written, vars, mayBeUnset, used, plain, foresee }: Given) => {
-  const peek = (name: string) =>
-    name
-      .split('|')
-      .map((alias) => written.get(alias))
-      .find((own) => own && own.value !== null)
+const optionIn = (written: Vars, name: string): Written | undefined =>
+  name
+    .split('|')
+    .map((alias) => written.get(alias))
+    .find((own) => own && own.value !== null)
+
+const readers = ({ written, vars, mayBeUnset, used, plain, foresee, tryValues }: Given) => {
+  const peek = (name: string) => optionIn(written, name)
   const take = (name: string): Written | undefined => {
     for (const alias of name.split('|')) used.add(alias)
     return peek(name)
@@ -59,6 +63,7 @@ const readers = ({ written, vars, mayBeUnset, used, plain, foresee }: Given) => 
       const own = take(name) ?? unsupported('it is missing')
       if (!isComputed(own.value)) return literal(CONVERSIONS[kind](constantOf(own)))
       foresee(kind, own)
+      tryValues(name, own, CONVERSIONS[kind])
       return plain(kind, own) ?? method(kind, sourceOf(own))
     })
   const read = (kind: Kind, name: string): Code | undefined => {
@@ -66,8 +71,10 @@ const readers = ({ written, vars, mayBeUnset, used, plain, foresee }: Given) => 
     if (own === undefined || isUnset(kind, exactOf(own))) return undefined
     const expression = soleExpression(String(own.value))
     const isUncertain = typeof own.value === 'string' && expression !== undefined && mayBeUnset(expression)
-    if (isUncertain) foresee(kind, own)
-    return isUncertain ? optional(method(`optional.${kind}`, sourceOf(own))) : need(kind, name)
+    if (!isUncertain) return need(kind, name)
+    foresee(kind, own)
+    tryValues(name, own, (value) => isUnset(kind, value) || CONVERSIONS[kind](value))
+    return optional(method(`optional.${kind}`, sourceOf(own)))
   }
   const readOr = (kind: Kind, name: string, otherwise: unknown): Code => {
     const code = read(kind, name) ?? literal(otherwise)
@@ -116,7 +123,12 @@ const SYNONYMS = new Map(
   Object.entries({ yes: 'true', True: 'true', no: 'false', False: 'false', installed: 'present', removed: 'absent' }),
 )
 
-const choosers = ({ checks, mayBeUnset }: Given, { take, method, raw, readOr }: Readers) => ({
+/** As `choose` and `expect` of `Vars` do. */
+const requireOneOf = (words: readonly string[]) => (value: Value) =>
+  meaningsOf(value).some((word) => words.includes(word)) ||
+  unsupported(`only ${words.filter(Boolean).join(', ') || 'no value'} is supported`)
+
+const choosers = ({ checks, mayBeUnset, tryValues }: Given, { take, method, raw, readOr }: Readers) => ({
   /** The code for the option's value, or code that chooses in each run. */
   choose: (name: string, usual: string, choices: Choices): Code => {
     const own = take(name)
@@ -128,6 +140,7 @@ const choosers = ({ checks, mayBeUnset }: Given, { take, method, raw, readOr }: 
     if (cases[usual] === undefined && mentioned.length < 2) codeOf(choices[usual] ?? '')
     if (Object.keys(cases).length === 0) refuseValue(name, word)
     const unset = mayBeUnset(soleExpression(word) ?? '') ? cases[usual] : undefined
+    tryValues(name, own, requireOneOf([...Object.keys(cases), ...(unset ? [''] : [])]))
     return method('choose', sourceOf(own), object({ ...cases, '': unset }))
   },
   /** Like `choose`, for a flag. */
@@ -146,9 +159,10 @@ const choosers = ({ checks, mayBeUnset }: Given, { take, method, raw, readOr }: 
   expect: (name: string, ...values: readonly string[]): void => {
     const own = take(name)
     const label = literal(name.split('|')[0]?.replace('@', ''))
-    if (own !== undefined && isComputed(own.value))
+    if (own !== undefined && isComputed(own.value)) {
+      tryValues(name, own, requireOneOf(['', ...values]))
       checks.push(method('expect', label, sourceOf(own), ...values.map(literal)))
-    else if (!['', ...values].includes(SYNONYMS.get(raw(name)) ?? raw(name))) refuseValue(name, raw(name))
+    } else if (!['', ...values].includes(SYNONYMS.get(raw(name)) ?? raw(name))) refuseValue(name, raw(name))
   },
 })
 

@@ -67,6 +67,7 @@ const needOf = (name: string, { value, items }: Written, play: Vars): readonly [
   if (name === 'serial' && !play.has('pre_tasks') && !play.has('post_tasks')) return undefined
   if (name === 'serial')
     return ['it takes each host through all tasks in turn', 'put them into one role, as in docs/rollouts.md#batches']
+  if (name === 'become_flags') return ['become_flags is not supported', 'delete this hole if sudo works without them']
   if (name === 'remote_user' || name === 'user' || [WRITTEN, INHERITED, NEEDLESS].flat().includes(name))
     return undefined
   return [`${name} of a play is not supported`, 'see the options of play() in docs/playbooks.md']

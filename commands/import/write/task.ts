@@ -22,7 +22,7 @@ import { claim } from './claims.ts'
 import { argumentsOf, type Code, call, comment, literal, named, namesIn, several, withoutStrings } from './code.ts'
 import { asJinja, conditionCode, conditionsOf } from './conditions.ts'
 import { plainTextOf, record } from './draft.ts'
-import { shownKeysOf } from './foresight.ts'
+import { knownValuesOf, shownKeysOf, stopsAt } from './foresight.ts'
 import { checkHandlers } from './handlers.ts'
 import { assignedBy, originOf } from './holes.ts'
 import { becomes, refuseKeyword, unusual } from './keywords.ts'
@@ -234,6 +234,7 @@ const writingOf = (task: Task, wrapping: Wrapping, items: Writing['items']): Wri
   )
   const rendered = [...task.options.values(), task.keywords.get('environment')]
   const shownKeys = new Set<string>()
+  const doubts: string[] = []
   return {
     task,
     wrapping,
@@ -242,12 +243,13 @@ const writingOf = (task: Task, wrapping: Wrapping, items: Writing['items']): Wri
     shownKeys,
     texts: task.module === 'debug' ? [] : [...textsIn(rendered.map((written) => written?.value))],
     checks: [],
-    doubts: [],
+    doubts,
     notes: new Set(),
     used: new Set(),
     written: new Map([...task.options, ...keywords]),
     mayBeUnset: (expression) => mayBeUnset(expression, draft),
     plain: (kind, { value }) => plainValue(kind, value, wrapping.place),
+    tryValues: (name, option, check) => void doubts.push(...stopsAt(name, knownValuesOf(option, task, draft), check)),
     foresee: (kind, option) => {
       for (const key of shownKeysOf(kind, option, task, draft)) shownKeys.add(key)
     },

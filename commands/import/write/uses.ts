@@ -35,12 +35,15 @@ export const deepUses = (texts: readonly string[], draft: Draft, { withVaults = 
   return { names: [...names], ...(problem && { problem }) }
 }
 
+/** Whether a task or a play may set the var, as in its `vars`. */
+export const isOfTask = (name: string, { text }: Draft): boolean =>
+  new RegExp(`(^ +(- )?|[{,] *)${name}:`, 'm').test(text)
+
 /** Whether a var may depend on the item of a loop. It may unless all its sources are known, and no task sets one. */
 export const readsItem = (name: string, draft: Draft): boolean => {
   const isFinal = (own: string) => draft.origins.has(own) || /^(ansible_|inventory_|group_names$|omit$)/.test(own)
-  const isOfTask = (own: string) => new RegExp(`(^ +(- )?|[{,] *)${own}:`, 'm').test(draft.text)
   return deepUses([`{{ ${name} }}`], draft, { withVaults: true }).names.some(
-    (own) => own === 'item' || (!isFinal(own) && (valuesOf(own, draft).length === 0 || isOfTask(own))),
+    (own) => own === 'item' || (!isFinal(own) && (valuesOf(own, draft).length === 0 || isOfTask(own, draft))),
   )
 }
 

@@ -1,3 +1,4 @@
+import { isHiddenFrom, isNumber } from '../../declare/hidden.ts'
 import { ANY_USER, describe, type Resource, Unknown, type Written, writtenBy } from '../../declare/resource.ts'
 import { ConflictError, ProbeError } from '../../errors.ts'
 import { hoistFunctions, hostFunctions, sequence } from '../../local/host-script.ts'
@@ -14,13 +15,6 @@ const directoryOf = ({ path }: Written): string => parentOf(path) || '/'
 
 /** Has no trailing `/`, so the parent of `/etc` is ''. */
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))
-
-/** The probe has only the name of a directory's user, so the apply compares a number with it. */
-const isNumber = (user = ''): boolean => /^[1-9]\d*$/.test(user)
-
-/** Only its owner can read it, so the user of its directory could not observe it. */
-const isHiddenFrom = (user: string, { becomes, ownership: { owner = user, mode = '' } = {} }: Written): boolean =>
-  becomes === 'a file' && owner !== user && !isNumber(owner) && /[0-3]{2}$/.test(mode)
 
 const needsRoot = (written: Written): boolean =>
   written.user === undefined ||

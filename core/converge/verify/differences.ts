@@ -3,6 +3,7 @@ import type { CaravanError } from '../../errors.ts'
 import { upwards } from '../../text/paths.ts'
 import { type HostRun, leaveRun, type RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
+import { Denied } from '../paths/root-alone.ts'
 import { planHost } from '../plan/plan.ts'
 import { driftOf, overruledIn } from '../plan/recurring.ts'
 import { notConverged } from '../plan-event.ts'
@@ -54,6 +55,23 @@ const differencesIn = (
   ]
 }
 
+/** The script of an imported task with `ignore_errors` always succeeds, so only its state shows a failure. */
+const warnOfFailedAttempts = (hostRun: HostRun, { emit }: RunInput): void => {
+  const made = new Set(hostRun.made.map(({ identity }) => identity))
+  const tried = hostRun.entries.flatMap(({ resource, ...entry }) =>
+    resource.strictType && made.has(entry.identity)
+      ? { ...entry, resource: { ...resource, type: resource.strictType } }
+      : [],
+  )
+  for (const { details } of tried.flatMap((entry) => differencesIn([entry], hostRun)))
+    emit({
+      event: 'warning',
+      host: hostRun.host.name,
+      message: `${details.resource} still differs, and its task ignores errors`,
+      hint: 'to see the error, remove attempt() around it',
+    })
+}
+
 /** Fails a host for each resource that differs in its last probe. */
 export const reportDifferences = (hostRun: HostRun, input: RunInput): void => {
   const overruled = overruledIn(hostRun.entries)
@@ -63,7 +81,10 @@ export const reportDifferences = (hostRun: HostRun, input: RunInput): void => {
     (entry) => !ofCommands.has(entry) && !overruled.has(entry.identity),
   )
   const excused = new Set([...ofCommands, ...ofTasks])
-  for (const { details } of ofTasks.flatMap((entry) => differencesIn([entry], hostRun)))
+  warnOfFailedAttempts(hostRun, input)
+  // root reads such a file in the next run, which knows that it is private
+  const readable = ofTasks.filter(({ identity }) => !(hostRun.haves.get(identity) instanceof Denied))
+  for (const { details } of readable.flatMap((entry) => differencesIn([entry], hostRun)))
     input.emit({
       event: 'warning',
       host: hostRun.host.name,

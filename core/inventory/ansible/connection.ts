@@ -37,6 +37,27 @@ const NAMES = {
 
 export const CONNECTION_VARS = Object.values(NAMES).flatMap((names) => names.map((name) => `ansible_${name}`))
 
+/** The settings of ansible.cfg that are the defaults of vars. */
+const CONFIGURED = {
+  'defaults.remote_user': 'ansible_user',
+  'defaults.remote_port': 'ansible_port',
+  'defaults.host_key_checking': 'ansible_host_key_checking',
+  'defaults.transport': 'ansible_connection',
+  'ssh_connection.host_key_checking': 'ansible_ssh_host_key_checking',
+  'ssh_connection.ssh_extra_args': 'ansible_ssh_extra_args',
+  'ssh_connection.ssh_args': 'ansible_ssh_args',
+  'ssh_connection.ssh_common_args': 'ansible_ssh_common_args',
+  'privilege_escalation.become_method': 'ansible_become_method',
+}
+
+export const configuredVars = (config: Vars): Vars =>
+  new Map(
+    Object.entries(CONFIGURED).flatMap(([key, name]) => {
+      const value = config.get(key)
+      return value === undefined ? [] : [[name, value] as const]
+    }),
+  )
+
 export type Connection = Partial<SshSettings> & Readonly<{ address?: string }>
 
 /** The settings that the vars give. One that Caravan cannot honour fails only a run that connects to the host. */

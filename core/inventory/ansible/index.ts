@@ -14,7 +14,7 @@ import { type Inventory, type InventoryOptions, networkProblems, overrideProblem
 import { keysAt } from '../schema-problems.ts'
 import { hasLocation, homeOf, nameByDirectory } from '../source.ts'
 import { schemasOf } from '../vars.ts'
-import { CONNECTION_VARS, type Connection, connectionOf } from './connection.ts'
+import { CONNECTION_VARS, type Connection, configuredVars, connectionOf } from './connection.ts'
 import { noteOrigin } from './disagreement.ts'
 import { extraVarsOf, unreadIn } from './extra-vars.ts'
 import { givenTo, overridden } from './given.ts'
@@ -108,19 +108,6 @@ const readSite = (file: string, options: AnsibleOptions) => {
   return { site, written, warnings }
 }
 
-/** The settings of ansible.cfg that are the defaults of vars. */
-const CONFIGURED = {
-  'defaults.remote_user': 'ansible_user',
-  'defaults.remote_port': 'ansible_port',
-  'defaults.host_key_checking': 'ansible_host_key_checking',
-  'defaults.transport': 'ansible_connection',
-  'ssh_connection.host_key_checking': 'ansible_ssh_host_key_checking',
-  'ssh_connection.ssh_extra_args': 'ansible_ssh_extra_args',
-  'ssh_connection.ssh_args': 'ansible_ssh_args',
-  'ssh_connection.ssh_common_args': 'ansible_ssh_common_args',
-  'privilege_escalation.become_method': 'ansible_become_method',
-}
-
 const defaultsOf = ({ user, identityFile }: AnsibleOptions): Vars => {
   const config = ansibleConfig()
   const merging = config.get('defaults.hash_behaviour')
@@ -132,7 +119,7 @@ const defaultsOf = ({ user, identityFile }: AnsibleOptions): Vars => {
     )
   const keyFile = config.get('defaults.private_key_file')
   const all: (readonly [string, Value | undefined])[] = [
-    ...Object.entries(CONFIGURED).map(([key, name]) => [name, config.get(key)] as const),
+    ...configuredVars(config),
     ['ansible_private_key_file', keyFile && { value: pathOf(keyFile), at: keyFile.at }],
     ['ansible_user', user === undefined ? undefined : { value: user, at: '--user' }],
     ['ansible_private_key_file', identityFile === undefined ? undefined : { value: identityFile, at: '--private-key' }],

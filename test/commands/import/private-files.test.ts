@@ -1,4 +1,4 @@
-// Edits of a file that the user of its directory cannot read. Ansible does them as root.
+// A file that the user of its directory cannot read. Ansible writes and edits it as root.
 import { execFileSync } from 'node:child_process'
 import {
   chmodSync,
@@ -17,7 +17,7 @@ import { siteWith } from './site.ts'
 
 const test = fileNeeds('root')
 
-const DAEMON = 1
+const [DAEMON, WWW_DATA] = [1, 33]
 
 /** Other users can enter the directory of its host. */
 const openSite = async (t: ExecutionContext, ...tasks: readonly string[]) => {
@@ -59,6 +59,7 @@ const CAUSES = {
   'a mode for the whole directory': [USERS, OPEN, 'file: path=DIR/d recurse=yes mode=0750', EDIT],
   'a new owner of the directory': [ROOTS, `${OPEN} mode=0640`, USERS, EDIT],
   'a later owner of the directory': [ROOTS, `${OPEN} mode=0640`, EDIT, USERS],
+  'a new file that only root reads': [USERS, `${OPEN} mode=0600`, EDIT],
   'a command': [USERS, 'shell: umask 077; echo a >DIR/d/a creates=DIR/d/a', EDIT],
   'a link to it': [USERS, `${OPEN} owner=root mode=0640`, 'file: path=DIR/l src=d/a state=link', 'lineinfile: path=DIR/l line=b'],
 }
@@ -96,3 +97,45 @@ for (const [kind, link] of Object.entries({ symlink: symlinkSync, 'hard link': l
     t.is((await run({ approve })).exit, 1)
     t.deepEqual([read('secret'), read('d/a')], ['secret\n', 'secret\n'])
   })
+
+test("edits it through root's link", async (t) => {
+  const { run, read, path } = await livedIn(t, 'lineinfile: path=DIR/l line=b')
+  symlinkSync('d/a', path('l'))
+  t.deepEqual([(await run()).errors, read('d/a')], [[], 'a\nb\n'])
+})
+
+test('edits it in a directory that a group shares', async (t) => {
+  const { run, read, path } = await livedIn(t, EDIT)
+  chownSync(path('d'), DAEMON, WWW_DATA)
+  chmodSync(path('d'), 0o2775)
+  t.deepEqual([(await run()).errors, read('d/a'), statSync(path('d/a')).gid], [[], 'a\nb\n', 0])
+})
+
+for (const owner of [0, DAEMON])
+  test(`replaces it, and keeps the owner ${owner}`, async (t) => {
+    const { run, read, path } = await livedIn(t, 'copy: dest=DIR/d/a content=b mode=0600')
+    chownSync(path('d/a'), owner, 0)
+    t.deepEqual([(await run()).errors, read('d/a'), readdirSync(path('d'))], [[], 'b', ['a']])
+    t.like(statSync(path('d/a')), { uid: owner, mode: 0o100600 })
+    t.like((await run()).summary.hosts['node-1'], { changed: 0, failed: 0, roundTrips: 1 })
+  })
+
+test('replaces a link of the user with it, and leaves the target', async (t) => {
+  const { run, read, path } = await livedIn(t, 'copy: dest=DIR/d/l content=b owner=root mode=0600')
+  symlinkSync('a', path('d/l'))
+  t.deepEqual([(await run()).errors, read('d/a'), read('d/l')], [[], 'a\n', 'b'])
+})
+
+test('creates it with an edit, and warns of nothing', async (t) => {
+  const { run, read } = await livedIn(t, 'lineinfile: path=DIR/d/b line=b create=yes mode=0600')
+  for (const _ of [1, 2]) {
+    const { events } = await run()
+    t.deepEqual([events.filter(({ event }) => event === 'warning' || event === 'error'), read('d/b')], [[], 'b\n'])
+  }
+})
+
+needs('getfacl')('leaves a file to the user who can read it, so that an undo still covers its edit', async (t) => {
+  const { run, path } = await livedIn(t, `${EDIT} validate="touch DIR/d/seen %s"`)
+  execFileSync('setfacl', ['-m', 'u:daemon:r', path('d/a')])
+  t.deepEqual([(await run()).errors, statSync(path('d/seen')).uid], [[], DAEMON])
+})

@@ -240,3 +240,13 @@ test('fails at a copy whose source an earlier run has removed for good, as Ansib
   writeFileSync(path('a'), 'a')
   t.deepEqual([(await run()).exit, (await run()).exit], [0, 1])
 })
+
+test('warns of a task with ignore_errors that has failed, and not of one that has worked', async (t) => {
+  const edit = (line: string) =>
+    `{ lineinfile: 'path=DIR/${line} line=${line} create=yes validate="grep -q good %s"', ignore_errors: true }`
+  const { run } = await openSite(t, [edit('good'), edit('bad')])
+  const { exit, events } = await run()
+  const warnings = events.flatMap((event) => (event.event === 'warning' ? event.message : []))
+  t.deepEqual([exit, warnings.length], [0, 1])
+  t.regex(warnings.join(), /bad still differs, and its task ignores errors/)
+})

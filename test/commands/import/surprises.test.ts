@@ -176,3 +176,51 @@ test('prints a note of many tasks once, and leaves it out of the code', async (t
   t.deepEqual((await reportOn(project)).match(/\d.*update_cache is left/g), ['2 tasks  update_cache is left'])
   t.notRegex(readFileSync(join(project, 'roles/app/index.ts'), 'utf8'), /update_cache/)
 })
+
+test('names the key of a vault that only one of two environments leads to', async (t) => {
+  const project = withVault(t, {
+    'group_vars/all/vault.yml': new Vault({ password: 'open' }).encryptSync('vault_owner: ada', ''),
+    'environments/dev/group_vars/all.yml': 'owner: "{{ vault_owner }}"',
+    'environments/prod/group_vars/all.yml': 'owner: root',
+    'roles/app/tasks/main.yml': '- file: path=/home/{{ owner }}/x state=directory',
+  })
+  t.regex(await reportOn(project), /caravan_shown_keys: \[vault_owner\]/)
+})
+
+// biome-ignore format: one case a line
+const STOPS: readonly (readonly [task: string, vars: string, option: string | undefined])[] = [
+  ['mysql_db: name=a login_user={{ own }}', 'own: app', 'login_user'],
+  ['mysql_db: name=a login_user={{ own }}', 'own: root', undefined],
+  ['file: path=/a state={{ own }}', 'own: hard', 'state'],
+  ['file: path={{ own }}/a state=directory', 'own: ~ada', 'path'],
+  ['{ copy: "dest=/a content=a mode={{ item.mode }}", loop: "{{ own }}" }', 'own: [{ mode: "0644" }, { mode: g+w }]', 'mode'],
+  ['{ file: "path={{ own }} state=directory", when: own != "none" }', 'own: none', undefined],
+  ['{ file: "path={{ own }} state=directory", vars: { own: /a } }', 'own: none', undefined],
+]
+
+for (const [task, vars, option] of STOPS)
+  test(`${option ? 'names' : 'does not expect'} a stop at ${task} with ${vars}`, async (t) => {
+    const files = { 'site.yml': SITE, 'group_vars/web.yml': vars, 'roles/app/tasks/main.yml': `- ${task}` }
+    const report = await reportOn(projectWith(t, files))
+    t.is(/a plan would stop at the value of (\w+)/.exec(report)?.[1], option)
+  })
+
+// biome-ignore format: one case a line
+const LOGINS: readonly (readonly [Files, RegExp])[] = [
+  [{ 'site.yml': '- { hosts: all, become: true, become_method: su, roles: [app] }' }, /^Login: become_method: su is left out in site\./m],
+  [{ 'ansible.cfg': '[privilege_escalation]\nbecome_method = su' }, /^Login: \S*ansible\.cfg:2: ansible_become_method: su is not supported/m],
+  [{ 'environments/dev/hosts': 'web-2 ansible_password=hunter2' }, /^Login: \S*dev\/hosts:1: ansible_password is not supported/m],
+]
+
+for (const [files, expected] of LOGINS)
+  test(`names the login of ${Object.keys(files)}, at which a run would stop`, async (t) => {
+    const usual = { hosts: 'web-1', 'site.yml': SITE, 'roles/app/tasks/main.yml': GROUP }
+    const report = await reportOn(projectWith(t, { ...usual, ...files }))
+    t.regex(report, expected)
+    t.notRegex(report, /hunter2/)
+  })
+
+test('gives the next command the inventory of an environment', async (t) => {
+  const files = { 'environments/dev/hosts': 'web-1', 'site.yml': SITE, 'roles/app/tasks/main.yml': GROUP }
+  t.regex(await reportOn(projectWith(t, files)), /play-site --check -i environments\/dev\/hosts$/m)
+})

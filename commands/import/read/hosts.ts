@@ -1,0 +1,45 @@
+/** The hosts of all inventories of a repository. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { CaravanError } from '../../../core/errors.ts'
+import { configuredVars, connectionOf } from '../../../core/inventory/ansible/connection.ts'
+import { type LoadedHost, load } from '../../../core/inventory/ansible/load.ts'
+import { scopeOf } from '../../../core/inventory/ansible/scope.ts'
+import { layered, type Vars } from '../../../core/inventory/ansible/value.ts'
+import type { Vault } from '../../../core/inventory/ansible/vault-password.ts'
+import { defaultInventory, inventoriesIn, isAnsible } from '../../../core/inventory/source.ts'
+
+/** A run reports a broken inventory. The import only loses what it could have known. */
+export const orNothing = <Item>(read: () => readonly Item[]): readonly Item[] => {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof CaravanError) return []
+    throw error
+  }
+}
+
+export const hostsIn = (root: string, vault: Vault): readonly LoadedHost[] => {
+  const others = inventoriesIn(root).map((path) => join(root, path))
+  return [...new Set([...orNothing(() => [defaultInventory(root)]), ...others])]
+    .filter((path) => existsSync(path) && isAnsible(path))
+    .flatMap((path) => orNothing(() => load(path, [root, join(root, 'playbooks')], vault).hosts))
+}
+
+/** The vars of one host, without facts and without other hosts. */
+export const siteWith = (vars: Vars, vault: Vault) => {
+  const hosts = new Map([['host', { name: 'host', at: '', groups: [], vars, locked: undefined }]])
+  return { hosts, groups: {}, directory: undefined, extra: new Map(), vault, files: new Map() }
+}
+
+/** Why a run would not connect to some of the hosts, each reason once. */
+export const refusalsOf = (hosts: readonly LoadedHost[], config: Vars, vault: Vault): readonly string[] => {
+  const refusals = hosts.flatMap((host) => {
+    const vars = layered([configuredVars(config), host.vars])
+    const { refused } = connectionOf(vars, scopeOf(siteWith(vars, vault), 'host'), true)
+    return refused?.message.includes(' is not supported') ? refused : []
+  })
+  // a setting may stand in the line of each host
+  const byReason = new Map(refusals.toReversed().map((own) => [own.message.replace(/^\S+ /, ''), own]))
+  return [...byReason.values()].map(({ message, hint }) => `${message}. Try: ${hint}`)
+}
