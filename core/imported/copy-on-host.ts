@@ -46,9 +46,9 @@ const copyFile = (from: string, to: string, options: Options): Scripts => {
 /** An existing directory keeps its mode. */
 const copyDirectory = (from: string, to: string): Scripts => {
   const copy = sh`copy_tree ${from} ${to}`
-  const create = `umask 0; ${copy} && ${sh`chmod --reference ${from} ${to}`}`
+  const create = `${copy} && ${sh`chmod --reference ${from} ${to}`}`
   return {
-    run: `if ${sh`test -e ${to}`}; then ${copy}; else ${create}; fi`,
+    run: `{ umask 0; if ${sh`test -e ${to}`}; then ${copy}; else ${create}; fi; }`,
     unless: sh`! LC_ALL=C diff -rq --no-dereference ${from} ${to} 2>&1 | grep -qvF ${`Only in ${to}`}`,
   }
 }

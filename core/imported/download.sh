@@ -36,9 +36,11 @@ open_download() {
 has_sum() { [ "$(print_sum "$1" "$2")" = "$3" ]; }
 
 # read_download_ownership PATH MODE
-# Prepares `give_kept`, also for a new file.
+# Prepares `give_kept`, also for a new file. The successor of root's link gets the ownership of its target.
 read_download_ownership() {
-  if read_kept "$1" '' '' "$2" false; then return; fi
+  local old="$1"
+  if [ -L "$1" ] && [ -f "$1" ] && [ "$(writers_of "${1%/*}/")" = - ]; then old=$(realpath -- "$1"); fi
+  if read_kept "$old" '' '' "$2" false; then return; fi
   kept_owner=$(id -u)
   kept_owner=$kept_owner:$(print_new_group "$1")
   kept_mode=${2:-0644}

@@ -48,8 +48,8 @@ const workingLocaleType: typeof localeType = {
 }
 
 /**
- * An archive leaves out the paths of other resources. But it unpacks one that a command needs first, that a task only
- * creates, or that an earlier task removes.
+ * An archive leaves out the paths of other resources. But it unpacks one that a command or an edit needs first, that a
+ * task only creates, or that an earlier task removes.
  */
 const wholeArchiveType: typeof archiveType = {
   ...archiveType,
@@ -57,12 +57,15 @@ const wholeArchiveType: typeof archiveType = {
     ...archiveType.paths,
     among: (archive, all) => {
       const commands: Resource[] = []
+      const edited = new Set<string>()
       const position = all.findIndex(({ id }) => id === archive.id)
       const cleared = all.slice(0, position).filter((resource) => is(resource, 'absent'))
       const needed = all.slice(position).filter((resource) => {
         if (is(resource, 'command')) commands.push(resource)
         if (writtenBy(resource).some(({ isInitial }) => isInitial)) return true
         const path = pathOf(resource) ?? ''
+        if (writtenBy(resource).some(({ edits }) => edits)) edited.add(path)
+        if (edited.has(path)) return true
         return isBelow(path, archive.want.path) && commands.some((command) => namesAround(command, path))
       })
       const unpacked = new Set([...cleared, ...needed])

@@ -141,3 +141,13 @@ needs('root')('names the cause when a user cannot reach a directory of that user
   const app = () => [directory(`${at}/own`, { owner: 'nobody' }), file(`${at}/own/x`, { content: 'x' })]
   t.regex((await toyRun([toyHost(t)], { app })).errors.join(), /nobody works in .* may not pass a directory above it/)
 })
+
+needs('root')("observes a file beside one with onlyCreate in a user's directory", async (t) => {
+  const at = sandbox(t)
+  await sh(`chmod 755 '${at}'; install -d -o nobody '${at}/app'`)
+  const app = () => [
+    file(`${at}/app/first`, { content: '', onlyCreate: true, owner: 'nobody' }),
+    file(`${at}/app/second`, { content: 'a', owner: 'nobody' }),
+  ]
+  t.deepEqual((await toyRun([toyHost(t)], { app })).errors, [])
+})

@@ -84,7 +84,9 @@ const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
     const [written, ...more] = unpinnedOf(resource)
     return written?.user === ANY_USER && more.length === 0 ? [{ resource, written }] : []
   })
-  return [...Map.groupBy(able, ({ resource, written }) => `${resource.type.name} ${questionOf(written)}`).values()]
+  // variants of a type have one name, and may have another probe
+  return [...Map.groupBy(able, ({ resource }) => resource.type.probe).values()]
+    .flatMap((ofType) => [...Map.groupBy(ofType, ({ written }) => questionOf(written)).values()])
     .flatMap(inParts)
     .map((group) => ({ written: group[0]?.written as Written, resources: group.map(({ resource }) => resource) }))
 }

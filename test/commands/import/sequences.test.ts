@@ -250,3 +250,32 @@ test('warns of a task with ignore_errors that has failed, and not of one that ha
   t.deepEqual([exit, warnings.length], [0, 1])
   t.regex(warnings.join(), /bad still differs, and its task ignores errors/)
 })
+
+test("edits a file of a role's archive before a later task replaces it", async (t) => {
+  const tasks = [
+    'unarchive: src=a.tar dest=DIR creates=DIR/pages',
+    'blockinfile: path=DIR/pages/sub/index.html block=a',
+    'copy: dest=DIR/pages/sub/index.html content=b',
+  ]
+  const { run, read } = await openSite(t, tasks, { 'files/a.tar': archiveOf(t) })
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'b'])
+})
+
+test('copies a directory into an existing one with the modes of the files that differ', async (t) => {
+  const { run, path } = await openSite(t, ['copy: src=DIR/from/ dest=DIR/to remote_src=yes'])
+  for (const name of ['from', 'to']) mkdirSync(path(name))
+  for (const [name, text, mode] of [
+    ['from/equal', 'a', 0o755],
+    ['to/equal', 'a', 0o600],
+    ['from/other', 'b', 0o664],
+    ['to/other', 'c', 0o600],
+  ] as const) {
+    writeFileSync(path(name), text)
+    chmodSync(path(name), mode)
+  }
+  t.deepEqual((await run()).errors, [])
+  t.deepEqual(
+    ['to/equal', 'to/other'].map((name) => statSync(path(name)).mode & 0o7777),
+    [0o600, 0o664],
+  )
+})

@@ -53,7 +53,7 @@ export const stepsFor = (dice: Dice, model: Model) => {
     return { unarchive: { src, dest: at(strips ? 'app' : '.'), ...options } }
   }
   let hasArchive = false
-  /** An `archive` leaves a file of its own that a command has replaced. */
+  /** An `archive` leaves a file of its own that a later task has changed. */
   const outsideArchive = () => FILES.filter((path) => !hasArchive || !/^(tree|app)\/(one|sub\/two)$/.test(path))
   const owner = () => rarely({ owner: 'daemon' }, { owner: 'daemon', group: 'adm' })
 
@@ -102,7 +102,7 @@ export const stepsFor = (dice: Dice, model: Model) => {
       )
     },
 
-    copyOnHost: on(() => choose([...FILES, 'tree', 'app'], 'file', 'directory'), (from) => {
+    copyOnHost: on(() => choose(hasArchive ? outsideArchive() : [...FILES, 'tree', 'app'], 'file', 'directory'), (from) => {
       const isFile = kindOf(from) === 'file'
       const to = isFile ? choose(FILES.filter((path) => path !== from), 'file', 'missing') : from === 'app' ? 'old' : 'app'
       if (to === undefined) return undefined
