@@ -18,11 +18,15 @@ export const disturbs = (earlier: Resource, path: string): boolean => {
 
 /** Whether the tasks between two equal ones may make the second necessary. */
 export const isUndoneBy = (between: readonly Resource[], resource: Resource): boolean => {
+  // a script may depend on anything
+  if (is(resource, 'command')) return between.some(({ type }) => !type.inquires)
   const path = pathOf(resource)
   if (path === undefined) return false
   const writesThere = (other: Resource) => {
     const own = pathOf(other) ?? ''
-    return is(resource, 'absent') ? isBelow(own, path) : own === path && isEdit(resource) && isEdit(other)
+    return is(resource, 'absent')
+      ? isBelow(own, path)
+      : own === path && (isEdit(resource) || is(resource, 'download')) && isEdit(other)
   }
   return between.some((other) => disturbs(other, path) || writesThere(other))
 }

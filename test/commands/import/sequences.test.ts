@@ -214,6 +214,10 @@ const SEQUENCES: Readonly<Record<string, readonly [readonly string[], Readonly<R
     ['file: path=DIR/d state=directory owner=daemon', 'file: path=DIR/d/e state=directory owner=daemon', 'file: path=DIR/d/e state=directory mode=0755', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
   "writes in a directory that another user gets after a command that seems to remove its parent": [
     ['file: path=DIR/d state=directory owner=daemon', 'shell: rm -f DIR/old; ls DIR/d', 'file: path=DIR/d/e state=directory owner=www-data', 'copy: dest=DIR/d/e/a content=a'], { 'd/e/a': 'a' }],
+  'copies on the host again after its source has changed': [
+    ['copy: dest=DIR/a content=1', 'copy: src=DIR/a dest=DIR/b remote_src=yes', 'copy: dest=DIR/a content=2', 'copy: src=DIR/a dest=DIR/b remote_src=yes'], { b: '2' }],
+  'adds to a mode again after a task has set it': [
+    ['copy: dest=DIR/a content=1', 'file: path=DIR/a mode=a+x', 'copy: dest=DIR/a content=2 mode=0644', 'file: path=DIR/a mode=a+x', 'shell: stat -c %a DIR/a >DIR/seen'], { seen: '755\n' }],
   'creates the directories of an edited file': [
     ['lineinfile: path=DIR/d/e/a line=a create=yes'], { 'd/e/a': 'a\n' }],
 }
