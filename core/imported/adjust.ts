@@ -4,11 +4,11 @@ import { amended } from '../declare/amended.ts'
 import { type Resource, stamped } from '../declare/resource.ts'
 import { signalling } from '../declare/stamps.ts'
 import { quote } from '../local/quote.ts'
-import { declaredOf } from '../resources/files/kept.ts'
 import { command } from '../resources/run/command.ts'
 import { pathsOf } from '../resources/systemd/observe.ts'
 import { beforeRemovals } from './copy-on-host.ts'
-import { disturbs } from './overlaps.ts'
+import { disturbs, isAskedAgain } from './overlaps.ts'
+import { ownershipOf } from './trail.ts'
 
 export const withWant = (resource: Resource, more: object): Resource =>
   amended(resource, { want: { ...resource.want, ...more } })
@@ -20,9 +20,9 @@ const isWhole = ({ type }: Resource): boolean =>
 export const joinedTo = (declared: Resource[], resource: Resource): Resource => {
   const { type, id, want } = resource
   if (type.name !== 'permissions' || want.recursive) return resource
-  const given = Object.fromEntries(Object.entries(declaredOf(want)).filter(([, value]) => value !== undefined))
+  const given = ownershipOf(resource)
   let joined = resource
-  const since = declared.findLastIndex((earlier) => disturbs(earlier, id))
+  const since = declared.findLastIndex((earlier) => disturbs(earlier, id) || isAskedAgain(earlier))
   for (const [index, owner] of declared.entries()) {
     if (index < since || owner.id !== id || !isWhole(owner)) continue
     const kept = owner.want.kept?.filter((key: string) => want[key] === undefined)

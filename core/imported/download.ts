@@ -9,7 +9,7 @@ import { checkFilePath } from '../resources/common/declared.ts'
 import type { OwnershipOptions } from '../resources/common/ownership.ts'
 import { directory } from '../resources/files/directory.ts'
 import { file } from '../resources/files/file.ts'
-import { permissions } from '../resources/files/permissions.ts'
+import { permissions, permissionsType } from '../resources/files/permissions.ts'
 import { fromScripts } from '../resources/run/own-type.ts'
 import { atOrInside } from './destination.ts'
 import { unsupported } from './stop.ts'
@@ -44,6 +44,12 @@ const downloadType: ResourceType<Want, string> = {
   paths: { writes: (path) => [{ path, becomes: 'a file', user: ANY_USER }] },
 }
 
+/** A link stays if its target is the download, and Ansible then leaves that target alone. */
+const besideLinkType: typeof permissionsType = {
+  ...permissionsType,
+  diff: (want, have, plan) => (have.kind === 'symlink' ? [] : permissionsType.diff(want, have, plan)),
+}
+
 const addressOf = (url: string): URL => {
   const address = URL.parse(url.trim())
   return address === null || address.username !== '' ? unsupported('the URL is not valid, or has a login') : address
@@ -60,7 +66,7 @@ export const download = (destination: string, { url, checksum, ...ownership }: O
     unsupported('the checksum is not like sha256:HEX', 'write the checksum itself')
   const want = { url: address.href, mode: ownership.mode ?? '', algorithm, sum }
   const downloaded = (path: string) => declare(downloadType, checkFilePath('download', path), want)
-  const owned = (path: string) => amended(permissions(path, ownership), { replacesLink: true })
+  const owned = (path: string) => amended(permissions(path, ownership), { type: besideLinkType, replacesLink: true })
   const parts = Object.keys(ownership).length === 0 ? [downloaded] : [downloaded, owned]
   return parts.map((part) => atOrInside(destination, basename(address.pathname), part))
 }

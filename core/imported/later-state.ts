@@ -4,7 +4,7 @@ import { mergeResources, sameWant } from '../declare/merge.ts'
 import { identityOf, pathIdentity, type Resource, thingOf, writtenBy } from '../declare/resource.ts'
 import { revealed } from '../secrets/secret.ts'
 import type { Declaring } from './frame.ts'
-import { isUndoneBy } from './overlaps.ts'
+import { isAskedAgain, isEdit, isUndoneBy } from './overlaps.ts'
 
 const wholeOf = (resource: Resource): string => resource.type.owners?.partOf?.(resource.id) ?? thingOf(resource)
 
@@ -37,6 +37,10 @@ const followsItsEnd = (declaring: Declaring, resource: Resource): boolean => {
     .some((script) => ENDING.test(script) && script.includes(name))
 }
 
+/** Whether a merge with the thing's earlier task would give that task options that must wait for their turn. */
+const waitsForTurn = (declaring: Declaring, resource: Resource, earlier: Resource): boolean =>
+  !sameWant(earlier.want, resource.want) && (isEdit(resource) || sinceLastTask(declaring, resource).some(isAskedAgain))
+
 /** The resource, with an identity of its own if it contradicts an earlier one, or restores what a command has ended. */
 export const asLaterState = (declaring: Declaring, resource: Resource): Resource => {
   const { states } = declaring.memory
@@ -45,11 +49,12 @@ export const asLaterState = (declaring: Declaring, resource: Resource): Resource
   const repeats = earlier.some(
     ({ given }) => (given.want.running && resource.want.running) || sameWant(given.want, resource.want),
   )
+  const same = earlier.findLast(({ given }) => thingOf(given) === thingOf(resource))?.given
   const isLater =
     rivals.length > 0 ||
     (repeats && followsItsEnd(declaring, resource)) ||
-    (earlier.some(({ given }) => thingOf(given) === thingOf(resource)) &&
-      isUndoneBy(sinceLastTask(declaring, resource), resource)) ||
+    (same !== undefined &&
+      (waitsForTurn(declaring, resource, same) || isUndoneBy(sinceLastTask(declaring, resource), resource))) ||
     earlier.some(({ given, identity }) => identity !== identityOf(given))
   const identity = isLater ? `state ${earlier.length + 1} of ${wholeOf(resource)}` : identityOf(resource)
   states.set(wholeOf(resource), [...earlier, { given: resource, identity }])

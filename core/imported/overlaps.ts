@@ -7,7 +7,7 @@ import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
 import { is, isBelow, names, namesAround, namesOf, pathOf, trailOf } from './trail.ts'
 
-const isEdit = (resource: Resource): boolean => is(resource, 'line', 'block', 'ini', 'replace')
+export const isEdit = (resource: Resource): boolean => is(resource, 'line', 'block', 'ini', 'replace')
 
 /** Whether a resource may change the path, or its meaning, although it declares another thing. */
 export const disturbs = (earlier: Resource, path: string): boolean => {
@@ -15,6 +15,9 @@ export const disturbs = (earlier: Resource, path: string): boolean => {
   const own = is(earlier, 'absent', 'symlink', 'download', 'archive', 'git') ? pathOf(earlier) : undefined
   return own !== undefined && (own === path || isBelow(path, own))
 }
+
+/** The tasks after it depend on its reply, which may change once the tasks before it are done. */
+export const isAskedAgain = ({ type }: Resource): boolean => type.inquires === 'after changes'
 
 /** Whether the tasks between two equal ones may make the second necessary. */
 export const isUndoneBy = (between: readonly Resource[], resource: Resource): boolean => {

@@ -39,6 +39,8 @@ const unpackFromRole = (task: Options, to: Code): Code => {
   return unlessCreated(task, several(call('upload', source), unpack(task, to, call('uploaded', source))))
 }
 
+const GIVES_TREES = /\brecurse["']?[:=] *(yes|true)\b|\bchown +-\w*R/i
+
 export const SOURCES: Mappings = {
   get_url: withRelativeMode((task) => {
     fileOptions(task)
@@ -71,8 +73,9 @@ export const SOURCES: Mappings = {
     const needsArchive = isFollowed(task) || task.has('@become_user')
     if (isOnHost && !needsArchive) return unpack(task, to)
     const isPublic = /^(\/var)?\/tmp\/?$/.test(task.raw('dest'))
-    // archive() works as its owner, who needs to own the directory
-    if (!needsArchive && (isPublic || task.has('owner|mode'))) return unpackFromRole(task, to)
+    // archive() works as its owner, who needs to own the directory, also after the later tasks
+    const mayChangeOwner = task.has('owner|mode|creates') || GIVES_TREES.test(task.roleText)
+    if (!needsArchive && (isPublic || mayChangeOwner)) return unpackFromRole(task, to)
     if (isPublic) unsupported('it unpacks into a public directory', 'give archive() a directory of its own')
     const strip = /^--strip(?:-components)?[=, ](\d)$/.exec(task.raw('extra_opts'))?.[1]
     if (strip !== undefined) task.ignore('extra_opts')

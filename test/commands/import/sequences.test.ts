@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { chmodSync, chownSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
 import { planned } from '../../converge/toy.ts'
@@ -218,6 +219,12 @@ const SEQUENCES: Readonly<Record<string, readonly [readonly string[], Readonly<R
     ['copy: dest=DIR/a content=1', 'copy: src=DIR/a dest=DIR/b remote_src=yes', 'copy: dest=DIR/a content=2', 'copy: src=DIR/a dest=DIR/b remote_src=yes'], { b: '2' }],
   'adds to a mode again after a task has set it': [
     ['copy: dest=DIR/a content=1', 'file: path=DIR/a mode=a+x', 'copy: dest=DIR/a content=2 mode=0644', 'file: path=DIR/a mode=a+x', 'shell: stat -c %a DIR/a >DIR/seen'], { seen: '755\n' }],
+  'places a line as the first of two tasks for it says': [
+    ['shell: printf "a\\nb\\n" >DIR/a creates=DIR/a', 'lineinfile: path=DIR/a line=c', 'lineinfile: path=DIR/a line=c insertafter=^a'], { a: 'a\nb\nc\n' }],
+  'gives a file no mode that a later stat rules out': [
+    ['copy: dest=DIR/a content=a mode=0640', '{ stat: "path=DIR/a", register: seen }', '{ file: "path=DIR/a mode=0755", when: not seen.stat.exists }', 'shell: stat -c %a DIR/a >DIR/seen'], { seen: '640\n' }],
+  'gives a directory no mode that a later stat rules out': [
+    ['file: path=DIR/d state=directory', '{ stat: "path=DIR/d", register: seen }', '{ file: "path=DIR/d state=directory mode=0700", when: not seen.stat.exists }', 'shell: stat -c %a DIR/d >DIR/seen'], { seen: '755\n' }],
   'creates the directories of an edited file': [
     ['lineinfile: path=DIR/d/e/a line=a create=yes'], { 'd/e/a': 'a\n' }],
 }
@@ -257,7 +264,7 @@ test('warns of a task with ignore_errors that has failed, and not of one that ha
 
 test("edits a file of a role's archive before a later task replaces it", async (t) => {
   const tasks = [
-    'unarchive: src=a.tar dest=DIR creates=DIR/pages',
+    'unarchive: src=a.tar dest=DIR',
     'blockinfile: path=DIR/pages/sub/index.html block=a',
     'copy: dest=DIR/pages/sub/index.html content=b',
   ]
@@ -282,4 +289,24 @@ test('copies a directory into an existing one with the modes of the files that d
     ['to/equal', 'to/other'].map((name) => statSync(path(name)).mode & 0o7777),
     [0o600, 0o664],
   )
+})
+
+test("unpacks a role's archive again after a user has got its directory", async (t) => {
+  const tasks = [
+    'unarchive: src=a.tar dest=DIR',
+    'file: path=DIR/pages recurse=yes owner=daemon',
+    'file: path=DIR/pages/sub state=absent',
+  ]
+  const { run, read, path } = await openSite(t, tasks, { 'files/a.tar': archiveOf(t) })
+  for (const _ of [1, 2])
+    t.deepEqual(
+      [(await run()).errors, read('pages/sub/index.html'), statSync(path('pages')).uid],
+      [[], undefined, DAEMON],
+    )
+})
+
+test('leaves a link whose target is the download already', async (t) => {
+  const download = `get_url: url=http://127.0.0.1:1/a dest=DIR/l checksum=sha256:${hash('sha256', 'a')} mode=0600`
+  const { run, path } = await openSite(t, ['copy: dest=DIR/a content=a', 'file: path=DIR/l src=a state=link', download])
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, statSync(path('a')).mode & 0o777], [[], 0o644])
 })
