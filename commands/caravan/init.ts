@@ -91,7 +91,6 @@ const rolePackage = (directory: string, source: string | undefined): Package => 
     type: 'module',
     exports: `./${entry}`,
     ...given,
-    ...typeFor(directory, given),
     scripts: { test: 'ava', types: 'tsc', ...given.scripts },
     dependencies,
     peerDependencies: { caravan: `>=${version()}`, ...given.peerDependencies },
@@ -169,13 +168,6 @@ type Package = Record<string, unknown> &
     caravan?: object
   }>
 
-/** `npm init` writes `commonjs`, with which Node loads no role. That stays only if the directory has scripts of its own. */
-const typeFor = (directory: string, { type }: Package): Package =>
-  type === 'commonjs' &&
-  globSync('**/*.js', { cwd: directory, exclude: ['**/node_modules', 'roles/*/files'] }).length === 0
-    ? { type: 'module' }
-    : {}
-
 /** Adds missing entries to package.json. Versions are exact, so that colleagues and CI run the same code. */
 const writePackage = (project: string, source: string | undefined, node: boolean): readonly string[] => {
   const own = packageIn(project)
@@ -187,7 +179,6 @@ const writePackage = (project: string, source: string | undefined, node: boolean
     private: true,
     type: 'module',
     ...own,
-    ...typeFor(project, own),
     scripts: { test: 'ava', types: 'tsc && tsc -p playbooks', ...own.scripts },
     dependencies: { caravan, zx: dependencies.zx, ...own.dependencies },
     devDependencies: {
@@ -291,7 +282,7 @@ const nextSteps = (project: string, kind: Kind): string => {
     'npx caravan init --ci github  a plan on each pull request; or gitlab',
     ...(packageIn(project).type === 'module'
       ? []
-      : ['', 'Playbooks need "type": "module" in package.json. Set it, and rename your own .js files to .cjs.']),
+      : ['', 'Playbooks need "type": "module" in package.json. Set it, and rename your own CommonJS files to .cjs.']),
     ...(unignored.length === 0 ? [] : ['', `Add to your .gitignore: ${unignored.join(' ')}`]),
     '',
   ].join('\n')

@@ -1,5 +1,6 @@
 import { aligned, count } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
+import { CHOSEN } from './read/fact-parts.ts'
 import { shown, textsOf } from './read/yaml.ts'
 import type { Draft, Outcome } from './write/draft.ts'
 
@@ -112,11 +113,15 @@ const obstaclesOf = (drafts: readonly Draft[]): readonly string[] => {
   )
   const { locked = [], refusals = [], values, logsInAsRoot } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
-  const withSu = logsInAsRoot ? [] : drafts.filter(({ text }) => BY_SU.test(text)).map(({ name }) => name)
+  const namesWith = (pattern: RegExp) =>
+    [...new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))].join(', ')
+  const [withSu, withChosenFact] = [logsInAsRoot ? '' : namesWith(BY_SU), namesWith(CHOSEN)]
   return [
     ...refusals.map((refusal) => `Login: ${refusal}.`),
-    withSu.length > 0 &&
-      `Login: become_method: su is left out in ${[...new Set(withSu)].join(', ')}. Unless the login is root, it needs sudo, which gets its become password.`,
+    withSu !== '' &&
+      `Login: become_method: su is left out in ${withSu}. Unless the login is root, it needs sudo, which gets its become password.`,
+    withChosenFact !== '' &&
+      `Facts: a var chooses a fact in ${withChosenFact}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
     keys.length > 0 &&
       `Vaults: if plans may show these keys, set this in a plain file of group_vars/all: caravan_shown_keys: [${all.join(', ')}]`,
     locked.length > 0 &&

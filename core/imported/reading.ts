@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { DeclarationError } from '../errors.ts'
 import { fileVars } from '../inventory/ansible/role-files.ts'
+import { withHome } from '../local/directories.ts'
 import { projectRoot } from '../local/project.ts'
 import type { Secret } from '../secrets/secret.ts'
 import { renderTemplate } from '../templates/jinja/index.ts'
@@ -83,7 +84,7 @@ export const readingAt = (frame: Frame) => {
 export const placesOf = (bases: readonly string[], folder: string, name: string): readonly string[] =>
   bases
     .flatMap((base) => [base, join(base, 'tasks')])
-    .flatMap((base) => [resolve(base, folder, name), resolve(base, name)])
+    .flatMap((base) => [resolve(base, folder, withHome(name)), resolve(base, withHome(name))])
 
 /** Throws the error of any part that has failed. */
 const whole = (value: Value): Value => {

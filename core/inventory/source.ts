@@ -113,13 +113,17 @@ export const siblingSharingSecrets = (path: string): string | undefined =>
 
 const NOT_OF_PROJECT = /^(node_modules|roles|molecule|templates|files|(group|host)_vars)$/
 
+/** A file with such a name may also be a copy of /etc/hosts, or a script. */
+const isInventoryFile = (path: string): boolean =>
+  statSync(path, { throwIfNoEntry: false })?.isFile() === true &&
+  isAnsible(path) &&
+  !/^#!|^[\da-f]*[.:][\da-f.:]+[ \t]+[\w.-]+(\s|$)/m.test(textOf(path))
+
 /** The inventories of Ansible that a project has, relative to it. Only `-i` selects one that is not the default. */
 export const inventoriesIn = (project: string): readonly string[] =>
   globSync('{,*/,*/*/}*', { cwd: project, exclude: (path) => NOT_OF_PROJECT.test(basename(path)) })
     .filter((path) => USUAL.includes(basename(path)) || ENVIRONMENT.test(basename(path)))
-    .filter(
-      (path) => statSync(join(project, path), { throwIfNoEntry: false })?.isFile() && isAnsible(join(project, path)),
-    )
+    .filter((path) => isInventoryFile(join(project, path)))
     .sort()
 
 /** The flag that a project needs for one of its inventories of Ansible, with a space before it. Empty: it needs none. */

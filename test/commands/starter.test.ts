@@ -72,13 +72,16 @@ test.serial('init writes no example inventory beside that of an environment', as
   t.false(existsSync(join(project, 'inventory.yaml')))
 })
 
-test.serial('init replaces the commonjs of npm init, unless the directory has scripts of its own', async (t) => {
-  const manifest = { 'package.json': '{ "type": "commonjs" }' }
-  const [empty, withScript] = [directoryWith(t, manifest), directoryWith(t, { ...manifest, 'build.js': '' })]
-  t.notRegex(await initIn(empty), /"type": "module"/)
-  t.regex(await initIn(withScript), /Playbooks need "type": "module"/)
-  t.deepEqual(
-    [empty, withScript].map((project) => JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).type),
-    ['module', 'commonjs'],
-  )
+test.serial('init names the commonjs of npm init, and leaves it', async (t) => {
+  const project = directoryWith(t, { 'package.json': '{ "type": "commonjs" }' })
+  t.regex(await initIn(project), /Playbooks need "type": "module"/)
+  t.is(JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).type, 'commonjs')
+})
+
+test.serial('init does not take a copy of /etc/hosts for an inventory', async (t) => {
+  const project = directoryWith(t, {})
+  mkdirSync(join(project, 'etc'))
+  writeFileSync(join(project, 'etc/hosts'), '127.0.0.1 localhost\n')
+  await initIn(project)
+  t.true(existsSync(join(project, 'inventory.yaml')))
 })

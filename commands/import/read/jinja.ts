@@ -10,6 +10,7 @@ import { parseJinja } from '../../../core/templates/jinja/parse.ts'
 import { shortName, testNamed } from '../../../core/templates/jinja/tests.ts'
 import type { Expression, Statement } from '../../../core/templates/jinja/tree.ts'
 import { fail, JinjaError } from '../../../core/templates/jinja/values.ts'
+import { INTERFACE } from './fact-parts.ts'
 
 export const parsed = (text: string): readonly Statement[] =>
   parseJinja(text, { trimsBlocks: true, stripsIndentation: false, keepsBackslashes: false })
@@ -29,7 +30,8 @@ const isProvided = (name: string): boolean =>
   Object.hasOwn(MORE_FACTS, name.slice('ansible_'.length)) ||
   providedNames().includes(name) ||
   SETTINGS.test(name) ||
-  /^ansible_(packages|services|getent_\w+|lo|(eth|en[a-z]|br|bond|wg|tun|docker)\d\w*)$/.test(name)
+  /^ansible_(packages|services|getent_\w+)$/.test(name) ||
+  (name.startsWith('ansible_') && INTERFACE.test(name.slice('ansible_'.length)))
 
 /** Whether setting it changes a fact or the connection. The Python of modules does not matter. */
 export const changesAnsible = (name: string): boolean => /^ansible_(?!python)/.test(name) && isProvided(name)

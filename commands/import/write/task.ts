@@ -17,7 +17,7 @@ import {
   wayFor,
 } from '../modules/index.ts'
 import type { Task } from '../read/tasks.ts'
-import { isFalse, isFile, textsIn, textsOf } from '../read/yaml.ts'
+import { isFalse, isFile, textsIn, textsOf, type Written } from '../read/yaml.ts'
 import { claim } from './claims.ts'
 import { argumentsOf, type Code, call, comment, literal, named, namesIn, several, withoutStrings } from './code.ts'
 import { asJinja, conditionCode, conditionsOf } from './conditions.ts'
@@ -56,9 +56,15 @@ const optionsFor = (writing: Writing): Options => {
   const { draft, vars, followsChange, followsReply } = writing.wrapping.place
   const options = optionsOf(writing)
   const find: Options['find'] = (folder, option) => {
-    if (options.isComputed(option)) return undefined
     const bases = [draft.directory, ...draft.related, dirname(task.file.path), join(draft.directory, '../..')]
-    const found = placesOf(bases, folder, options.raw(option)).find(existsSync)
+    const pathOf = (name: string) => placesOf(bases, folder, name).find(existsSync)
+    if (options.isComputed(option)) {
+      const names = knownValuesOf(options.take(option) as Written, task, draft).map(String)
+      if (!names.every(pathOf))
+        writing.doubts.push(`a plan would stop at the value of ${option}: the file does not exist`)
+      return undefined
+    }
+    const found = pathOf(options.raw(option))
     if (found === undefined) writing.doubts.push(`${folder}/${options.raw(option)} does not exist`)
     else if (folder === 'templates' && isFile(found)) texts.push(plainTextOf(found))
     return found
@@ -259,7 +265,8 @@ const writingOf = (task: Task, wrapping: Wrapping, items: Writing['items']): Wri
 /** Records the outcome, and returns the comments for the code. */
 const remarksOn = (code: Code, { task, wrapping: { place }, texts, doubts, shownKeys, notes }: Writing): Code => {
   const around = [...textsIn(task.keywords.get(loopKeyword(task) ?? '')?.value), ...conditionsOf(task).map(asJinja)]
-  const [doubt = deepUses([...texts, ...around], place.draft).problem] = doubts
+  const { problem, lack } = deepUses([...texts, ...around], place.draft)
+  const [doubt = problem ?? lack] = doubts
   const exposure = shownKeys.size === 0 ? undefined : `a plan would show ${[...shownKeys].join(', ')} of a vault`
   for (const key of shownKeys) place.draft.shownKeys.add(key)
   // the other notes hold for many tasks, so only the report has them

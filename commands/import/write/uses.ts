@@ -1,5 +1,6 @@
 /** Follows the vars that Jinja reads to the tasks and files that set them. */
 import { unsupported } from '../../../core/imported/stop.ts'
+import { lackingEntryIn } from '../read/fact-parts.ts'
 import { lackOf, type Uses, usesOf } from '../read/jinja.ts'
 import { textsIn, type Written } from '../read/yaml.ts'
 import type { Draft } from './draft.ts'
@@ -22,7 +23,11 @@ const problemIn = (text: string, draft: Draft): string | undefined => {
 }
 
 /** Like `usesOf`, also through the vars of the role and the inventory. An error may quote a vault, so it is optional. */
-export const deepUses = (texts: readonly string[], draft: Draft, { withVaults = false } = {}): Uses => {
+export const deepUses = (
+  texts: readonly string[],
+  draft: Draft,
+  { withVaults = false } = {},
+): Uses & Readonly<{ lack: string | undefined }> => {
   const all = new Set(texts)
   const names = new Set<string>()
   for (const text of all)
@@ -32,7 +37,7 @@ export const deepUses = (texts: readonly string[], draft: Draft, { withVaults = 
       for (const inner of textsIn(readable.map(({ value }) => value))) all.add(inner)
     }
   const problem = [...all].map((text) => problemIn(text, draft)).find(Boolean)
-  return { names: [...names], ...(problem && { problem }) }
+  return { names: [...names], ...(problem && { problem }), lack: [...all].map(lackingEntryIn).find(Boolean) }
 }
 
 /** Whether a task or a play may set the var, as in its `vars`. */
@@ -62,7 +67,7 @@ export const checkJinja = (texts: readonly string[], draft: Draft): void => {
     if (['change', 'inexact'].includes(draft.origins.get(name) ?? ''))
       unsupported(
         `it reads ${name}, the result of a change`,
-        'follow the change with vars.after(), or read the host with vars.ask()',
+        'follow the change with vars.after() as in docs/import.md#holes, or read the host with vars.ask()',
       )
   }
 }

@@ -8,7 +8,7 @@ import { hostSchema } from '../schema.ts'
 import { checkSchema } from '../schema-problems.ts'
 import { revealedData } from './resolve.ts'
 import type { HostScope } from './scope.ts'
-import { type Setting, sshArgumentsOf } from './ssh-arguments.ts'
+import { quotable, type Setting, sshArgumentsOf } from './ssh-arguments.ts'
 import { type Vars, wrong } from './value.ts'
 import { scalarOf } from './yaml.ts'
 
@@ -106,8 +106,9 @@ const settingOf = (vars: Vars, scope: HostScope, key: keyof typeof NAMES): Setti
   const { at } = given
   if (key === 'password') return { name, at, text: '' }
   try {
-    const text = String(revealedData(name, at, scope.resolve(name, given)).data ?? '')
-    return text === '' ? undefined : { name, at, text }
+    const { data, hidden } = revealedData(name, at, scope.resolve(name, given))
+    const text = String(data ?? '')
+    return text === '' ? undefined : { name, at, text, isSecret: hidden.length > 0 }
   } catch (error) {
     if (!(error instanceof InventoryError)) throw error
     const hint = key === 'sudoPassword' ? 'type it with -K, or set caravan_sudo_password_file' : `pass -e ${name}=VALUE`
@@ -121,7 +122,11 @@ type Get = (key: keyof typeof NAMES) => Setting | undefined
 
 const allow = (setting: Setting | undefined, allowed: RegExp, why: string, hint = LEAVE_OUT): void => {
   if (setting !== undefined && !allowed.test(setting.text.replace(/^ansible\.(builtin|legacy)\./, '')))
-    throw wrong(setting.at, `${setting.name}: ${setting.text} is not supported, because ${why}`, hint)
+    throw wrong(
+      setting.at,
+      `${setting.name}: ${quotable(setting, setting.text)} is not supported, because ${why}`,
+      hint,
+    )
 }
 
 const allowOnlyRoot = (user: Setting | undefined): void =>

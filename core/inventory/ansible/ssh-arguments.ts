@@ -4,7 +4,10 @@ import { quote } from '../../local/quote.ts'
 import { wordsOf } from './python.ts'
 import { wrong } from './value.ts'
 
-export type Setting = Readonly<{ name: string; text: string; at: string }>
+export type Setting = Readonly<{ name: string; text: string; at: string; isSecret?: boolean }>
+
+/** A part of its text for a message. */
+export const quotable = ({ isSecret }: Setting, part = ''): string => (isSecret ? 'a value from a vault' : part)
 
 /** Options that tune a connection, or that Caravan's own settings make needless. */
 const TUNING =
@@ -47,13 +50,14 @@ export type SshArguments = Pick<SshSettings, 'jump' | 'acceptsNewKey' | 'options
 
 /** As in ssh, the first value of an option wins. @throws InventoryError for an option that is not supported */
 export const sshArgumentsOf = (settings: readonly Setting[]): SshArguments => {
-  const options = settings.flatMap(({ name, text, at }) =>
-    optionsIn(text, at).map((option) => {
+  const options = settings.flatMap((setting) =>
+    optionsIn(setting.text, setting.at).map((option) => {
+      const { name, at } = setting
       const known = /^ProxyCommand=/i.test(option) ? proxyOf(option.slice('ProxyCommand='.length), at) : option
       if (known !== undefined && (known !== option || isSupported(known))) return known
       throw wrong(
         at,
-        `${name}: ${option.split('=')[0]} is not supported`,
+        `${name}: ${quotable(setting, option.split('=')[0])} is not supported`,
         `put it into ~/.ssh/config, which Ansible reads too; or run without it: -e ${name}=`,
       )
     }),

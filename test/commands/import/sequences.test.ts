@@ -310,3 +310,13 @@ test('leaves a link whose target is the download already', async (t) => {
   const { run, path } = await openSite(t, ['copy: dest=DIR/a content=a', 'file: path=DIR/l src=a state=link', download])
   for (const _ of [1, 2]) t.deepEqual([(await run()).errors, statSync(path('a')).mode & 0o777], [[], 0o644])
 })
+
+test('leaves the private files of a directory as they were if its copy fails', async (t) => {
+  const { run, path } = await openSite(t, ['copy: src=DIR/from/ dest=DIR/to remote_src=yes'])
+  const setup = `mkdir -p from to/x; echo a | tee from/equal to/equal from/other from/x; echo b >to/other
+    chmod 600 to/equal; chown daemon to/equal to/other`
+  execFileSync('sh', ['-c', setup], { cwd: path('') })
+  t.is((await run()).exit, 1)
+  t.like(statSync(path('to/equal')), { uid: DAEMON, mode: 0o100600 })
+  t.is(statSync(path('to/other')).uid, DAEMON)
+})

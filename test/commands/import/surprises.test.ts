@@ -1,11 +1,13 @@
 // The things that a team meets after an import, and that its report must name or that must not happen.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { Vault } from 'ansible-vault'
 import test, { type ExecutionContext } from 'ava'
 import { openInventory } from '../../../commands/shared/open-inventory.ts'
 import { selectPlays } from '../../../commands/site/index.ts'
 import type { Play } from '../../../core/declare/play.ts'
+import { placesOf } from '../../../core/imported/reading.ts'
 import { scopeOf, siteOf } from '../../../core/inventory/ansible/scope.ts'
 import { toData } from '../../../core/templates/jinja/values.ts'
 import { runHere } from '../in-process.ts'
@@ -191,6 +193,7 @@ test('names the key of a vault that only one of two environments leads to', asyn
 const STOPS: readonly (readonly [task: string, vars: string, option: string | undefined])[] = [
   ['mysql_db: name=a login_user={{ own }}', 'own: app', 'login_user'],
   ['mysql_db: name=a login_user={{ own }}', 'own: root', undefined],
+  ['copy: dest=/a src={{ own }}', 'own: missing.conf', 'src'],
   ['file: path=/a state={{ own }}', 'own: hard', 'state'],
   ['file: path={{ own }}/a state=directory', 'own: ~ada', 'path'],
   ['{ copy: "dest=/a content=a mode={{ item.mode }}", loop: "{{ own }}" }', 'own: [{ mode: "0644" }, { mode: g+w }]', 'mode'],
@@ -223,4 +226,34 @@ for (const [files, expected] of LOGINS)
 test('gives the next command the inventory of an environment', async (t) => {
   const files = { 'environments/dev/hosts': 'web-1', 'site.yml': SITE, 'roles/app/tasks/main.yml': GROUP }
   t.regex(await reportOn(projectWith(t, files)), /play-site --check -i environments\/dev\/hosts$/m)
+})
+
+for (const [jinja, expected] of Object.entries({
+  'ansible_eth0.ipv6': /does not have the entry ipv6 of ansible_eth0/,
+  "ansible_facts['default_ipv4']['macaddress']": /does not have the entry macaddress of ansible_default_ipv4/,
+  'ansible_env.SUDO_USER': /does not have the entry SUDO_USER of ansible_env/,
+  'ansible_facts[iface].ipv6': /does not have the entry ipv6 of an interface/,
+  "hostvars[inventory_hostname]['ansible_' + iface].ipv4.address": /whole.*^Facts: a var chooses a fact in app\./ms,
+  'ansible_default_ipv4.address ~ ansible_facts.eth0.ipv4.address': /Whole: 1 of 1 playbook, 1 of 1 role\.\n.*\n\n/,
+}))
+  test(`reports on the fact ${jinja}`, async (t) => {
+    const files = {
+      'site.yml': SITE,
+      'roles/app/tasks/main.yml': '- template: src=a.j2 dest=/a',
+      'roles/app/templates/a.j2': `{{ ${jinja} }}`,
+    }
+    t.regex(await reportOn(projectWith(t, files)), expected)
+  })
+
+test('quotes no setting of a login that comes from a vault', async (t) => {
+  const project = withVault(t, {
+    hosts: 'web-1 ansible_become_method="{{ word }}"\nweb-2 ansible_ssh_common_args="-o {{ word }}=1"',
+  })
+  const report = await reportOn(project)
+  t.is(report.match(/^Login: .* a value from a vault is not supported/gm)?.length, 2)
+  t.notRegex(report, /hush/)
+})
+
+test('finds a source below ~, as Ansible does', (t) => {
+  t.is(placesOf(['/role'], 'files', '~/a')[0], join(homedir(), 'a'))
 })
