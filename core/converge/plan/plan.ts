@@ -144,7 +144,7 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
         refuseObstacles(planned, placesIn(state.haves, entry.identity), { hiding: progress.hiding, mayCreate })
       if (planned === undefined) takeUpToDate(entry, have, replaced, progress)
       else takePlanned(withInstalled(planned, progress), progress)
-      const changes = foreignTo(entry, have)
+      const changes = foreignTo(entry, have, state.entries)
       if (changes.length > 0) progress.foreign.push({ ...entry, changes })
     } catch (error) {
       const details = { host: state.host, ...originOf(entry), type: entry.resource.type.name }
@@ -301,8 +301,17 @@ const notYet = (entry: Entry, state: Pick<Change, 'from' | 'was'>, have: Unknown
   return { ...entry, kind, changes: [{ property: 'state', ...state, to: 'as declared' }], have }
 }
 
-const foreignTo = ({ resource: { type, want, step } }: Entry, have: unknown): readonly Change[] =>
-  Unknown.is(have) || step !== undefined ? [] : (type.owners?.foreign?.(want, have) ?? [])
+/** Leaves out a path that another resource writes, such as the site's own drop-in. */
+const foreignTo = (
+  { resource: { type, want, step } }: Entry,
+  have: unknown,
+  all: readonly Entry[],
+): readonly Change[] => {
+  const found = Unknown.is(have) || step !== undefined ? [] : (type.owners?.foreign?.(want, have) ?? [])
+  const isOurs = (path: string) =>
+    all.some(({ resource }) => writtenBy(resource).some((own) => own.path === path && own.becomes === 'a file'))
+  return found.filter(({ property }) => !isOurs(property))
+}
 
 const hintToObserve = (have: Unknown): string => {
   if (have instanceof Denied) return 'give the path to that user'
