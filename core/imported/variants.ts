@@ -15,7 +15,7 @@ import { linkedZoneType } from '../resources/region/timezone.ts'
 import { archiveType } from '../resources/trees/archive.ts'
 
 import { withWant } from './adjust.ts'
-import { is, isBelow, namesAround, pathOf } from './trail.ts'
+import { is, isBelow, namesAround, pathOf, removes } from './trail.ts'
 
 const closingKeyType: typeof authorizedKeyType = {
   ...authorizedKeyType,
@@ -47,6 +47,16 @@ const workingLocaleType: typeof localeType = {
   diff: (want, have, ...rest) => (have.has('generated') ? [] : localeType.diff(want, have, ...rest)),
 }
 
+/** Those that remove a path, and those whose path a later one removes. */
+const clearedAmong = (resources: readonly Resource[]): readonly Resource[] => {
+  const removals: Resource[] = []
+  return resources.toReversed().filter((resource) => {
+    if (is(resource, 'absent', 'command')) removals.push(resource)
+    const path = pathOf(resource)
+    return path !== undefined && removals.some((removal) => removes(removal, path))
+  })
+}
+
 /**
  * An archive leaves out the paths of other resources. But it unpacks one that a command or an edit needs first, that a
  * task only creates, or that an earlier task removes.
@@ -59,7 +69,7 @@ const wholeArchiveType: typeof archiveType = {
       const commands: Resource[] = []
       const edited = new Set<string>()
       const position = all.findIndex(({ id }) => id === archive.id)
-      const cleared = all.slice(0, position).filter((resource) => is(resource, 'absent'))
+      const cleared = clearedAmong(all.slice(0, position))
       const needed = all.slice(position).filter((resource) => {
         if (is(resource, 'command')) commands.push(resource)
         if (writtenBy(resource).some(({ isInitial }) => isInitial)) return true

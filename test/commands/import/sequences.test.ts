@@ -320,3 +320,9 @@ test('leaves the private files of a directory as they were if its copy fails', a
   t.like(statSync(path('to/equal')), { uid: DAEMON, mode: 0o100600 })
   t.is(statSync(path('to/other')).uid, DAEMON)
 })
+
+test('unpacks a file that an earlier task writes and another removes', async (t) => {
+  const tasks = ['copy: src=pages dest=DIR/', 'file: path=DIR/pages state=absent', 'unarchive: src=a.tar dest=DIR']
+  const { run, read } = await openSite(t, tasks, { ...PAGES, 'files/a.tar': archiveOf(t) })
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'hello'])
+})
