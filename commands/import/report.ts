@@ -105,6 +105,9 @@ const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
 
 const BY_SU = /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m
 
+/** Source: sudoers(5), login.defs(5), pam_umask(8) */
+const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
+
 /** The obstacles that belong to no task. */
 const obstaclesOf = (drafts: readonly Draft[]): readonly string[] => {
   const keys = unionOf(drafts.map(({ shownKeys }) => shownKeys))
@@ -115,11 +118,14 @@ const obstaclesOf = (drafts: readonly Draft[]): readonly string[] => {
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
   const namesWith = (pattern: RegExp) =>
     [...new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))].join(', ')
-  const [withSu, withChosenFact] = [logsInAsRoot ? '' : namesWith(BY_SU), namesWith(CHOSEN)]
+  const withSu = logsInAsRoot ? '' : namesWith(BY_SU)
+  const [withChosenFact, withUmask] = [namesWith(CHOSEN), namesWith(UMASK)]
   return [
     ...refusals.map((refusal) => `Login: ${refusal}.`),
     withSu !== '' &&
       `Login: become_method: su is left out in ${withSu}. Unless the login is root, it needs sudo, which gets its become password.`,
+    withUmask !== '' &&
+      `Modes: ${withUmask} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
     withChosenFact !== '' &&
       `Facts: a var chooses a fact in ${withChosenFact}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
     keys.length > 0 &&

@@ -8,10 +8,11 @@ import { hostFunctions, sequence } from '../local/host-script.ts'
 import type { OwnershipOptions } from '../resources/common/ownership.ts'
 import { refuseUsersLinks } from '../resources/common/reads.ts'
 import { command, commandType } from '../resources/run/command.ts'
+import { revealed } from '../secrets/secret.ts'
 import { upwards } from '../text/paths.ts'
 import { fitting } from './places.ts'
 import { sh } from './scripts.ts'
-import { is, isBelow, pathOf, removes } from './trail.ts'
+import { is, isBelow, namesAround, pathOf, removes } from './trail.ts'
 
 const copies = hostFunctions('imported/copy-on-host.sh')
 const reads = hostFunctions('resources/common/reads.sh')
@@ -111,9 +112,16 @@ export const copyOnHost = (source: string, destination: string, options: Options
 
 type Copy = Resource & Readonly<{ copied?: Readonly<{ from: string; withoutSource: Resource['want'] }> }>
 
+/** Its `creates` is beside the path, so the removal of that path does not make it run again. */
+const isDoneForGood = ({ want }: Resource, path: string): boolean => {
+  const [, created] = /\bls -d -- [\\']*(\/[\w./-]+)/.exec(String(revealed(want.unless))) ?? []
+  return created !== undefined && created !== path && !isBelow(created, path) && !isBelow(path, created)
+}
+
 const mayBring = (resource: Resource, path: string): boolean => {
   const own = pathOf(resource)
-  if (own === undefined) return is(resource, 'command', 'package')
+  if (is(resource, 'command')) return namesAround(resource, path) || !isDoneForGood(resource, path)
+  if (own === undefined) return is(resource, 'package')
   return (
     !is(resource, 'absent') &&
     (own === path || isBelow(own, path) || (!is(resource, 'directory') && isBelow(path, own)))

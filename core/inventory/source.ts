@@ -117,7 +117,8 @@ const NOT_OF_PROJECT = /^(node_modules|roles|molecule|templates|files|(group|hos
 const isInventoryFile = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isFile() === true &&
   isAnsible(path) &&
-  !/^#!|^[\da-f]*[.:][\da-f.:]+[ \t]+[\w.-]+(\s|$)/m.test(textOf(path))
+  !textOf(path).startsWith('#!/') &&
+  !/^[\da-f]*[.:][\da-f.:]+[ \t]+[\w.-]+(\s|$)/m.test(textOf(path))
 
 /** The inventories of Ansible that a project has, relative to it. Only `-i` selects one that is not the default. */
 export const inventoriesIn = (project: string): readonly string[] =>

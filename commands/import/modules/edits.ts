@@ -58,7 +58,7 @@ const blockIn = (task: Options, path: Code): Code => {
   task.expect('marker_end', 'END')
   // Ansible fails without the file, while block() would create it or do nothing
   const existing = () =>
-    call('ready', task.label('its file exists'), { check: script`test -e ${path}`, within: literal('1s') })
+    call('ready', task.label('its file exists'), { check: script`ls -dL ${path}`, within: literal('1s') })
   const precondition = task.either('create', false, () => '', existing)
   const marker = task.readOr('text', 'marker', '# {mark} ANSIBLE MANAGED BLOCK')
   const validate = task.read('validator', 'validate')

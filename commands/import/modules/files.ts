@@ -92,7 +92,7 @@ export const FILES: Mappings = {
       touch: () => touch(task, path),
       file: () =>
         permissionsOf(path, ownership(task)) ??
-        call('ready', task.label(), { check: script`test -e ${path}`, within: literal('1s') }),
+        call('ready', task.label(), { check: script`ls -dL ${path}`, within: literal('1s') }),
       absent: () => {
         task.ignore('owner', 'group', 'mode')
         return call('absent', path, { recursive: 'true' })

@@ -8,7 +8,12 @@ import { isDirectory, isFile, yamlAt } from './yaml.ts'
 export const isRole = (directory: string): boolean =>
   ['tasks', 'meta', 'handlers', 'defaults'].some((folder) => yamlAt(join(directory, folder, 'main')) !== undefined)
 
-export const isOnlyRole = (directory: string): boolean => isRole(directory) && !isDirectory(join(directory, 'roles'))
+/** A repository of roles may have a meta/main.yml of its own, for Galaxy. */
+const holdsRoles = (directory: string): boolean =>
+  isDirectory(join(directory, 'roles')) ||
+  (!isDirectory(join(directory, 'tasks')) && readdirSync(directory).some((name) => isRole(join(directory, name))))
+
+export const isOnlyRole = (directory: string): boolean => isRole(directory) && !holdsRoles(directory)
 
 export const SKIPPED = /^(\.|node_modules$|molecule$|site-packages$)/
 

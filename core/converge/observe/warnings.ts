@@ -1,4 +1,5 @@
 import { describe, Unknown, type Warning, writtenBy } from '../../declare/resource.ts'
+import { quote } from '../../local/quote.ts'
 import { count } from '../../text/layout.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
 import type { Entry } from './compile.ts'
@@ -49,11 +50,15 @@ const withoutRoot = ({ host, entries, haves, parts, usedFacts }: HostRun): Warni
   }
 }
 
+/** A type does not know its host. On the other hosts, its advice may do harm, such as running a command again. */
+const limitedTo = (host: string | undefined, hint: string): string =>
+  host === undefined ? hint : hint.replaceAll("npx caravan exec '", () => `npx caravan exec --limit ${quote(host)} '`)
+
 /** Emits a warning unless the inventory accepts it. */
 export const warn = ({ message, hint, name }: Warning, host: string | undefined, { inventory, emit }: RunInput) => {
   if (name !== undefined && inventory.cluster.acceptWarnings?.includes(name)) return
   const accept = name === undefined ? '' : `; to accept it: cluster: { acceptWarnings: [${name}] }`
-  emit({ event: 'warning', ...(host !== undefined && { host }), message, hint: `${hint}${accept}` })
+  emit({ event: 'warning', ...(host !== undefined && { host }), message, hint: limitedTo(host, hint) + accept })
 }
 
 /** Returns the keys of the warnings. At the end of a run, `reported` has those of its plan. */

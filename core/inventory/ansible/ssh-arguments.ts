@@ -7,7 +7,8 @@ import { wrong } from './value.ts'
 export type Setting = Readonly<{ name: string; text: string; at: string; isSecret?: boolean }>
 
 /** A part of its text for a message. */
-export const quotable = ({ isSecret }: Setting, part = ''): string => (isSecret ? 'a value from a vault' : part)
+export const quotable = ({ isSecret }: Setting, part = ''): string =>
+  isSecret ? 'this value, which comes from a vault,' : part
 
 /** Options that tune a connection, or that Caravan's own settings make needless. */
 const TUNING =

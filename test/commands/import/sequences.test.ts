@@ -245,6 +245,7 @@ test('does not count a copy as drift after a later task has removed its source',
 
 test('fails at a copy whose source an earlier run has removed for good, as Ansible does', async (t) => {
   const { run, path } = await openSite(t, [
+    'shell: echo >DIR/c creates=DIR/c',
     'copy: src=DIR/a dest=DIR/b remote_src=yes',
     'file: path=DIR/a state=absent',
   ])
@@ -325,4 +326,9 @@ test('unpacks a file that an earlier task writes and another removes', async (t)
   const tasks = ['copy: src=pages dest=DIR/', 'file: path=DIR/pages state=absent', 'unarchive: src=a.tar dest=DIR']
   const { run, read } = await openSite(t, tasks, { ...PAGES, 'files/a.tar': archiveOf(t) })
   for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'hello'])
+})
+
+test('names the missing file of a block', async (t) => {
+  const { run } = await openSite(t, ['blockinfile: path=DIR/nope block=a'])
+  t.regex((await run()).errors.join(), /nope.*No such file/)
 })

@@ -250,10 +250,30 @@ test('quotes no setting of a login that comes from a vault', async (t) => {
     hosts: 'web-1 ansible_become_method="{{ word }}"\nweb-2 ansible_ssh_common_args="-o {{ word }}=1"',
   })
   const report = await reportOn(project)
-  t.is(report.match(/^Login: .* a value from a vault is not supported/gm)?.length, 2)
+  t.is(report.match(/^Login: .* comes from a vault, is not supported/gm)?.length, 2)
   t.notRegex(report, /hush/)
 })
 
 test('finds a source below ~, as Ansible does', (t) => {
   t.is(placesOf(['/role'], 'files', '~/a')[0], join(homedir(), 'a'))
+})
+
+test('finds the roles and playbooks of a repository that has a meta/main.yml for Galaxy', async (t) => {
+  const project = projectWith(t, { 'meta/main.yml': 'galaxy_info: {}', 'app/tasks/main.yml': GROUP, 'site.yml': SITE })
+  t.regex(await reportOn(project, '.', '--check'), /Whole: 1 of 1 playbook, 1 of 1 role/)
+})
+
+test('names a role that sets a umask', async (t) => {
+  const tasks = '- copy: { dest: /etc/sudoers.d/a, content: "Defaults umask=0077" }'
+  const project = projectWith(t, { 'site.yml': SITE, 'roles/app/tasks/main.yml': tasks })
+  t.regex(await reportOn(project), /^Modes: app may set the umask of logins/m)
+})
+
+test('reads an inventory with a comment that looks like the first line of a script', async (t) => {
+  const files = {
+    'prod/hosts': 'web-1 ansible_become_method=su\n#!!! live',
+    'site.yml': SITE,
+    'roles/app/tasks/main.yml': GROUP,
+  }
+  t.regex(await reportOn(projectWith(t, files)), /^Login: /m)
 })

@@ -192,7 +192,7 @@ test('warns of an edited script and does not run it, and both hints work', async
   const hintsFor = async (word: string) => {
     const run = await runs.run(site(word))
     t.deepEqual([run.exit, changesIn(run)], [0, []])
-    const hints = warningsIn(run).flatMap(({ hint = '' }) => [...hint.matchAll(/exec '(.*?)'/g)])
+    const hints = warningsIn(run).flatMap(({ hint = '' }) => [...hint.matchAll(/exec --limit node-1 '(.*?)'/g)])
     return hints.map(([, script = '']) => script.replace('/var/lib/caravan', 'lib'))
   }
   await runs.converge(...site('one'))
