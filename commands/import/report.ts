@@ -1,5 +1,6 @@
 import { aligned, count } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
+import { UNKNOWN_AT_FIRST } from './modules/inquiries.ts'
 import { CHOSEN } from './read/fact-parts.ts'
 import { shown, textsOf } from './read/yaml.ts'
 import type { Draft, Outcome } from './write/draft.ts'
@@ -105,6 +106,16 @@ const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
 
 const BY_SU = /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m
 
+const firstPlanOf = (drafts: readonly Draft[]): readonly string[] => {
+  const all = drafts.flatMap(({ outcomes }) => [...outcomes.values()])
+  const [first, ...others] = new Set(all.filter(({ notes }) => notes.includes(UNKNOWN_AT_FIRST)).map(({ at }) => at))
+  if (first === undefined) return []
+  const more = others.length === 0 ? '' : ` and at ${count(others.length, 'other command')}`
+  return [
+    `First plan: it ends a role at ${first}${more}, and --check exits 2, until a run has kept the output. If a command only reads, replace vars.run() with vars.ask().`,
+  ]
+}
+
 /** Source: sudoers(5), login.defs(5), pam_umask(8) */
 const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
 
@@ -155,6 +166,7 @@ export const reportOf = (
     ...notesOf(drafts, verbose),
     '',
     ...totalsOf(playbooks, roles, drafts),
+    ...firstPlanOf(drafts),
     ...obstaclesOf(drafts),
   ]
     .map((line) => `${safeLine(line)}\n`)

@@ -17,10 +17,8 @@ export type WithoutBecome = Readonly<{
   isOff?: boolean
 }>
 
-const isConfigured = (): boolean =>
-  /^(true|yes|on|[1ty])$/i.test(
-    process.env.ANSIBLE_BECOME ?? ansibleConfig().get('privilege_escalation.become')?.value ?? '',
-  )
+export const becomesIn = (config: ReturnType<typeof ansibleConfig>): boolean =>
+  /^(true|yes|on|[1ty])$/i.test(process.env.ANSIBLE_BECOME ?? config.get('privilege_escalation.become')?.value ?? '')
 
 const loginOf = (frame: Frame, ofPlay: string | undefined): string => {
   const { host } = frame.declaring.input
@@ -32,7 +30,7 @@ const loginOf = (frame: Frame, ofPlay: string | undefined): string => {
 
 /** Declares a hole unless Ansible works as root too. */
 export const requireRoot = (frame: Frame, { task, login, isOff }: WithoutBecome): void => {
-  const byDefault = !isOff && (frame.declaring.input.host.ssh.becomes || isConfigured())
+  const byDefault = !isOff && (frame.declaring.input.host.ssh.becomes || becomesIn(ansibleConfig()))
   if (readingAt(frame).is(`ansible_become | default(${byDefault}) | bool`)) return
   const user = loginOf(frame, login)
   if (user === 'root') return

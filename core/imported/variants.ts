@@ -51,7 +51,7 @@ const workingLocaleType: typeof localeType = {
 const clearedAmong = (resources: readonly Resource[]): readonly Resource[] => {
   const removals: Resource[] = []
   return resources.toReversed().filter((resource) => {
-    if (is(resource, 'absent', 'command')) removals.push(resource)
+    if (is(resource, 'absent')) removals.push(resource)
     const path = pathOf(resource)
     return path !== undefined && removals.some((removal) => removes(removal, path))
   })

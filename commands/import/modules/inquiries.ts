@@ -37,8 +37,11 @@ const ask =
     if (isReadOnly(module, task)) return task.method('ask', ...given)
     refuseReboot(task)
     if (task.has('@changed_when') && readsResult(task, 'changed')) unsupported('changed_when is not supported here')
+    task.note(UNKNOWN_AT_FIRST)
     return task.method('run', task.label(), ...given)
   }
+
+export const UNKNOWN_AT_FIRST = 'its output is known only after a first run, unless you write vars.ask() for it'
 
 const STAT =
   /^(exists|path|is(dir|reg|lnk|sock|blk)|mode|[ug]id|(pw|gr)_name|executable|lnk_\w+|size|mtime|checksum|get)$/

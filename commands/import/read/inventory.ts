@@ -1,6 +1,7 @@
 /** The vars that a repository gives its hosts, as far as its files show them. */
 import { existsSync, globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { becomesIn } from '../../../core/imported/login.ts'
 import { readText, varsInText } from '../../../core/inventory/ansible/load.ts'
 import { VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
 import { type Vault, vaultOf } from '../../../core/inventory/ansible/vault-password.ts'
@@ -18,6 +19,8 @@ export type KnownVars = Readonly<{
   vault: Vault
   /** Whether ansible.cfg or the inventory names root as the login, and nobody else. */
   logsInAsRoot?: boolean
+  /** Whether ansible.cfg turns `become` on. */
+  becomes?: boolean
   /** The settings of connections at which a run would stop. */
   refusals?: readonly string[]
 }>
@@ -71,6 +74,7 @@ export const knownVarsAt = (path: string): KnownVars => {
   return {
     values,
     logsInAsRoot: logins.length > 0 && logins.every(({ value }) => value === 'root'),
+    becomes: config !== undefined && becomesIn(config),
     refusals: refusalsOf(hosts, config ?? new Map(), vault),
     locked: read.flatMap(({ file, text, layers }) => (layers.length === 0 && isVault(text) ? file : [])),
     vault,

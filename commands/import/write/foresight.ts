@@ -148,3 +148,11 @@ export const stopsAt = (name: string, values: readonly Value[], check: (value: V
         : []
     }
   })
+
+/** Releases of Ansible differ here. */
+export const mapAsItemIn = (task: Task, draft: Draft): string | undefined => {
+  const written = task.keywords.get('with_items')
+  const isMap =
+    typeof written?.value === 'string' && knownValuesOf(written, task, draft).some((value) => value instanceof Map)
+  return isMap ? 'with_items takes this map as one item, as Ansible 2.19 does. For its keys, add | list' : undefined
+}

@@ -157,7 +157,8 @@ const isOff = (play: Vars): boolean => isFalse(play.get('become')) && !play.has(
 const withoutBecome = (play: Vars, { draft, logsInAsRoot }: Place): Code | undefined => {
   const [task] = draft.withoutBecome
   if (task === undefined || logsInAsRoot || becomes(play)) return undefined
-  if (!draft.known.logsInAsRoot || loginOf(play) !== undefined) draft.needsRoot.push(task)
+  const isRoot = draft.known.logsInAsRoot && loginOf(play) === undefined
+  if (!isRoot && !(draft.known.becomes && !isOff(play))) draft.needsRoot.push(task)
   return literal(defined({ task, login: loginOf(play), isOff: isOff(play) || undefined }))
 }
 

@@ -332,3 +332,13 @@ test('names the missing file of a block', async (t) => {
   const { run } = await openSite(t, ['blockinfile: path=DIR/nope block=a'])
   t.regex((await run()).errors.join(), /nope.*No such file/)
 })
+
+test('does not unpack over a declared file because of a command that removes another', async (t) => {
+  const tasks = [
+    'copy: src=pages dest=DIR/',
+    'shell: cd DIR/pages && rm -f stale; touch DIR/done creates=DIR/done',
+    'unarchive: src=a.tar dest=DIR',
+  ]
+  const { run, read } = await openSite(t, tasks, { 'files/pages/sub/index.html': 'mine', 'files/a.tar': archiveOf(t) })
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'mine'])
+})

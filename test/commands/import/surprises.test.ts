@@ -277,3 +277,23 @@ test('reads an inventory with a comment that looks like the first line of a scri
   }
   t.regex(await reportOn(projectWith(t, files)), /^Login: /m)
 })
+
+test('does not ask for become when ansible.cfg turns it on', async (t) => {
+  const files = { 'ansible.cfg': '[privilege_escalation]\nbecome=True', 'roles/app/tasks/main.yml': GROUP }
+  const reportWith = (site: string) => reportOn(projectWith(t, { ...files, 'site.yml': site }))
+  t.notRegex(await reportWith('- { hosts: all, roles: [app] }'), /it lacks become/)
+  t.regex(await reportWith('- { hosts: all, become: false, roles: [app] }'), /it lacks become/)
+})
+
+test('names a command whose output the first plan lacks', async (t) => {
+  const tasks =
+    '- { command: sshd -t, register: tested, changed_when: false }\n- { fail: msg=no, when: tested.rc != 0 }'
+  const project = projectWith(t, { 'site.yml': SITE, 'roles/app/tasks/main.yml': tasks })
+  t.regex(await reportOn(project), /^First plan: it ends a role at \S*main\.yml:1, and --check exits 2/m)
+})
+
+test('names with_items over a map', async (t) => {
+  const tasks = '- { group: "name={{ item }}", with_items: "{{ teams }}" }'
+  const files = { 'site.yml': SITE, 'group_vars/all.yml': 'teams: { a: 1 }', 'roles/app/tasks/main.yml': tasks }
+  t.regex(await reportOn(projectWith(t, files)), /main\.yml:1: with_items takes this map as one item/)
+})
