@@ -119,26 +119,43 @@ const firstPlanOf = (drafts: readonly Draft[]): readonly string[] => {
 /** Source: sudoers(5), login.defs(5), pam_umask(8) */
 const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
 
+const REMOTE_USER = /^[ -]*remote_user:/m
+
+/** The settings in which a host, or the way to it, differs from Ansible's. */
+const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
+  const { refusals = [], logsInAsRoot } = drafts[0]?.known ?? {}
+  const about = (pattern: RegExp, line: (names: string) => string): readonly string[] => {
+    const names = new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))
+    return names.size === 0 ? [] : [line([...names].join(', '))]
+  }
+  const su = (names: string) =>
+    `Login: become_method: su is left out in ${names}. Unless the login is root, it needs sudo, which gets its become password.`
+  return [
+    ...refusals.map((refusal) => `Login: ${refusal}.`),
+    ...(logsInAsRoot ? [] : about(BY_SU, su)),
+    ...about(REMOTE_USER, (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`),
+    ...about(
+      UMASK,
+      (names) =>
+        `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
+    ),
+    ...about(
+      CHOSEN,
+      (names) =>
+        `Facts: a var chooses a fact in ${names}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
+    ),
+  ]
+}
+
 /** The obstacles that belong to no task. */
 const obstaclesOf = (drafts: readonly Draft[]): readonly string[] => {
   const keys = unionOf(drafts.map(({ shownKeys }) => shownKeys))
   const { roles = [], tags = [] } = Object.groupBy(unionOf(drafts.map(({ partialTags }) => partialTags)), (tag) =>
     drafts.some(({ isRole, name }) => isRole && name === tag) ? 'roles' : 'tags',
   )
-  const { locked = [], refusals = [], values, logsInAsRoot } = drafts[0]?.known ?? {}
+  const { locked = [], values } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
-  const namesWith = (pattern: RegExp) =>
-    [...new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))].join(', ')
-  const withSu = logsInAsRoot ? '' : namesWith(BY_SU)
-  const [withChosenFact, withUmask] = [namesWith(CHOSEN), namesWith(UMASK)]
   return [
-    ...refusals.map((refusal) => `Login: ${refusal}.`),
-    withSu !== '' &&
-      `Login: become_method: su is left out in ${withSu}. Unless the login is root, it needs sudo, which gets its become password.`,
-    withUmask !== '' &&
-      `Modes: ${withUmask} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
-    withChosenFact !== '' &&
-      `Facts: a var chooses a fact in ${withChosenFact}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
     keys.length > 0 &&
       `Vaults: if plans may show these keys, set this in a plain file of group_vars/all: caravan_shown_keys: [${all.join(', ')}]`,
     locked.length > 0 &&
@@ -167,6 +184,7 @@ export const reportOf = (
     '',
     ...totalsOf(playbooks, roles, drafts),
     ...firstPlanOf(drafts),
+    ...settingsOf(drafts),
     ...obstaclesOf(drafts),
   ]
     .map((line) => `${safeLine(line)}\n`)

@@ -90,6 +90,16 @@ export const removes = (resource: Resource, path: string): boolean =>
     ? !('copied' in resource) && REMOVING.some((word) => wordsOf(resource).has(word)) && names(resource, path)
     : is(resource, 'absent') && (resource.id === path || isBelow(path, resource.id))
 
+/** Like `removes`, but the path or a directory above it must be an argument of `rm`. */
+export const surelyRemoves = (resource: Resource, path: string): boolean => {
+  if (!is(resource, 'command')) return removes(resource, path)
+  const calls = String(revealed(resource.want.run)).match(/\brm [^;&|\n]*/g) ?? []
+  const removed = calls
+    .flatMap((call) => call.match(/(?<=[\s'"])\/[^\s'"*]+(?=[\s'"]|$)/g) ?? [])
+    .map((word) => resolve(word))
+  return upwards(path).some((above) => removed.includes(above))
+}
+
 const stepsAt = (declaring: Declaring, path: string, types: readonly string[]): readonly Step[] =>
   trailOf(declaring)
     .byPath.get(path)

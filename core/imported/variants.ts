@@ -15,7 +15,7 @@ import { linkedZoneType } from '../resources/region/timezone.ts'
 import { archiveType } from '../resources/trees/archive.ts'
 
 import { withWant } from './adjust.ts'
-import { is, isBelow, namesAround, pathOf, removes } from './trail.ts'
+import { is, isBelow, namesAround, pathOf, surelyRemoves } from './trail.ts'
 
 const closingKeyType: typeof authorizedKeyType = {
   ...authorizedKeyType,
@@ -51,9 +51,9 @@ const workingLocaleType: typeof localeType = {
 const clearedAmong = (resources: readonly Resource[]): readonly Resource[] => {
   const removals: Resource[] = []
   return resources.toReversed().filter((resource) => {
-    if (is(resource, 'absent')) removals.push(resource)
+    if (is(resource, 'absent', 'command')) removals.push(resource)
     const path = pathOf(resource)
-    return path !== undefined && removals.some((removal) => removes(removal, path))
+    return path !== undefined && removals.some((removal) => surelyRemoves(removal, path))
   })
 }
 

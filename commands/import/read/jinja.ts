@@ -46,6 +46,13 @@ export const lackOf = (name: string): string | undefined => {
 const wordOf = (node: Readonly<{ type: string; value?: unknown }> | undefined): string =>
   node?.type === 'Identifier' || node?.type === 'StringLiteral' ? String(node.value) : ''
 
+/** @throws JinjaError */
+const checkLookup = ([name, ...terms]: readonly Parameters<typeof wordOf>[0][]): void => {
+  if (!LOOKUPS.includes(shortName(wordOf(name)))) fail(`the lookup ${wordOf(name)} is not supported`)
+  if (terms.some((term) => term?.type === 'StringLiteral' && hasJinja(wordOf(term))))
+    fail('the argument of a lookup has Jinja of its own, and needs the var without braces')
+}
+
 /** The parts of a node that are evaluated. @throws JinjaError */
 const partsOf = (node: Expression): readonly unknown[] => {
   if (node.type === 'KeywordArgumentExpression') return [node.value]
@@ -66,8 +73,7 @@ const partsOf = (node: Expression): readonly unknown[] => {
       return [{ type: 'Identifier', value: `ansible_${wordOf(node.property)}` }]
     return node.computed ? [node.object, node.property] : [node.object]
   }
-  if (node.type === 'CallExpression' && /^(lookup|query|q)$/.test(wordOf(node.callee)))
-    if (!LOOKUPS.includes(shortName(wordOf(node.args[0])))) fail(`the lookup ${wordOf(node.args[0])} is not supported`)
+  if (node.type === 'CallExpression' && /^(lookup|query|q)$/.test(wordOf(node.callee))) checkLookup(node.args)
   return Object.values(node)
 }
 

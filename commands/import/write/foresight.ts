@@ -156,3 +156,12 @@ export const mapAsItemIn = (task: Task, draft: Draft): string | undefined => {
     typeof written?.value === 'string' && knownValuesOf(written, task, draft).some((value) => value instanceof Map)
   return isMap ? 'with_items takes this map as one item, as Ansible 2.19 does. For its keys, add | list' : undefined
 }
+
+/** Without `match`, the line itself would name its resource in a plan. */
+export const secretLineIn = ({ module, options }: Task, draft: Draft): string | undefined => {
+  const line = module === 'lineinfile' ? options.get('line') : undefined
+  if (line === undefined || ['regexp', 'regex', 'search_string'].some((name) => options.has(name))) return undefined
+  const { names } = deepUses(textsIn(line.value), draft, { withVaults: true })
+  const isSecret = scopeWith(withSecrets(names, draft), undefined, draft).resolve('the line', line) instanceof Hidden
+  return isSecret ? 'a plan would stop at a secret line without a regexp, so give it a match' : undefined
+}

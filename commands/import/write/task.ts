@@ -22,7 +22,7 @@ import { claim } from './claims.ts'
 import { argumentsOf, type Code, call, comment, literal, named, namesIn, several, withoutStrings } from './code.ts'
 import { asJinja, conditionCode, conditionsOf } from './conditions.ts'
 import { plainTextOf, record } from './draft.ts'
-import { knownValuesOf, mapAsItemIn, shownKeysOf, stopsAt } from './foresight.ts'
+import { knownValuesOf, mapAsItemIn, secretLineIn, shownKeysOf, stopsAt } from './foresight.ts'
 import { checkHandlers } from './handlers.ts'
 import { assignedBy, originOf } from './holes.ts'
 import { becomes, refuseKeyword, unusual } from './keywords.ts'
@@ -266,7 +266,7 @@ const writingOf = (task: Task, wrapping: Wrapping, items: Writing['items']): Wri
 const remarksOn = (code: Code, { task, wrapping: { place }, texts, doubts, shownKeys, notes }: Writing): Code => {
   const around = [...textsIn(task.keywords.get(loopKeyword(task) ?? '')?.value), ...conditionsOf(task).map(asJinja)]
   const { problem, lack } = deepUses([...texts, ...around], place.draft)
-  const [doubt = problem ?? lack ?? mapAsItemIn(task, place.draft)] = doubts
+  const [doubt = problem ?? lack ?? mapAsItemIn(task, place.draft) ?? secretLineIn(task, place.draft)] = doubts
   const exposure = shownKeys.size === 0 ? undefined : `a plan would show ${[...shownKeys].join(', ')} of a vault`
   for (const key of shownKeys) place.draft.shownKeys.add(key)
   // the other notes hold for many tasks, so only the report has them

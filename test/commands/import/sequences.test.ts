@@ -342,3 +342,13 @@ test('does not unpack over a declared file because of a command that removes ano
   const { run, read } = await openSite(t, tasks, { 'files/pages/sub/index.html': 'mine', 'files/a.tar': archiveOf(t) })
   for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'mine'])
 })
+
+for (const removal of ['rm -f DIR/pages/sub/index.html', 'cd / && rm -rf DIR/pages/'])
+  test(`unpacks a declared file after ${removal}`, async (t) => {
+    const tasks = ['copy: src=pages dest=DIR/', `shell: ${removal}`, 'unarchive: src=a.tar dest=DIR']
+    const { run, read } = await openSite(t, tasks, {
+      'files/pages/sub/index.html': 'mine',
+      'files/a.tar': archiveOf(t),
+    })
+    for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'hello'])
+  })

@@ -297,3 +297,19 @@ test('names with_items over a map', async (t) => {
   const files = { 'site.yml': SITE, 'group_vars/all.yml': 'teams: { a: 1 }', 'roles/app/tasks/main.yml': tasks }
   t.regex(await reportOn(projectWith(t, files)), /main\.yml:1: with_items takes this map as one item/)
 })
+
+for (const [task, expected] of Object.entries({
+  "copy: { dest: /a, content: \"{{ lookup('file', '{{ name }}') }}\" }":
+    /main\.yml:1: the argument of a lookup has Jinja of its own/,
+  'lineinfile: { path: /a, line: "root: {{ word }}" }':
+    /main\.yml:1: a plan would stop at a secret line without a regexp/,
+  'lineinfile: { path: /a, line: "root: {{ word }}", regexp: "^root:" }': /Whole: 1 of 1 playbook/,
+}))
+  test(`reports on ${task}`, async (t) => {
+    t.regex(await reportOn(withVault(t, { 'roles/app/tasks/main.yml': `- ${task}` })), expected)
+  })
+
+test('names the remote_user of a play', async (t) => {
+  const files = { 'site.yml': '- hosts: all\n  remote_user: ops\n  roles: [app]', 'roles/app/tasks/main.yml': GROUP }
+  t.regex(await reportOn(projectWith(t, files)), /^Login: remote_user is left out in site\./m)
+})

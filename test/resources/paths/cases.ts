@@ -156,7 +156,6 @@ export const WITHOUT_CASE: Readonly<Record<string, readonly string[]>> = {
     'roles/haproxy/resource/certificates',
     'roles/people/resource/{accounts,login-keys,logins,tokens}',
   ],
-  'test/commands/import/sequences.test.ts gives it a link of a user': ['core/imported/pinned'],
   'it only hashes the paths of other resources': ['core/resources/systemd/service'],
   'a program or an API stores its state': [
     'core/imported/only-groups',
@@ -169,7 +168,7 @@ export const WITHOUT_CASE: Readonly<Record<string, readonly string[]>> = {
     'roles/jobs/resource/{deploy-steps,has-run,inventory-job,orphans,release,variables}',
   ],
   'it has no state of its own on a host': [
-    'core/imported/{places,shared-parent,stop}',
+    'core/imported/{one-line,stop}',
     'commands/shared/opposite',
     'commands/site/recipients',
   ],
