@@ -1,8 +1,6 @@
 import { aligned, count } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
-import { UNKNOWN_AT_FIRST } from './modules/inquiries.ts'
-import { CHOSEN } from './read/fact-parts.ts'
-import { shown, textsOf } from './read/yaml.ts'
+import { obstaclesOf } from './obstacles.ts'
 import type { Draft, Outcome } from './write/draft.ts'
 
 /** The part of `--json` for a role or playbook. Includes and blocks count as tasks only if they need an edit. */
@@ -101,71 +99,6 @@ const notesOf = (drafts: readonly Draft[], verbose: boolean): readonly string[] 
   ]
 }
 
-const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
-  [...new Set(sets.flatMap((set) => [...set]))].sort()
-
-const BY_SU = /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m
-
-const firstPlanOf = (drafts: readonly Draft[]): readonly string[] => {
-  const all = drafts.flatMap(({ outcomes }) => [...outcomes.values()])
-  const [first, ...others] = new Set(all.filter(({ notes }) => notes.includes(UNKNOWN_AT_FIRST)).map(({ at }) => at))
-  if (first === undefined) return []
-  const more = others.length === 0 ? '' : ` and at ${count(others.length, 'other command')}`
-  return [
-    `First plan: it ends a role at ${first}${more}, and --check exits 2, until a run has kept the output. If a command only reads, replace vars.run() with vars.ask().`,
-  ]
-}
-
-/** Source: sudoers(5), login.defs(5), pam_umask(8) */
-const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
-
-const REMOTE_USER = /^[ -]*remote_user:/m
-
-/** The settings in which a host, or the way to it, differs from Ansible's. */
-const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
-  const { refusals = [], logsInAsRoot } = drafts[0]?.known ?? {}
-  const about = (pattern: RegExp, line: (names: string) => string): readonly string[] => {
-    const names = new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))
-    return names.size === 0 ? [] : [line([...names].join(', '))]
-  }
-  const su = (names: string) =>
-    `Login: become_method: su is left out in ${names}. Unless the login is root, it needs sudo, which gets its become password.`
-  return [
-    ...refusals.map((refusal) => `Login: ${refusal}.`),
-    ...(logsInAsRoot ? [] : about(BY_SU, su)),
-    ...about(REMOTE_USER, (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`),
-    ...about(
-      UMASK,
-      (names) =>
-        `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
-    ),
-    ...about(
-      CHOSEN,
-      (names) =>
-        `Facts: a var chooses a fact in ${names}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
-    ),
-  ]
-}
-
-/** The obstacles that belong to no task. */
-const obstaclesOf = (drafts: readonly Draft[]): readonly string[] => {
-  const keys = unionOf(drafts.map(({ shownKeys }) => shownKeys))
-  const { roles = [], tags = [] } = Object.groupBy(unionOf(drafts.map(({ partialTags }) => partialTags)), (tag) =>
-    drafts.some(({ isRole, name }) => isRole && name === tag) ? 'roles' : 'tags',
-  )
-  const { locked = [], values } = drafts[0]?.known ?? {}
-  const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
-  return [
-    keys.length > 0 &&
-      `Vaults: if plans may show these keys, set this in a plain file of group_vars/all: caravan_shown_keys: [${all.join(', ')}]`,
-    locked.length > 0 &&
-      `Not opened: ${locked.map(shown).join(', ')}. A plan stops if it would show their text. To check that, set ANSIBLE_VAULT_PASSWORD_FILE.`,
-    tags.length > 0 && `Tags: --tags selects whole roles, so it does not take ${tags.join(', ')}.`,
-    roles.length > 0 &&
-      `Tags: --tags and --skip-tags miss single tasks of other roles that have the tag ${roles.join(', ')}. Name these roles too.`,
-  ].filter((line) => line !== false)
-}
-
 /** `drafts`: all that these rows cover. The details of a role are not repeated under its playbooks. */
 export const reportOf = (
   playbooks: readonly Playbook[],
@@ -183,8 +116,6 @@ export const reportOf = (
     ...notesOf(drafts, verbose),
     '',
     ...totalsOf(playbooks, roles, drafts),
-    ...firstPlanOf(drafts),
-    ...settingsOf(drafts),
     ...obstaclesOf(drafts),
   ]
     .map((line) => `${safeLine(line)}\n`)
