@@ -90,9 +90,10 @@ export const removes = (resource: Resource, path: string): boolean =>
     ? !('copied' in resource) && REMOVING.some((word) => wordsOf(resource).has(word)) && names(resource, path)
     : is(resource, 'absent') && (resource.id === path || isBelow(path, resource.id))
 
-/** Like `removes`, but the path or a directory above it must be an argument of `rm`. */
+/** Like `removes`, but the path or a directory above it must be an argument of `rm`, in a command without a guard. */
 export const surelyRemoves = (resource: Resource, path: string): boolean => {
   if (!is(resource, 'command')) return removes(resource, path)
+  if (resource.want.unless !== 'false') return false
   const calls = String(revealed(resource.want.run)).match(/\brm [^;&|\n]*/g) ?? []
   const removed = calls
     .flatMap((call) => call.match(/(?<=[\s'"])\/[^\s'"*]+(?=[\s'"]|$)/g) ?? [])

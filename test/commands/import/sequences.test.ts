@@ -352,3 +352,9 @@ for (const removal of ['rm -f DIR/pages/sub/index.html', 'cd / && rm -rf DIR/pag
     })
     for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'hello'])
   })
+
+test('does not count an rm whose creates exists as the removal of a declared file', async (t) => {
+  const tasks = ['copy: src=pages dest=DIR/', 'shell: rm -r DIR/pages creates=/etc', 'unarchive: src=a.tar dest=DIR']
+  const { run, read } = await openSite(t, tasks, { 'files/pages/sub/index.html': 'mine', 'files/a.tar': archiveOf(t) })
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'mine'])
+})
