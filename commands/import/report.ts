@@ -1,7 +1,7 @@
 import { aligned, count } from '../../core/text/layout.ts'
 import { safeLine } from '../../core/text/safe.ts'
 import { obstaclesOf } from './obstacles.ts'
-import type { Draft, Outcome } from './write/draft.ts'
+import { type Draft, type Outcome, reachedFrom } from './write/draft.ts'
 
 /** The part of `--json` for a role or playbook. Includes and blocks count as tasks only if they need an edit. */
 export const summaryOf = ({ name, isRole, outcomes }: Draft) => {
@@ -25,9 +25,7 @@ type Summary = ReturnType<typeof summaryOf>
 
 /** A playbook with all roles that it reaches. */
 export const playbookOf = (draft: Draft) => {
-  const reached = new Set([draft])
-  for (const { imports } of reached) for (const role of imports.keys()) reached.add(role)
-  const summaries = [...reached].map(summaryOf)
+  const summaries = [...reachedFrom([draft])].map(summaryOf)
   return {
     ...summaryOf(draft),
     tasks: summaries.reduce((sum, { tasks }) => sum + tasks, 0),

@@ -7,7 +7,9 @@ import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
 import { is, isBelow, names, namesAround, namesOf, pathOf, trailOf } from './trail.ts'
 
-export const isEdit = (resource: Resource): boolean => is(resource, 'line', 'block', 'ini', 'replace')
+export const EDITS = ['line', 'block', 'ini', 'replace']
+
+export const isEdit = (resource: Resource): boolean => is(resource, ...EDITS)
 
 /** Whether a resource may change the path, or its meaning, although it declares another thing. */
 export const disturbs = (earlier: Resource, path: string): boolean => {

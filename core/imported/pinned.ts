@@ -16,6 +16,7 @@ import { upwards } from '../text/paths.ts'
 import { shutOutUser } from './fit.ts'
 import type { Declaring } from './frame.ts'
 import { oneLineQuestion } from './one-line.ts'
+import { EDITS, isEdit } from './overlaps.ts'
 import { type Places, placesAt } from './places.ts'
 import { applyPrivate, mayBePrivate, OPENED, probePrivate } from './private-file.ts'
 import { afterCommands, declaredAt, is, pathOf } from './trail.ts'
@@ -43,7 +44,6 @@ const isMixed = (owners: readonly string[]): boolean =>
     .filter(isUser)
     .some((user) => user !== owners.at(-1) || owners.some((owner) => isClosed(owner) && owner !== `:${user}`))
 
-const EDITS = ['line', 'block', 'ini', 'replace']
 const WHOLES = ['file', 'directory', 'symlink', 'permissions', 'download', 'absent']
 
 const ownerAfter = ({ owner, group, mode }: Partial<Ownership>, found = 'root'): string => {
@@ -70,7 +70,7 @@ const needsPin = (declaring: Declaring, resource: Resource): boolean => {
   const found = ownersOnHost(declaring, directory, getsUser)
   const planned = declared.map((own, depth) => ownerAfter(own, found[depth]))
   const users = found.includes('-') ? [] : [...planned, ...found].filter(isUser)
-  const isPrivate = is(resource, ...EDITS)
+  const isPrivate = isEdit(resource)
     ? mayBePrivate(declaring, path, { users, getsUser })
     : users.some((user) => isPrivateFile(resource, user))
   if (way.some((above) => places.declared('symlink', above))) return false
@@ -163,7 +163,7 @@ export const pinnedIfNeeded = (declaring: Declaring, given: Resource): Resource 
   if (!is(given, ...EDITS, ...WHOLES)) return given
   const [places, path] = [placesAt(declaring), pathOf(given) ?? '/']
   const linkAbove = upwards(dirname(path)).findLast((above) => places.declared('symlink', above))
-  const followsLink = is(given, ...EDITS) && places.real(path) !== path
+  const followsLink = isEdit(given) && places.real(path) !== path
   const resource = (followsLink ? [path, linkAbove] : [linkAbove])
     .map((link) => pastLink(places, given, link))
     .find((own) => needsPin(declaring, own))

@@ -1,15 +1,11 @@
 /** Dependencies without parameters, conditions or holes become an array of roles. */
 import { named, withoutMarks } from './code.ts'
-import type { Draft } from './draft.ts'
+import { type Draft, reachedFrom } from './draft.ts'
 
 const PLAIN = /^yield\* vars\.dependOn\((\w+)\)$/
 
 /** A module cannot read a role at its top if that role imports it in turn. */
-const isInCycle = (draft: Draft): boolean => {
-  const reached = new Set(draft.imports.keys())
-  for (const { imports } of reached) for (const other of imports.keys()) reached.add(other)
-  return reached.has(draft)
-}
+const isInCycle = (draft: Draft): boolean => reachedFrom(draft.imports.keys()).has(draft)
 
 /** Call it once all roles are written. */
 export const listDependencies = (draft: Draft): void => {

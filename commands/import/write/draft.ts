@@ -174,3 +174,10 @@ export const record = (
 /** The origins as another role sees them. */
 export const sharedOrigins = ({ origins, inexact }: Draft): readonly (readonly [string, Origin])[] =>
   [...origins].map(([name, origin]) => [name, origin === 'change' && inexact.has(name) ? 'inexact' : origin])
+
+/** These drafts, and all roles that they import, also through others. */
+export const reachedFrom = (drafts: Iterable<Draft>): ReadonlySet<Draft> => {
+  const reached = new Set(drafts)
+  for (const { imports } of reached) for (const role of imports.keys()) reached.add(role)
+  return reached
+}

@@ -16,6 +16,7 @@ import {
   STATEMENTS,
   wayFor,
 } from '../modules/index.ts'
+import { lackingEntryIn } from '../read/fact-parts.ts'
 import type { Task } from '../read/tasks.ts'
 import { isFalse, isFile, textsIn, textsOf, type Written } from '../read/yaml.ts'
 import { claim } from './claims.ts'
@@ -265,7 +266,8 @@ const writingOf = (task: Task, wrapping: Wrapping, items: Writing['items']): Wri
 /** Records the outcome, and returns the comments for the code. */
 const remarksOn = (code: Code, { task, wrapping: { place }, texts, doubts, shownKeys, notes }: Writing): Code => {
   const around = [...textsIn(task.keywords.get(loopKeyword(task) ?? '')?.value), ...conditionsOf(task).map(asJinja)]
-  const { problem, lack } = deepUses([...texts, ...around], place.draft)
+  const { problem, texts: reached } = deepUses([...texts, ...around], place.draft)
+  const lack = reached.map(lackingEntryIn).find(Boolean)
   const [doubt = problem ?? lack ?? mapAsItemIn(task, place.draft) ?? secretLineIn(task, place.draft)] = doubts
   const exposure = shownKeys.size === 0 ? undefined : `a plan would show ${[...shownKeys].join(', ')} of a vault`
   for (const key of shownKeys) place.draft.shownKeys.add(key)

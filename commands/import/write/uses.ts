@@ -1,6 +1,5 @@
 /** Follows the vars that Jinja reads to the tasks and files that set them. */
 import { unsupported } from '../../../core/imported/stop.ts'
-import { lackingEntryIn } from '../read/fact-parts.ts'
 import { lackOf, type Uses, usesOf } from '../read/jinja.ts'
 import { textsIn, type Written } from '../read/yaml.ts'
 import type { Draft } from './draft.ts'
@@ -27,7 +26,7 @@ export const deepUses = (
   texts: readonly string[],
   draft: Draft,
   { withVaults = false } = {},
-): Uses & Readonly<{ lack: string | undefined }> => {
+): Uses & Readonly<{ texts: readonly string[] }> => {
   const all = new Set(texts)
   const names = new Set<string>()
   for (const text of all)
@@ -37,7 +36,7 @@ export const deepUses = (
       for (const inner of textsIn(readable.map(({ value }) => value))) all.add(inner)
     }
   const problem = [...all].map((text) => problemIn(text, draft)).find(Boolean)
-  return { names: [...names], ...(problem && { problem }), lack: [...all].map(lackingEntryIn).find(Boolean) }
+  return { names: [...names], ...(problem && { problem }), texts: [...all] }
 }
 
 /** Whether a task or a play may set the var, as in its `vars`. */

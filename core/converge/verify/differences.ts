@@ -1,3 +1,4 @@
+import { amended } from '../../declare/amended.ts'
 import { type Resource, thingOf, writtenBy } from '../../declare/resource.ts'
 import type { CaravanError } from '../../errors.ts'
 import { upwards } from '../../text/paths.ts'
@@ -60,7 +61,7 @@ const warnOfFailedAttempts = (hostRun: HostRun, { emit }: RunInput): void => {
   const made = new Set(hostRun.made.map(({ identity }) => identity))
   const tried = hostRun.entries.flatMap(({ resource, ...entry }) =>
     resource.strictType && made.has(entry.identity)
-      ? { ...entry, resource: { ...resource, type: resource.strictType } }
+      ? { ...entry, resource: amended(resource, { type: resource.strictType }) }
       : [],
   )
   for (const { details } of tried.flatMap((entry) => differencesIn([entry], hostRun)))
