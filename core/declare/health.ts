@@ -96,6 +96,8 @@ export type ResourceCheck = Readonly<{
   ofOthers?: boolean
   /** True: a failure is a warning. Default false. */
   warns?: boolean
+  /** @internal True: it is well only because nothing is required of the thing, so it is not listed as passed. */
+  isMoot?: boolean
   /** A command on the host that shows more. */
   hint?: string
   /** For a failure that harms nothing else, such as a job's: the command on the host that tries again. */

@@ -35,13 +35,15 @@ export const joinedTo = (declared: Resource[], resource: Resource): Resource => 
 const commandOn = (on: readonly Resource[], name: string, run: string, { at }: Resource): Resource =>
   amended(command(name, { run, on, alreadyDone: true }), { at, effect: 'none', relays: on })
 
+const AS_IN_ANSIBLE = { keep: ['*'], keepsMask: true, mayEnd: true }
+
 /**
  * Ansible accepts any drop-in. Its handler also starts a unit, unless a task stops it. It even restarts a
  * unit that was started after the notification, so a command renews that at the handler's place.
  */
 const asService = (resource: Resource, stopped: ReadonlySet<string>): readonly Resource[] => {
   const { id, want } = resource
-  if (stopped.has(id)) return [withWant(resource, { keep: ['*'], keepsMask: true })]
+  if (stopped.has(id)) return [withWant(resource, AS_IN_ANSIBLE)]
   const lists = ['restartOn', 'reloadOn'].filter((list) =>
     want[list]?.some(({ watchedStamp }: Resource) => watchedStamp),
   )
@@ -51,7 +53,7 @@ const asService = (resource: Resource, stopped: ReadonlySet<string>): readonly R
     return { list, ...signalling(commandOn(want[list], name, run, resource), name) }
   })
   const inputs = Object.fromEntries(relays.map(({ list, input }) => [list, [input]]))
-  return [...relays.map(({ declared }) => declared), withWant(resource, { keep: ['*'], keepsMask: true, ...inputs })]
+  return [...relays.map(({ declared }) => declared), withWant(resource, { ...AS_IN_ANSIBLE, ...inputs })]
 }
 
 /** A service whose loaded definition is older than its file counts as drift. */

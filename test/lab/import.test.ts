@@ -67,3 +67,25 @@ slow("finds no change on Ansible's machine, and makes an equal one, also with ot
     )
   }
 })
+
+const UNITS = `
+- copy: { dest: /etc/systemd/system/once.service, content: "[Service]\\nType=oneshot\\nExecStart=/bin/sh -c 'echo ran >>/srv/once'\\n" }
+- copy: { dest: /etc/systemd/system/never.service, content: "[Unit]\\nConditionPathExists=/no\\n[Service]\\nExecStart=/bin/sleep 1h\\n[Install]\\nWantedBy=multi-user.target\\n" }
+  notify: restart never
+- systemd: { name: "{{ item }}", state: started, enabled: "{{ item == 'never' }}", daemon_reload: true }
+  loop: [once, never]`
+
+slow('starts a unit that cannot stay active in every run, as Ansible does', async (t) => {
+  const { ansible, caravan } = await begin(t, {
+    'site.yml': '- { hosts: all, roles: [app] }',
+    'roles/app/tasks/main.yml': UNITS,
+    'roles/app/handlers/main.yml': '- { name: restart never, service: name=never state=restarted }',
+  })
+  caravan('import', 'site.yml')
+  for (const expected of ['ran', 'ran\nran']) {
+    ansible()
+    caravan('play-site', '--yes', '-l', 'node-2')
+    caravan('play-site', '--check')
+    t.deepEqual([await on('node-1', 'cat /srv/once'), await on('node-2', 'cat /srv/once')], [expected, expected])
+  }
+})

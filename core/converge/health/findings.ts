@@ -36,6 +36,7 @@ export const asHealth = (host: string, finding: OwnedFinding): Health => {
       ...{ name, ask: '', expect: `that ${resource} works`, problem: answer, judge: () => well },
       ...{ ofOthers, warns, flows },
       ...(visit && { visit }),
+      ...(finding.isMoot && { isMoot: true }),
       ...(remedy !== undefined && { remedy: ['exec', '--limit', 'HOSTS', remedy] }),
     },
   }

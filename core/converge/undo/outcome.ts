@@ -68,7 +68,7 @@ const checksIn = ({ found }: Seen, failing = 'failing'): readonly string[] => {
   const nameOf = ({ check }: Health) => `"${check.name}"`
   return [
     ...sentence(failing, found.filter(hasFailed).map(nameOf)),
-    ...sentence('passing', found.filter(({ well }) => well).map(nameOf)),
+    ...sentence('passing', found.filter(({ well, check }) => well && !check.isMoot).map(nameOf)),
   ]
 }
 

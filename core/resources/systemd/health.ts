@@ -10,6 +10,7 @@ type Want = Readonly<{
   running?: boolean
   masked?: boolean
   ownHealth?: boolean
+  mayEnd?: true
   /** The host's other declared units. Their own declarations decide about them. */
   declared?: readonly string[]
 }>
@@ -20,6 +21,8 @@ const EARLY = 2
 const JUST_RESTARTED = 120
 
 export const isRunning = (state: string): boolean => ['active', 'activating', 'reloading', 'refreshing'].includes(state)
+
+export const mayBeInactive = ({ mayEnd }: Want, { own }: States): boolean => mayEnd === true && own.cannotStay
 
 const undeclared = (units: readonly UnitState[], { declared = [] }: Want): readonly UnitState[] =>
   units.filter(({ id }) => !declared.includes(id))
@@ -37,8 +40,9 @@ export const serviceHealth = (id: string, want: Want, have: ServiceHave): readon
   const masked = want.running && whyMasked(id, want, states)
   if (masked) return [masked]
   const parts = isRunning(own.active) ? undeclared(states.parts, want) : []
+  const mustRun = want.running === true && !mayBeInactive(want, states)
   const findings = [
-    ...(want.running || loaded !== 'not-found' ? [runs({ ...own, id }, want.running === true, now, loaded)] : []),
+    ...(want.running || loaded !== 'not-found' ? [runs({ ...own, id }, mustRun, now, loaded)] : []),
     ...parts.map((part) => runs(part, want.running === true && part.staysActive, now)),
     ...[own, ...parts].flatMap(startsAgain),
   ]
@@ -93,6 +97,7 @@ const runs = (unit: UnitState, mustRun: boolean, now: number, loaded = 'loaded')
     const answer = `${name} counts as active, but its process has ended`
     return { ...check, well: false, warns: true, answer, remedy: `systemctl restart ${quote(unit.id)}` }
   }
+  if (!isRunning(unit.active)) return { ...check, well: true, answer: unit.active, isMoot: true }
   const isEarly = unit.active === 'active' && unit.unprovedFor !== undefined && unit.unprovedFor < EARLY
   return { ...check, well: true, answer: unit.active, ...(isEarly && { failsRunAfter: EARLY }) }
 }

@@ -49,6 +49,8 @@ export type ServiceWant = ServiceOptions &
     declared?: readonly string[]
     /** True: `enabled` does not unmask it, as with Ansible. */
     keepsMask?: true
+    /** True: `running` only starts a unit that cannot stay active, in every run, as with Ansible. */
+    mayEnd?: true
     /** The inputs of all declarations of the unit. Default: those of this one. */
     watched?: Watched
     /** The input directories whose older changes a later step picks up. */

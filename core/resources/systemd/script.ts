@@ -39,7 +39,13 @@ export type ServiceWork = Readonly<{
   readsLog?: boolean
   /** The systemctl timeout in seconds. */
   within: number
-  want: Readonly<{ enabled?: boolean; running?: boolean; masked?: boolean; declared?: readonly string[] }>
+  want: Readonly<{
+    enabled?: boolean
+    running?: boolean
+    masked?: boolean
+    mayEnd?: true
+    declared?: readonly string[]
+  }>
 }>
 
 /** A fragment that applies the planned changes, and writes the unit's marker from the files on disk. */
@@ -111,10 +117,10 @@ const recordsAfter = (verb: Verb, { unit, watched, observed }: ServiceWork): str
   return (verb === 'restart' ? [restarted, reloaded, existing] : [reloaded, existing, ...owed, restarted]).join('')
 }
 
-const restart = ({ unit, within, noBlock, reloadFirst: first }: ServiceWork): string =>
+const restart = ({ unit, within, noBlock, reloadFirst: first, want }: ServiceWork): string =>
   sequence(
     first ? sh.call('reload_before_restart', unit, first.within.slice(0, -1), first.check, first.needless) : '',
-    sh.call('activate_unit', unit, within, 'restart', ...(noBlock ? ['--no-block'] : [])),
+    sh.call('activate_unit', unit, want.mayEnd === true, within, 'restart', ...(noBlock ? ['--no-block'] : [])),
   )
 
 // only an older Caravan reads this digest, and it supports only one declaration of a unit
@@ -122,7 +128,7 @@ const reload = (work: ServiceWork): string => {
   const { unit, within, observed, watched, readsLog } = work
   return sequence(
     readsLog ? log.call('note_end_of_logs', unit) : '',
-    sh.call('activate_unit', unit, within, 'reload'),
+    sh.call('activate_unit', unit, false, within, 'reload'),
     observed && watched.restart.length === 1 ? `restart=${observed.restart.digest}` : '',
     readsLog ? failIfRejected(work) : '',
   )

@@ -133,28 +133,44 @@ print_awaited_caller() {
   done
 }
 
-# activate_unit UNIT SECONDS restart|reload [OPTION…]
+# print_why_inactive UNIT
+# Prints nothing, unless the unit has not failed and cannot stay active.
+print_why_inactive() {
+  [ "$(unit_property "$1" ActiveState)" = inactive ] || return 0
+  # systemd forgets both for a unit that no other unit refers to
+  if [ "$(unit_property "$1" ConditionResult)" = no ] && [ -n "$(unit_property "$1" ConditionTimestamp)" ]; then
+    echo 'one of its conditions is not met'
+  elif [ "$(unit_property "$1" Type)" = oneshot ]; then
+    echo 'it is a oneshot unit without RemainAfterExit'
+  fi
+}
+
+# activate_unit UNIT MAY_END SECONDS restart|reload [OPTION…]
 # Waits until the unit runs. After a restart, that must be a new invocation.
 activate_unit() {
-  local unit="$1" verb="$3" before caller tries=20 tries_while_stopping=$(($2 * 4 * ${CARAVAN_SLOW:-1}))
+  local unit="$1" may_end="$2" verb="$4" before caller reason tries=20
+  local tries_while_stopping=$(($3 * 4 * ${CARAVAN_SLOW:-1}))
+  shift 2
   before=$(unit_property "$unit" InvocationID)
   systemctl reset-failed -- "$unit" 2>/dev/null || :
   caller=$(print_awaited_caller "$unit")
   if [ -n "$caller" ] && [ "$verb" = restart ]; then
-    [ "${4-}" = --no-block ] || { echo "$unit starts only after $caller, which waits for this run: set noBlock: true"; exit 1; }
-    control_unit "$@"
+    [ "${3-}" = --no-block ] || { echo "$unit starts only after $caller, which waits for this run: set noBlock: true"; exit 1; }
+    control_unit "$unit" "$@"
     exit 0
   fi
-  control_unit "$@"
+  control_unit "$unit" "$@"
   until unit_is_running "$unit" &&
     { [ "$verb" != restart ] || [ "$(unit_property "$unit" InvocationID)" != "$before" ]; }; do
+    reason=$(print_why_inactive "$unit")
+    [ "$may_end" = false ] || [ -z "$reason" ] || exit 0
     # with --no-block, the old invocation may still be finishing its requests
     if [ $tries_while_stopping -gt 0 ] && [ "$(unit_property "$unit" ActiveState)" = deactivating ]; then
       tries_while_stopping=$((tries_while_stopping - 1))
     elif [ $tries -gt 0 ]; then
       tries=$((tries - 1))
     else
-      fail_with_journal "$unit" "$unit is $(unit_property "$unit" ActiveState) after systemctl $verb"
+      fail_with_journal "$unit" "$unit is $(unit_property "$unit" ActiveState) after systemctl $verb${reason:+, because $reason}"
     fi
     sleep 0.25
   done

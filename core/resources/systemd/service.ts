@@ -23,7 +23,7 @@ import { need } from '../common/need.ts'
 import { checkSeconds } from '../common/seconds.ts'
 import { inProjectShell } from '../common/validation.ts'
 import { afterEarlierSteps, handsStartOn, inheritedStart, isPlannedEarlier, unreadInputs } from './earlier-steps.ts'
-import { isRunning, serviceHealth, stoppedParts } from './health.ts'
+import { isRunning, mayBeInactive, serviceHealth, stoppedParts } from './health.ts'
 import { imageServiceType } from './in-image.ts'
 import type { Inputs, Verb } from './marker.ts'
 import { DISABLED_AFTER_MASK, isMasked, isUnmaskedEarlier, masking, startingOptionOf } from './mask.ts'
@@ -71,7 +71,9 @@ export const serviceType: ResourceType<Want, Have> = {
       ...(want.masked ? mask : []),
     ].filter((change) => !isPlannedEarlier(change, plan))
     if (changes.some(({ property }) => ['enabled', 'running'].includes(property))) refuseUnloadable(want, have, plan)
-    return [...inheritedStart(plan), ...changes]
+    const [only, ...others] = changes
+    const recurs = only?.was === 'stopped' && others.length === 0 && mayBeInactive(want, have.states)
+    return [...inheritedStart(plan), ...(recurs ? [{ ...only, to: 'started', was: 'recurring' as const }] : changes)]
   },
   apply: applyService,
   health: serviceHealth,

@@ -24,6 +24,8 @@ export type UnitState = Journal &
     forks: boolean
     /** False: it ends by itself, starts on demand, or cannot start on this host. */
     staysActive: boolean
+    /** True: it is a `oneshot` that does not remain, or a condition has skipped its last start. */
+    cannotStay: boolean
     /** Whether `systemctl freeze` was used, so that only `systemctl thaw` allows a restart. */
     isFrozenBySystemd: boolean
     faults: Faults
@@ -109,6 +111,7 @@ const unitStateOf = (
   const startedAt = NEVER_REPORTS.includes(get('Type')) ? parseTimestamp(get('ExecMainStartTimestamp')) : undefined
   const ranFor = (parseTimestamp(get('ExecMainExitTimestamp')) ?? Number.NaN) - (startedAt ?? Number.NaN)
   const wasSkipped = get('ConditionResult') === 'no' && parseTimestamp(get('ConditionTimestamp')) !== undefined
+  const cannotStay = wasSkipped || (get('Type') === 'oneshot' && get('RemainAfterExit') !== 'yes')
   return {
     ...(journals.get(id) ?? NO_JOURNAL),
     id,
@@ -123,12 +126,8 @@ const unitStateOf = (
     forks: get('Type') === 'forking',
     hasResult: get('InvocationID') !== '' && get('ActiveState') !== 'activating',
     unprovedFor: startedAt === undefined ? undefined : now - startedAt,
-    staysActive:
-      get('LoadState') === 'loaded' &&
-      (get('Type') !== 'oneshot' || get('RemainAfterExit') === 'yes') &&
-      get('TriggeredBy') === '' &&
-      !wasSkipped &&
-      !hasFinished(get),
+    staysActive: get('LoadState') === 'loaded' && !cannotStay && get('TriggeredBy') === '' && !hasFinished(get),
+    cannotStay,
   }
 }
 

@@ -22,7 +22,7 @@ const FILES = {
 }
 const kept = { keepPermissions: true }
 const password = c.Secret.of('password', 'hush')
-const imported = (unit: Resource) => withWant(unit, { keep: ['*'], keepsMask: true })
+const imported = (unit: Resource) => withWant(unit, { keep: ['*'], keepsMask: true, mayEnd: true })
 
 /** Text is the script of a command, or else the name of a resource. */
 type Expected = Resource | string | readonly Resource[]

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test from 'ava'
+import { amended } from '../../../core/declare/amended.ts'
 import { type Resource, Unknown } from '../../../core/declare/resource.ts'
 import { DeclarationError, ProbeError } from '../../../core/errors.ts'
 import { hostFunctions } from '../../../core/local/host-script.ts'
@@ -380,4 +381,35 @@ test('service: waits for a unit that is still stopping', async (t) => {
     (await t.throwsAsync<Error & { stdout: string }>(run('failed\n')))?.stdout ?? '',
     /toy.service is failed after/,
   )
+})
+
+const imported = (own: Resource) => amended(own, { want: { ...own.want, mayEnd: true } })
+const ONESHOT = 'Id=toy.service\nType=oneshot\nRemainAfterExit=no'
+const SKIPPED = `Id=toy.service\nConditionResult=no\nConditionTimestamp=${started}`
+
+const startsOf = (host: Host) =>
+  changesOf(imported(service('toy', { enabled: true, running: true })), host).flatMap(({ property, was }) =>
+    property === 'running' ? was : [],
+  )
+
+test("counts an imported task's start as recurring if the unit cannot stay active", (t) => {
+  t.deepEqual(startsOf({ active: 'inactive', more: ONESHOT }), ['recurring'])
+  t.deepEqual(startsOf({ active: 'inactive', more: SKIPPED }), ['recurring'])
+  t.deepEqual(startsOf({ active: 'inactive' }), ['stopped'])
+  t.deepEqual(startsOf({ active: 'failed', more: ONESHOT }), ['failed'])
+  t.deepEqual(startsOf({ active: 'inactive', more: ONESHOT, unitFile: 'disabled' }), ['stopped'])
+})
+
+const runsCheckOf = (own: Resource, host: Host) => {
+  const have = serviceType.parse(output(host), [own])[0]
+  if (have === undefined || Unknown.is(have)) throw new Error('nothing was observed')
+  return serviceType.health?.(own.id, own.want, have)[0]
+}
+
+test('does not list "runs" as passed for a unit that may be inactive, and is', (t) => {
+  const job = service('toy', { running: true })
+  t.like(runsCheckOf(service('toy', { restartOn: [config] }), { active: 'inactive' }), { well: true, isMoot: true })
+  t.like(runsCheckOf(imported(job), { active: 'inactive', more: ONESHOT }), { well: true, isMoot: true })
+  t.like(runsCheckOf(job, { active: 'inactive', more: ONESHOT }), { well: false })
+  t.falsy(runsCheckOf(job, {})?.isMoot)
 })
