@@ -1,6 +1,7 @@
 /** The lines at the end of the report: obstacles that belong to no single task. */
 import { count } from '../../core/text/layout.ts'
 import { UNKNOWN_AT_FIRST } from './modules/inquiries.ts'
+import { MAY_REMOVE } from './modules/packages.ts'
 import { CHOSEN } from './read/fact-parts.ts'
 import { shown, textsOf } from './read/yaml.ts'
 import type { Draft } from './write/draft.ts'
@@ -10,15 +11,28 @@ const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
 
 const BY_SU = /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m
 
-const firstPlanOf = (drafts: readonly Draft[]): readonly string[] => {
+/** A line with the places of the tasks that have this note. */
+const aboutNote = (drafts: readonly Draft[], note: string, line: (places: string) => string): readonly string[] => {
   const all = drafts.flatMap(({ outcomes }) => [...outcomes.values()])
-  const [first, ...others] = new Set(all.filter(({ notes }) => notes.includes(UNKNOWN_AT_FIRST)).map(({ at }) => at))
+  const [first, ...others] = new Set(all.filter(({ notes }) => notes.includes(note)).map(({ at }) => at))
   if (first === undefined) return []
-  const more = others.length === 0 ? '' : ` and at ${count(others.length, 'other command')}`
-  return [
-    `First plan: it ends a role at ${first}${more}, and --check exits 2, until a run has kept the output. If a command only reads, replace vars.run() with vars.ask().`,
-  ]
+  return [line(others.length === 0 ? first : `${first} and at ${count(others.length, 'other task')}`)]
 }
+
+const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
+  ...aboutNote(
+    drafts,
+    UNKNOWN_AT_FIRST,
+    (places) =>
+      `First plan: it ends a role at ${places}, and --check exits 2, until a run has kept the output. If a command only reads, replace vars.run() with vars.ask().`,
+  ),
+  ...aboutNote(
+    drafts,
+    MAY_REMOVE,
+    (places) =>
+      `Packages: apt may remove another package at ${places}, as chrony does with systemd-timesyncd. The run then stops there. Declare that package first, with packages.absent().`,
+  ),
+]
 
 /** Source: sudoers(5), login.defs(5), pam_umask(8) */
 const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
@@ -27,17 +41,21 @@ const REMOTE_USER = /^[ -]*remote_user:/m
 
 /** The settings in which a host, or the way to it, differs from Ansible's. */
 const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
-  const { refusals = [], logsInAsRoot } = drafts[0]?.known ?? {}
+  const { refusals = [], unreadable = [], logsInAsRoot, lacksManaged } = drafts[0]?.known ?? {}
   const about = (pattern: RegExp, line: (names: string) => string): readonly string[] => {
     const names = new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))
     return names.size === 0 ? [] : [line([...names].join(', '))]
   }
   const su = (names: string) =>
     `Login: become_method: su is left out in ${names}. Unless the login is root, it needs sudo, which gets its become password.`
+  const managed = (names: string) =>
+    `Templates: ansible.cfg has a placeholder in its text, so a plan would stop at ansible_managed in ${names}. Write plain text there.`
   return [
+    ...unreadable.map((reason) => `Inventory: ${reason}.`),
     ...refusals.map((refusal) => `Login: ${refusal}.`),
     ...(logsInAsRoot ? [] : about(BY_SU, su)),
     ...about(REMOTE_USER, (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`),
+    ...(lacksManaged ? about(/\bansible_managed\b/, managed) : []),
     ...about(
       UMASK,
       (names) =>
@@ -70,7 +88,7 @@ const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
 }
 
 export const obstaclesOf = (drafts: readonly Draft[]): readonly string[] => [
-  ...firstPlanOf(drafts),
+  ...stopsOf(drafts),
   ...settingsOf(drafts),
   ...vaultsAndTagsOf(drafts),
 ]

@@ -11,8 +11,16 @@ const withoutUpdate = (task: Options): void => {
   if (task.flag('update_cache|update-cache')) task.note('update_cache is left to packages(), which refreshes old lists')
 }
 
+export const MAY_REMOVE = 'apt may remove another package for it, and a run then stops'
+
+/** These conflict with a package that servers usually have: the time daemon, the mail server or the firewall. */
+const REPLACING =
+  /^(chrony|(open)?ntpd?|ntpsec|postfix|msmtp-mta|nullmailer|dma|ssmtp|opensmtpd|sendmail|(iptables|netfilter)-persistent)$/
+
 const packagesOf = (task: Options, options: Entries): Code => {
   const names = task.need('list', NAMES)
+  const known = task.knownValues(NAMES).flat()
+  if (options.absent || known.some((name) => REPLACING.test(String(name)))) task.note(MAY_REMOVE)
   if (!task.isComputed(NAMES) && /(^|,)[^=,]*[*?<>]/.test(task.raw(NAMES)))
     unsupported('the name of a package is a pattern', 'list the packages')
   const isPlain = !task.isComputed(NAMES) && !names.includes('=') && Object.values(options).every((code) => !code)

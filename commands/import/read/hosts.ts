@@ -5,25 +5,32 @@ import { CaravanError } from '../../../core/errors.ts'
 import { configuredVars, connectionOf } from '../../../core/inventory/ansible/connection.ts'
 import { type LoadedHost, load } from '../../../core/inventory/ansible/load.ts'
 import { scopeOf } from '../../../core/inventory/ansible/scope.ts'
-import { layered, type Vars } from '../../../core/inventory/ansible/value.ts'
+import { layered, refuseMerging, type Vars } from '../../../core/inventory/ansible/value.ts'
 import type { Vault } from '../../../core/inventory/ansible/vault-password.ts'
 import { defaultInventory, inventoriesIn, isAnsible } from '../../../core/inventory/source.ts'
 
-/** A run reports a broken inventory. The import only loses what it could have known. */
-export const orNothing = <Item>(read: () => readonly Item[]): readonly Item[] => {
+/** A broken inventory does not end the import, which only loses what it could have known. */
+export const orNothing = <Item>(read: () => readonly Item[], note?: (error: CaravanError) => void): readonly Item[] => {
   try {
     return read()
   } catch (error) {
-    if (error instanceof CaravanError) return []
-    throw error
+    if (!(error instanceof CaravanError)) throw error
+    note?.(error)
+    return []
   }
 }
 
-export const hostsIn = (root: string, vault: Vault): readonly LoadedHost[] => {
+/** `unreadable`: the errors at which a run would stop. */
+export const hostsIn = (root: string, config: Vars, vault: Vault) => {
+  const unreadable = new Set<string>()
+  const note = ({ message, details: { hint } }: CaravanError) =>
+    void unreadable.add(hint === undefined ? message : `${message}. Try: ${hint}`)
   const others = inventoriesIn(root).map((path) => join(root, path))
-  return [...new Set([...orNothing(() => [defaultInventory(root)]), ...others])]
+  const hosts = [...new Set([...orNothing(() => [defaultInventory(root)]), ...others])]
     .filter((path) => existsSync(path) && isAnsible(path))
-    .flatMap((path) => orNothing(() => load(path, [root, join(root, 'playbooks')], vault).hosts))
+    .flatMap((path) => orNothing(() => load(path, [root, join(root, 'playbooks')], vault).hosts, note))
+  orNothing(() => [refuseMerging(config)], note)
+  return { hosts, unreadable: [...unreadable] }
 }
 
 /** The vars of one host, without facts and without other hosts. */

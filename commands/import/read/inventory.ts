@@ -3,6 +3,7 @@ import { existsSync, globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { becomesIn } from '../../../core/imported/login.ts'
 import { readText, varsInText } from '../../../core/inventory/ansible/load.ts'
+import { hasPlaceholder } from '../../../core/inventory/ansible/scope.ts'
 import { VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
 import { type Vault, vaultOf } from '../../../core/inventory/ansible/vault-password.ts'
 import { ansibleConfig, pathOf } from '../../../core/inventory/ansible-config.ts'
@@ -23,6 +24,10 @@ export type KnownVars = Readonly<{
   becomes?: boolean
   /** The settings of connections at which a run would stop. */
   refusals?: readonly string[]
+  /** Why a run could not read some of the inventories. */
+  unreadable?: readonly string[]
+  /** Whether `ansible_managed` of ansible.cfg has a placeholder. */
+  lacksManaged?: boolean
 }>
 
 export const NO_VARS: KnownVars = { values: new Map(), locked: [], vault: vaultOf({}) }
@@ -68,7 +73,7 @@ export const knownVarsAt = (path: string): KnownVars => {
   const vault = vaultOf(setting === undefined ? {} : { vaultPasswordFile: pathOf(setting) })
   const files = [...new Map(filesOfVars(root).map((own) => [own.file, own])).values()]
   const read = files.map(({ file, text }) => ({ file, text, layers: orNothing(() => [varsInText(text, file, vault)]) }))
-  const hosts = hostsIn(root, vault)
+  const { hosts, unreadable } = hostsIn(root, config ?? new Map(), vault)
   const values = valuesByName([...hosts.map(({ vars }) => vars), ...read.flatMap(({ layers }) => layers)])
   const logins = [config?.get('defaults.remote_user') ?? [], values.get('ansible_user') ?? []].flat()
   return {
@@ -76,6 +81,9 @@ export const knownVarsAt = (path: string): KnownVars => {
     logsInAsRoot: logins.length > 0 && logins.every(({ value }) => value === 'root'),
     becomes: config !== undefined && becomesIn(config),
     refusals: refusalsOf(hosts, config ?? new Map(), vault),
+    unreadable,
+    lacksManaged:
+      !values.has('ansible_managed') && hasPlaceholder(config?.get('defaults.ansible_managed')?.value ?? ''),
     locked: read.flatMap(({ file, text, layers }) => (layers.length === 0 && isVault(text) ? file : [])),
     vault,
   }

@@ -11,7 +11,8 @@ export const isRole = (directory: string): boolean =>
 /** A repository of roles may have a meta/main.yml of its own, for Galaxy. */
 const holdsRoles = (directory: string): boolean =>
   isDirectory(join(directory, 'roles')) ||
-  (!isDirectory(join(directory, 'tasks')) && readdirSync(directory).some((name) => isRole(join(directory, name))))
+  (!isDirectory(join(directory, 'tasks')) &&
+    globSync('{*,!(tests|molecule)/roles/*}', { cwd: directory }).some((name) => isRole(join(directory, name))))
 
 export const isOnlyRole = (directory: string): boolean => isRole(directory) && !holdsRoles(directory)
 

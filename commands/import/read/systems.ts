@@ -32,6 +32,9 @@ const scopeOn = (system: System) => {
   }
 }
 
+/** A fact that all supported systems share. Any other name fails when it is used. */
+export const factOfFamily = (name: string): Value => orFailed(() => scopeOn(FAMILY)(name))
+
 const truthOf = (node: Expression, system: System): boolean | undefined => {
   if (node.type === 'BinaryExpression' && ['and', 'or'].includes(node.operator.value)) {
     const decisive = node.operator.value === 'or'

@@ -185,6 +185,8 @@ export type Options = ReturnType<typeof optionsOf> &
     followsReply: boolean
     /** The path of a file of the role. Undefined: it does not exist, or its name has Jinja. */
     find: (folder: 'files' | 'templates', option: string) => string | undefined
+    /** The values of an option that is set, as far as the role and the inventories show them. */
+    knownValues: (option: string) => readonly Value[]
     /** The text of the role's tasks, vars and templates. */
     roleText: string
     /** Records where the code differs from Ansible. */

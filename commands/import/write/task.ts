@@ -23,13 +23,14 @@ import { claim } from './claims.ts'
 import { argumentsOf, type Code, call, comment, literal, named, namesIn, several, withoutStrings } from './code.ts'
 import { asJinja, conditionCode, conditionsOf } from './conditions.ts'
 import { plainTextOf, record } from './draft.ts'
-import { knownValuesOf, mapAsItemIn, secretLineIn, shownKeysOf, stopsAt } from './foresight.ts'
 import { checkHandlers } from './handlers.ts'
 import { assignedBy, originOf } from './holes.ts'
 import { becomes, refuseKeyword, unusual } from './keywords.ts'
+import { knownValuesOf, lackingJinjaIn, mapAsItemIn, stopsAt } from './known-values.ts'
 import { type Given, type Mapping, type Options, optionsOf } from './options.ts'
 import { overItems } from './over-items.ts'
 import { plainValue } from './plain-jinja.ts'
+import { secretLineIn, shownKeysOf } from './shown-secrets.ts'
 import { checkJinja, deepUses, mayBeUnset, readsReply } from './uses.ts'
 import { aroundStatements, asOneTask, inScope, loopKeyword, type Wrapping } from './wrapping.ts'
 
@@ -76,6 +77,7 @@ const optionsFor = (writing: Writing): Options => {
   return {
     ...options,
     find,
+    knownValues: (option) => knownValuesOf(options.take(option) as Written, task, draft),
     followsReply,
     roleText: draft.text,
     note: (difference) => void writing.notes.add(difference),
@@ -264,11 +266,16 @@ const writingOf = (task: Task, wrapping: Wrapping, items: Writing['items']): Wri
 }
 
 /** Records the outcome, and returns the comments for the code. */
-const remarksOn = (code: Code, { task, wrapping: { place }, texts, doubts, shownKeys, notes }: Writing): Code => {
+const remarksOn = (code: Code, writing: Writing): Code => {
+  const { task, wrapping, texts, doubts, shownKeys, notes, checks } = writing
+  const { place } = wrapping
+  if (checks.length > 0) notes.add('a var can set an option that the code lacks, which is then a hole in the run')
   const around = [...textsIn(task.keywords.get(loopKeyword(task) ?? '')?.value), ...conditionsOf(task).map(asJinja)]
   const { problem, texts: reached } = deepUses([...texts, ...around], place.draft)
-  const lack = reached.map(lackingEntryIn).find(Boolean)
-  const [doubt = problem ?? lack ?? mapAsItemIn(task, place.draft) ?? secretLineIn(task, place.draft)] = doubts
+  const lack = reached.map(lackingEntryIn).find(Boolean) ?? lackingJinjaIn([...texts, ...around], task, place.draft)
+  const forItems = writing.items?.map((options) => ({ ...task, options })) ?? [task]
+  const secretLine = forItems.map((own) => secretLineIn(own, place.draft)).find(Boolean)
+  const [doubt = problem ?? lack ?? mapAsItemIn(task, place.draft) ?? secretLine] = doubts
   const exposure = shownKeys.size === 0 ? undefined : `a plan would show ${[...shownKeys].join(', ')} of a vault`
   for (const key of shownKeys) place.draft.shownKeys.add(key)
   // the other notes hold for many tasks, so only the report has them

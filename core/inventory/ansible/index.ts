@@ -24,7 +24,7 @@ import { layersOf } from './role-files.ts'
 import { roleVarsOf } from './role-vars.ts'
 import { type Additions, noteSite, type Site, scopeOf } from './scope.ts'
 import { isSetting, refuseDiffering, settingsOf } from './settings.ts'
-import { layered, type Value, type Vars, wrong } from './value.ts'
+import { layered, refuseMerging, type Value, type Vars, wrong } from './value.ts'
 import { vaultOf } from './vault-password.ts'
 
 export { withExtraVars } from './extra-vars.ts'
@@ -110,13 +110,7 @@ const readSite = (file: string, options: AnsibleOptions) => {
 
 const defaultsOf = ({ user, identityFile }: AnsibleOptions): Vars => {
   const config = ansibleConfig()
-  const merging = config.get('defaults.hash_behaviour')
-  if (merging?.value === 'merge')
-    throw wrong(
-      merging.at,
-      'hash_behaviour = merge is not supported',
-      'a var replaces an earlier one completely: write whole values, and remove the setting',
-    )
+  refuseMerging(config)
   const keyFile = config.get('defaults.private_key_file')
   const all: (readonly [string, Value | undefined])[] = [
     ...configuredVars(config),

@@ -157,9 +157,11 @@ const unwritten = (name: string, hostName: string, { facts, factsOf, data }: Add
   })
 }
 
+export const hasPlaceholder = (managed: string): boolean => /[{%]/.test(managed)
+
 const managed = (): Value => {
   const { value = 'Ansible managed' } = ansibleConfig().get('defaults.ansible_managed') ?? {}
-  return /[{%]/.test(value)
+  return hasPlaceholder(value)
     ? new Missing('failed', 'ansible_managed is not supported with a placeholder such as {file} or %Y')
     : value
 }

@@ -62,3 +62,14 @@ export const unmarked = (value: unknown): unknown => {
 
 export const wrong = (at: string, what: string, hint?: string): InventoryError =>
   new InventoryError(`${at}: ${what}`, { hint })
+
+/** `config`: the settings of ansible.cfg. @throws InventoryError */
+export const refuseMerging = (config: Vars): void => {
+  const merging = config.get('defaults.hash_behaviour')
+  if (merging?.value === 'merge')
+    throw wrong(
+      merging.at,
+      'hash_behaviour = merge is not supported',
+      'a var replaces an earlier one completely: write whole values, and remove the setting',
+    )
+}

@@ -258,10 +258,11 @@ test('finds a source below ~, as Ansible does', (t) => {
   t.is(placesOf(['/role'], 'files', '~/a')[0], join(homedir(), 'a'))
 })
 
-test('finds the roles and playbooks of a repository that has a meta/main.yml for Galaxy', async (t) => {
-  const project = projectWith(t, { 'meta/main.yml': 'galaxy_info: {}', 'app/tasks/main.yml': GROUP, 'site.yml': SITE })
-  t.regex(await reportOn(project, '.', '--check'), /Whole: 1 of 1 playbook, 1 of 1 role/)
-})
+for (const [role, site] of Object.entries({ app: 'site.yml', 'bare/roles/app': 'bare/site.yml' }))
+  test(`finds ${role} and its playbook in a repository that has a meta/main.yml for Galaxy`, async (t) => {
+    const files = { 'meta/main.yml': 'galaxy_info: {}', [`${role}/tasks/main.yml`]: GROUP, [site]: SITE }
+    t.regex(await reportOn(projectWith(t, files), '.', '--check'), /Whole: 1 of 1 playbook, 1 of 1 role/)
+  })
 
 test('names a role that sets a umask', async (t) => {
   const tasks = '- copy: { dest: /etc/sudoers.d/a, content: "Defaults umask=0077" }'
@@ -280,9 +281,9 @@ test('reads an inventory with a comment that looks like the first line of a scri
 
 test('does not ask for become when ansible.cfg turns it on', async (t) => {
   const files = { 'ansible.cfg': '[privilege_escalation]\nbecome=True', 'roles/app/tasks/main.yml': GROUP }
-  const reportWith = (site: string) => reportOn(projectWith(t, { ...files, 'site.yml': site }))
-  t.notRegex(await reportWith('- { hosts: all, roles: [app] }'), /it lacks become/)
-  t.regex(await reportWith('- { hosts: all, become: false, roles: [app] }'), /it lacks become/)
+  const reportFor = (site: string) => reportOn(projectWith(t, { ...files, 'site.yml': site }))
+  t.notRegex(await reportFor('- { hosts: all, roles: [app] }'), /it lacks become/)
+  t.regex(await reportFor('- { hosts: all, become: false, roles: [app] }'), /it lacks become/)
 })
 
 test('names a command whose output the first plan lacks', async (t) => {
@@ -313,3 +314,52 @@ test('names the remote_user of a play', async (t) => {
   const files = { 'site.yml': '- hosts: all\n  remote_user: ops\n  roles: [app]', 'roles/app/tasks/main.yml': GROUP }
   t.regex(await reportOn(projectWith(t, files)), /^Login: remote_user is left out in site\./m)
 })
+
+const reportWith = (t: ExecutionContext, tasks: string, more: Files = {}) =>
+  reportOn(projectWith(t, { 'site.yml': SITE, 'roles/app/tasks/main.yml': tasks, ...more }))
+
+// biome-ignore format: one case a line
+const SETTINGS: readonly (readonly [Files, RegExp])[] = [
+  [{ 'ansible.cfg': '[defaults]\ninventory = list', list: '#!/bin/sh\necho {}' }, /^Inventory: \S*list:1: this inventory is a script.* Try: /m],
+  [{ 'ansible.cfg': '[defaults]\nhash_behaviour = merge' }, /^Inventory: \S*ansible\.cfg:2: hash_behaviour = merge is not supported/m],
+  [{ 'ansible.cfg': '[defaults]\nansible_managed = from {file}' }, /^Templates: .* ansible_managed in app\./m],
+]
+
+for (const [files, expected] of SETTINGS)
+  test(`names the setting ${JSON.stringify(files['ansible.cfg'])}`, async (t) => {
+    t.regex(await reportWith(t, '- copy: dest=/a content={{ ansible_managed }}', files), expected)
+  })
+
+for (const [jinja, expected] of Object.entries({
+  '{{ unknown }}{{ net | ipaddr("ip/prefix") }}': /main\.yml:1: ipaddr: this query is not supported/,
+  '{% for own in [net] %}{{ loop.changed(own) }}{% endfor %}': /main\.yml:1: loop\.changed is not supported/,
+  '{{ now() }}': /main\.yml:1: now\(\) is not supported/,
+  '{{ ansible_processor_vcpus + 1 }}{{ role_path }}{{ net | ipaddr("prefix") }}': /Whole: 1 of 1 playbook/,
+}))
+  test(`tries the template ${jinja}`, async (t) => {
+    const files = { 'group_vars/all.yml': 'net: 10.0.0.1/8', 'roles/app/templates/a.j2': jinja }
+    t.regex(await reportWith(t, '- template: src=a.j2 dest=/a', files), expected)
+  })
+
+test('tries the known values of a loop that also has unknown ones', async (t) => {
+  const tasks = `- file: path={{ item.path }} state={{ item.state }}
+  loop: [{ path: "/{{ unknown }}", state: hard }]
+  when: ansible_os_family == 'Debian'`
+  t.regex(await reportWith(t, tasks), /a plan would stop at the value of state/)
+})
+
+test('notes an option that a var may set, and that the code lacks', async (t) => {
+  const tasks = '- service: { name: a, state: started, scope: "{{ own | default(omit) }}" }'
+  t.regex(await reportWith(t, tasks), /1 task +a var can set an option that the code lacks/)
+})
+
+test('names a secret line in a loop', async (t) => {
+  const tasks = '- { lineinfile: { path: /a, line: "{{ item }}" }, loop: [plain, "root: {{ word }}"] }'
+  t.regex(await reportOn(withVault(t, { 'roles/app/tasks/main.yml': tasks })), /a secret line without a regexp/)
+})
+
+for (const task of ['apt: name=chrony', 'package: { name: "{{ own }}" }', 'apt: name=perl state=absent'])
+  test(`names ${task}, for which apt may remove another package`, async (t) => {
+    const report = await reportWith(t, `- apt: name=curl\n- ${task}`, { 'group_vars/all.yml': 'own: [vim, postfix]' })
+    t.regex(report, /^Packages: apt may remove another package at \S*main\.yml:2,/m)
+  })

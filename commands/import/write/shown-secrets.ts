@@ -1,0 +1,78 @@
+/** Finds the secrets that a plan would show, and so stop at. */
+
+import { CONVERSIONS, type Kind, SHOWN_SECRET } from '../../../core/imported/conversions.ts'
+import { VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
+import { Hidden, mapScalars, orFailed, type Value } from '../../../core/templates/jinja/values.ts'
+import { holdsVault } from '../read/inventory.ts'
+import type { Task } from '../read/tasks.ts'
+import { textsIn, type Written } from '../read/yaml.ts'
+import type { Draft } from './draft.ts'
+import { itemsOf, scopeWith, varsOf, withLoop } from './known-values.ts'
+import { isSecretName } from './secrets.ts'
+import { deepUses, valuesOf } from './uses.ts'
+
+/** One host that has a secret wherever any host has one. */
+const withSecrets = (names: readonly string[], draft: Draft): Vars => {
+  const leadsToVault = ({ value }: Written) =>
+    deepUses(textsIn(value), draft, { withVaults: true }).names.some((name) => valuesOf(name, draft).some(holdsVault))
+  return varsOf(names, (name) => {
+    const all = valuesOf(name, draft)
+    return all.find(holdsVault) ?? (all.length > 1 ? all.find(leadsToVault) : undefined) ?? all.at(-1)
+  })
+}
+
+const isRefused = (kind: Kind, value: Value): boolean => {
+  try {
+    CONVERSIONS[kind](value)
+    return false
+  } catch (error) {
+    return (error as Error).message === SHOWN_SECRET
+  }
+}
+
+/** The keys below which the vars have these texts. A map's own keys belong to the key of the map. */
+const keysWith = (texts: ReadonlySet<string>, key: string, value: unknown, draft: Draft): readonly string[] => {
+  if (Array.isArray(value)) return value.flatMap((item) => keysWith(texts, key, item, draft))
+  if (!(value instanceof Object)) return texts.has(String(value)) ? [key] : []
+  if (VAULT in value) return texts.has(String(orFailed(() => draft.known.vault(String(value[VAULT]), '')))) ? [key] : []
+  return Object.entries(value).flatMap(([inner, item]) => [
+    ...(texts.has(inner) ? [key] : []),
+    ...keysWith(texts, inner, item, draft),
+  ])
+}
+
+/** The keys of the vaults whose text a plan shows in this option. */
+export const shownKeysOf = (kind: Kind, option: Written, task: Task, draft: Draft): readonly string[] => {
+  const { names } = deepUses(withLoop(option, task), draft, { withVaults: true })
+  const encrypted = names.flatMap((name) =>
+    valuesOf(name, draft)
+      .filter(holdsVault)
+      .map((own) => [name, own] as const),
+  )
+  if (encrypted.length === 0) return []
+  const texts = new Set<string>()
+  const vars = withSecrets(names, draft)
+  for (const item of itemsOf(task, vars, draft)) {
+    const value = scopeWith(vars, item, draft).resolve('the option', option)
+    if (!isRefused(kind, value)) continue
+    mapScalars(value, (scalar) => {
+      for (const secret of scalar instanceof Hidden ? scalar.secrets : []) texts.add(secret.reveal())
+      return scalar
+    })
+  }
+  const keys = [...new Set(encrypted.flatMap(([name, { value }]) => keysWith(texts, name, value, draft)))]
+  // a password may equal a name
+  return keys.every(isSecretName) ? keys : keys.filter((key) => !isSecretName(key))
+}
+
+/** Without `match`, the line itself would name its resource in a plan. */
+export const secretLineIn = (task: Task, draft: Draft): string | undefined => {
+  const { module, options } = task
+  const line = module === 'lineinfile' ? options.get('line') : undefined
+  if (line === undefined || ['regexp', 'regex', 'search_string'].some((name) => options.has(name))) return undefined
+  const vars = withSecrets(deepUses(withLoop(line, task), draft, { withVaults: true }).names, draft)
+  const lines = itemsOf(task, vars, draft).map((item) => scopeWith(vars, item, draft).resolve('the line', line))
+  return lines.some((own) => own instanceof Hidden)
+    ? 'a plan would stop at a secret line without a regexp, so give it a match'
+    : undefined
+}
