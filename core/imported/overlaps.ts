@@ -41,11 +41,15 @@ const earlierAround = (declaring: Declaring, resource: Resource) => {
   const paths = namesOf(declaring, resource)
   const at = (all: readonly string[]) => all.flatMap((path) => byPath.get(path) ?? []).map((step) => step.resource)
   const holdsOthers = is(resource, 'absent', 'archive', 'git')
+  const above = (all: readonly string[]) => at(all.flatMap((path) => upwards(dirname(path))))
+  const [, ...behindLinks] = paths
   return {
     same: at(paths),
-    above: at(paths.flatMap((path) => upwards(dirname(path)))).filter((other) =>
-      is(other, 'absent', 'symlink', 'archive'),
-    ),
+    above: [
+      ...above(paths).filter((other) => is(other, 'absent', 'symlink', 'archive')),
+      // a link leads nowhere until its directory exists
+      ...above(behindLinks).filter((other) => is(other, 'directory')),
+    ],
     below: holdsOthers ? at([...byPath.keys()].filter((other) => paths.some((path) => isBelow(other, path)))) : [],
   }
 }

@@ -140,7 +140,7 @@ const planPlay = (state: HostState, play: number, before: Before, progress: Prog
       const planned =
         planEntry(entry, have, { earlier, replaced, before, heldSecret, mayCreate }, progress) ??
         recheck(entry, have, progress.changed.size > atStart, progress)
-      if (planned !== undefined && !isRedone)
+      if (planned !== undefined && !isRedone && changeOfPath(entry, progress.planned) === undefined)
         refuseObstacles(planned, placesIn(state.haves, entry.identity), { hiding: progress.hiding, mayCreate })
       if (planned === undefined) takeUpToDate(entry, have, replaced, progress)
       else takePlanned(withInstalled(planned, progress), progress)

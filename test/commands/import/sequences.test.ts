@@ -358,3 +358,14 @@ test('does not count an rm whose creates exists as the removal of a declared fil
   const { run, read } = await openSite(t, tasks, { 'files/pages/sub/index.html': 'mine', 'files/a.tar': archiveOf(t) })
   for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'mine'])
 })
+
+test('writes through a link to a directory that the run removes and makes again', async (t) => {
+  const { run, read } = await openSite(t, [
+    'file: path=DIR/app state=absent',
+    'file: path=DIR/app state=directory',
+    'copy: dest=DIR/app/a.conf content=a',
+    'file: path=DIR/current src=DIR/app state=link',
+    'file: path=DIR/current/one state=touch mode=0664',
+  ])
+  for (const _ of [1, 2, 3]) t.deepEqual([(await run()).errors, read('app/one')], [[], ''])
+})
