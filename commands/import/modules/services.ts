@@ -119,8 +119,10 @@ const pause: Mapping = (task) => {
   return sleep(task, task.has('seconds') ? task.need('text', 'seconds') : text`${task.need('text', 'minutes')}m`)
 }
 
+const NOT = literal('! ')
+
 const waitFor: Mapping = (task) => {
-  task.expect('state', 'started', 'present')
+  const negation = task.choose('state', 'started', { started: "''", present: "''", stopped: NOT, absent: NOT })
   if (!task.has('path|port')) return sleep(task, task.readOr('text', 'timeout', '300'))
   if (task.take('delay|sleep|connect_timeout')) task.note('the check starts at once, and is repeated twice a second')
   if (task.changes()) task.note('the check also holds without a change')
@@ -129,7 +131,7 @@ const waitFor: Mapping = (task) => {
     : script`bash -c ': <"/dev/tcp/$0/$1"' ${task.readOr('text', 'host', '127.0.0.1')} ${task.need('text', 'port')}`
   const seconds = task.readOr('number', 'timeout', 300)
   return call('ready', task.label(), {
-    check,
+    check: negation === "''" ? check : text`${negation}${check}`,
     within: task.isComputed('timeout') ? text`${seconds}s` : literal(`${seconds}s`),
   })
 }

@@ -1,11 +1,12 @@
 /** Caravan has only some entries of the facts that are maps. A plan stops at any other, also with `default`. */
 
+const OF_ADDRESS = ['address', 'prefix', 'netmask', 'network']
 const OF_ROUTE = ['address', 'prefix', 'interface', 'gateway']
 const OF_INTERFACE = ['ipv4', 'device']
 
 const ENTRIES = new Map(
   Object.entries({
-    default_ipv4: [...OF_ROUTE, 'netmask', 'network'],
+    default_ipv4: [...OF_ROUTE, ...OF_ADDRESS],
     default_ipv6: OF_ROUTE,
     env: ['PATH', 'HOME', 'USER', 'LOGNAME'],
     lsb: ['id', 'codename', 'release', 'major_release'],
@@ -24,6 +25,8 @@ export const CHOSEN = /\bansible_facts\[(?!['"]\w+['"]\])[^\]]+\]|\[['"]ansible_
 
 const OF_CHOSEN = new RegExp(`(?:${CHOSEN.source})${KEY}`, 'g')
 
+const OF_IPV4 = new RegExp(String.raw`\bansible_[^\s|]*(?:\.ipv4|\[['"]ipv4['"]\])${KEY}`, 'g')
+
 /** Why a plan may stop at a fact in this Jinja. */
 export const lackingEntryIn = (text: string): string | undefined => {
   const named = [...text.matchAll(NAMED)].map(([, first, second = '', key = '']) => {
@@ -35,6 +38,13 @@ export const lackingEntryIn = (text: string): string | undefined => {
     key,
     entries: OF_INTERFACE,
   }))
-  const lacking = [...named, ...chosen].find(({ key, entries }) => key !== 'get' && entries?.includes(key) === false)
+  const ofAddress = [...text.matchAll(OF_IPV4)].map(([, key = '']) => ({
+    fact: 'an address',
+    key,
+    entries: OF_ADDRESS,
+  }))
+  const lacking = [...named, ...chosen, ...ofAddress].find(
+    ({ key, entries }) => key !== 'get' && entries?.includes(key) === false,
+  )
   return lacking && `Caravan does not have the entry ${lacking.key} of ${lacking.fact}`
 }

@@ -46,6 +46,15 @@ export const lackOf = (name: string): string | undefined => {
 const wordOf = (node: Readonly<{ type: string; value?: unknown }> | undefined): string =>
   node?.type === 'Identifier' || node?.type === 'StringLiteral' ? String(node.value) : ''
 
+/** The `b` of `a.b` or `a['b']`. Empty for any other node. */
+const keyOf = (node: Expression): string =>
+  node.type === 'MemberExpression' && (!node.computed || node.property.type === 'StringLiteral')
+    ? wordOf(node.property)
+    : ''
+
+const isOfHostvars = (node: Expression): boolean =>
+  node.type === 'MemberExpression' && wordOf(node.object) === 'hostvars'
+
 /** @throws JinjaError */
 const checkLookup = ([name, ...terms]: readonly Parameters<typeof wordOf>[0][]): void => {
   if (!LOOKUPS.includes(shortName(wordOf(name)))) fail(`the lookup ${wordOf(name)} is not supported`)
@@ -65,12 +74,11 @@ const partsOf = (node: Expression): readonly unknown[] => {
     return [node.operand, args]
   }
   if (node.type === 'MemberExpression') {
-    if (
-      wordOf(node.object) === 'ansible_facts' &&
-      wordOf(node.property) !== 'get' &&
-      (!node.computed || node.property.type === 'StringLiteral')
-    )
-      return [{ type: 'Identifier', value: `ansible_${wordOf(node.property)}` }]
+    const key = keyOf(node)
+    const fact = { type: 'Identifier', value: `ansible_${key}` }
+    if (wordOf(node.object) === 'ansible_facts' && key !== '' && key !== 'get') return [fact]
+    if (keyOf(node.object) === 'ansible_facts' && key !== '' && key !== 'get') return [node.object, fact]
+    if (key.startsWith('ansible_') && isOfHostvars(node.object)) return [node.object, { ...fact, value: key }]
     return node.computed ? [node.object, node.property] : [node.object]
   }
   if (node.type === 'CallExpression' && /^(lookup|query|q)$/.test(wordOf(node.callee))) checkLookup(node.args)

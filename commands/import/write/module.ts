@@ -17,8 +17,9 @@ export const functionOf = (name: string, body: Code): Code => {
   const yields = /\byield\b(?!:)/.test(withoutStrings(body))
   const block = `{\n${body}${yields ? '' : '\nreturn []'}\n}`
   const usesVars = namesIn(body).has('vars')
+  const needsVars = usesVars || namesIn(body).has('hole')
   if (name !== '')
-    return `function${yields ? '*' : ''} ${name}(${usesVars ? '' : '_'}vars: ${TYPE_OF_VARS}): ${named('Tasks')} ${block}`
+    return `function${yields ? '*' : ''} ${name}(${needsVars ? '' : '_'}vars: ${TYPE_OF_VARS}): ${named('Tasks')} ${block}`
   const parameter = usesVars ? `(vars${readsProperty(body) ? `: ${TYPE_OF_VARS}` : ''})` : '()'
   const [, only] = /^yield ([^\n]*)\n$/.exec(body) ?? []
   const [, others] = /^yield\* ([^\n]*)\n$/.exec(body) ?? []

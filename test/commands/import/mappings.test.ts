@@ -74,6 +74,7 @@ const CASES: readonly (readonly [task: string, ...expected: Expected[]])[] = [
   ['systemd_service: daemon_reload=yes', 'systemctl daemon-reload'],
   ['cron: name=tidy minute=5 job="date +%F" user=ada', c.cron('tidy', { at: '5 * * * *', run: 'date +%F', verbatim: true, user: 'ada' })],
   ['cronvar: name=MAILTO value=ops', c.cron.variable('MAILTO', { value: 'ops' })],
+  ['wait_for: path=/a timeout=5 state=absent', c.ready('app: wait_for', { check: '! test -e /a', within: '5s' })],
   ['wait_for: path=/a timeout=5', c.ready('app: wait_for', { check: 'test -e /a', within: '5s' })],
   ['user: name=ada system=yes groups=adm append=yes', c.user('ada', { system: true, createHome: true, groups: ['adm'] })],
   ['user: name=ada groups=adm comment={{ odd }}', c.user('ada', { groups: ['adm'], comment: 'a b; c' }), 'onlyGroups ada'],

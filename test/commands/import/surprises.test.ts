@@ -231,6 +231,10 @@ test('gives the next command the inventory of an environment', async (t) => {
 for (const [jinja, expected] of Object.entries({
   'ansible_eth0.ipv6': /does not have the entry ipv6 of ansible_eth0/,
   "ansible_facts['default_ipv4']['macaddress']": /does not have the entry macaddress of ansible_default_ipv4/,
+  'ansible_eth0.ipv4.broadcast': /does not have the entry broadcast of an address/,
+  "hostvars[other]['ansible_ssh_host_key_rsa_public']": /does not have ansible_ssh_host_key_rsa_public/,
+  'hostvars[other].ansible_facts.mounts': /does not have ansible_mounts/,
+  'hostvars[other].ansible_host ~ hostvars[other].ansible_facts.fqdn': /Whole: 1 of 1 playbook/,
   'ansible_env.SUDO_USER': /does not have the entry SUDO_USER of ansible_env/,
   'ansible_facts[iface].ipv6': /does not have the entry ipv6 of an interface/,
   "hostvars[inventory_hostname]['ansible_' + iface].ipv4.address": /whole.*^Facts: a var chooses a fact in app\./ms,
