@@ -82,6 +82,8 @@ export type Resource<Want = any> = Readonly<{
   stampsToRenew?: readonly string[]
   /** @internal True: it may change anything, so the rest of its play is observed again. See converge/apply/parts.ts. */
   endsPart?: true
+  /** @internal True: its role has read the host before it, so another reply may not declare it. See undo/journal.ts. */
+  followsReply?: true
   /** @internal The type without the tolerance of `attempt`. See imported/attempted.ts. */
   strictType?: Resource['type']
   /** @internal The identities of earlier resources whose change outdates its observation. See imported/overlaps.ts. */

@@ -7,6 +7,7 @@ import { quote } from '../local/quote.ts'
 import { command } from '../resources/run/command.ts'
 import { pathsOf } from '../resources/systemd/observe.ts'
 import { beforeRemovals } from './copy-on-host.ts'
+import { recursAlways } from './every-run.ts'
 import { disturbs, isAskedAgain } from './overlaps.ts'
 import { ownershipOf } from './trail.ts'
 
@@ -79,8 +80,15 @@ export const adjusted = (
   )
   const last = new Map(units.map(({ id, want }) => [id, want.running]))
   const stopped = new Set([...last.keys()].filter((id) => !last.get(id)))
+  const firstInquiry = resources.findIndex(isAskedAgain)
+  // a recurring command would forbid every undo
+  const followsReply = (resource: Resource, position: number) =>
+    firstInquiry !== -1 && position > firstInquiry && !recursAlways(resource)
   return resources
     .map((resource) => beforeRemovals(resource, resources, earlier))
+    .map((resource, position) =>
+      followsReply(resource, position) ? amended(resource, { followsReply: true }) : resource,
+    )
     .map((resource) => (BRING_FILES.includes(resource.type.name) ? amended(resource, { endsPart: true }) : resource))
     .flatMap((resource) =>
       resource.type.name === 'service' ? asService(resource, stopped) : withReload(resource, label),

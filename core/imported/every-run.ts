@@ -15,6 +15,8 @@ const everyRunType: typeof commandType = {
     commandType.diff(want, false, plan).map((change) => ({ ...change, from: 'none', was: 'recurring' })),
 }
 
+export const recursAlways = ({ type }: Resource): boolean => type.diff === everyRunType.diff
+
 type Options = Omit<CommandOptions, 'unless' | 'on' | 'after' | 'alreadyDone'>
 
 /** A command for every run, which is not drift. Its shell is `sh`, and it has an hour. To guard it, use `command`. */

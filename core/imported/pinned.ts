@@ -19,7 +19,7 @@ import { oneLineQuestion } from './one-line.ts'
 import { EDITS, isEdit } from './overlaps.ts'
 import { type Places, placesAt } from './places.ts'
 import { applyPrivate, mayBePrivate, OPENED, probePrivate } from './private-file.ts'
-import { afterCommands, declaredAt, is, pathOf } from './trail.ts'
+import { afterCommands, allAt, declaredAt, is, pathOf } from './trail.ts'
 
 const sh = hostFunctions('imported/pinned.sh')
 
@@ -80,7 +80,13 @@ const needsPin = (declaring: Declaring, resource: Resource): boolean => {
   if (!exists && (type.name === 'absent' || (type.name === 'directory' && !places.declared('directory', directory))))
     return false
   if (type.name === 'absent') return users.length > 0
-  if (isPrivate || isMixed(planned) || (exists && isMixed(found))) return true
+  // an earlier task may have given a directory to another user for a while
+  const hadOtherUser = way.some((above, depth) =>
+    allAt(declaring, above, 'directory', 'permissions').some(
+      ({ want: { owner } }) => isUser(owner) && owner !== planned[depth],
+    ),
+  )
+  if (isPrivate || hadOtherUser || isMixed(planned) || (exists && isMixed(found))) return true
   return shutOutUser(declaring, resource, directory) !== undefined
 }
 

@@ -63,6 +63,13 @@ export const hasUnreadFiles = (hostRun: HostRun): boolean =>
   )
 
 /**
+ * A role may declare a file only while a reply says that it is not set up. If the file went back alone, the role's other
+ * changes could keep each later run from declaring it again.
+ */
+const shareReply = (one: Entry, other: Entry): boolean =>
+  one.play === other.play && one.resource.followsReply === true && other.resource.followsReply === true
+
+/**
  * Moves the point of return, because the checks have passed. Returns the names of the records that go. New code counts
  * only at the end of a turn, because programs run their former code until they restart.
  */
@@ -70,7 +77,12 @@ export const movePoint = (hostRun: HostRun, place: 'within the turn' | 'end of t
   const { undo, haves } = hostRun
   const isOpen = (change: NotedChange) =>
     awaiting(change, hostRun).length > 0 || (change.effect === 'code' && place === 'within the turn')
-  const kept = madeChanges(hostRun).filter(isOpen)
+  const open = madeChanges(hostRun).filter(isOpen)
+  const ahead = place === 'within the turn' ? hostRun.entries.filter((entry) => isAhead(entry, hostRun)) : []
+  const unsettled = [...open.map(({ work }) => work), ...ahead]
+  const kept = madeChanges(hostRun).filter(
+    (change) => open.includes(change) || unsettled.some((entry) => shareReply(entry, change.work)),
+  )
   const changes = [...undo.changes.values()].filter((change) => !kept.includes(change))
   const programs = [...undo.programs.values()].filter(
     ({ entry }) => !kept.some(({ work, effect }) => effect === 'files' && reads(entry, work, haves)),

@@ -369,3 +369,17 @@ test('writes through a link to a directory that the run removes and makes again'
   ])
   for (const _ of [1, 2, 3]) t.deepEqual([(await run()).errors, read('app/one')], [[], ''])
 })
+
+test('copies a tree for one user and then for another, into a directory of the second', async (t) => {
+  const { run, read } = await openSite(
+    t,
+    [
+      'unarchive: src=a.tar dest=DIR owner=www-data mode=0750',
+      'copy: src=pages dest=DIR/ owner=daemon mode=0640',
+      'copy: src=pages dest=DIR/ owner=www-data',
+      'replace: path=DIR/pages/sub/index.html regexp=hello replace=edited',
+    ],
+    { ...PAGES, 'files/a.tar': archiveOf(t) },
+  )
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'edited'])
+})
