@@ -75,9 +75,16 @@ module.registerHooks({
     )
     if (stripping === undefined && INSTALLED_TYPESCRIPT.test(resolved.url))
       stripping = module.registerHooks({ load: loadStripped })
-    return resolved
+    return isMislabelled(resolved) ? { ...resolved, format: 'module-typescript' } : resolved
   },
 })
+
+/**
+ * `npm init` writes "type": "commonjs", and Node would then fail at the first import of a role.
+ * @param {import('node:module').ResolveFnOutput} resolved
+ */
+const isMislabelled = ({ format, url }) =>
+  format === 'commonjs-typescript' && /^import .* from /m.test(readFileSync(new URL(url), 'utf8'))
 
 // Node does not strip types below node_modules, so a package of roles would need a build.
 const INSTALLED_TYPESCRIPT = /^file:.*\/node_modules\/.*\.m?ts$/

@@ -1,6 +1,6 @@
 /**
- * `caravan import`. read/ parses Ansible's files, modules/ maps each module, and write/ makes the code around them. That
- * code imports core/imported/, and no run loads this folder.
+ * `caravan import`. read/ parses Ansible's files, modules/ maps each module, and write/ makes the code around them, which
+ * trial/ tries. That code imports core/imported/, and no run loads this folder.
  */
 
 import { existsSync } from 'node:fs'
@@ -14,6 +14,7 @@ import { rolesIn } from './read/roles.ts'
 import { isDirectory, isFile, shown } from './read/yaml.ts'
 import { playbookOf, reportOf, summaryOf } from './report.ts'
 import { commandOf, save } from './save.ts'
+import { trialLines, trialPlan } from './trial/index.ts'
 import { listDependencies } from './write/dependencies.ts'
 import { type Draft, newDraft } from './write/draft.ts'
 import { pathOf, wouldHide } from './write/module.ts'
@@ -85,12 +86,19 @@ const nextSteps = (drafts: readonly Draft[], project: string): readonly string[]
 }
 
 /** Each is judged alone, as its own import would be. Its mistakes do not count against the directory. */
-const judged = (path: string, known: KnownVars) => {
+const judged = async (path: string, known: KnownVars) => {
   const { drafts, errors } = draftsOf([path], dirname(path), false, known)
   const draft = drafts.find(({ isRole }) => !isRole) ?? newDraft('', dirname(path), known, '')
   const mistakes = errors.map(({ message }) => ({ at: shown(path), reason: message }))
   const playbook = playbookOf(draft)
-  return { drafts, playbook: { ...playbook, name: shown(path), needs: [...mistakes, ...playbook.needs] } }
+  const stops = errors.length === 0 ? await trialPlan(drafts, [draft], dirname(path), known) : []
+  return { drafts, stops, playbook: { ...playbook, name: shown(path), needs: [...mistakes, ...playbook.needs] } }
+}
+
+/** The playbooks, and the roles that none of `all` uses. Another role may need the vars of its caller. */
+const topsAmong = (drafts: readonly Draft[], all: readonly Draft[]): readonly Draft[] => {
+  const used = new Set(all.flatMap(({ imports }) => [...imports.keys()].map(({ directory }) => directory)))
+  return drafts.filter(({ isRole, directory }) => !isRole || !used.has(directory))
 }
 
 type Options = Readonly<{ project: string; check: boolean; json: boolean; verbose: boolean }>
@@ -102,11 +110,12 @@ export const importAnsible = async (
 ): Promise<void> => {
   const paths = given.map((path) => resolve(path))
   const known = knownVarsAt(paths[0] ?? project)
-  const { drafts, errors } = draftsOf(paths, check ? dirname(paths[0] ?? project) : project, check, known)
+  const place = check ? dirname(paths[0] ?? project) : project
+  const { drafts, errors } = draftsOf(paths, place, check, known)
   if (!check || json || drafts.length === 0) throwAll(errors)
   const summaries = drafts.map(summaryOf)
   const found = paths.filter(isDirectory).flatMap(playbooksIn)
-  const others = check ? found.map((path) => judged(path, known)) : []
+  const others = await Promise.all((check ? found : []).map((path) => judged(path, known)))
   const playbooks = [
     ...drafts.filter(({ isRole }) => !isRole).map(playbookOf),
     ...others.map(({ playbook }) => playbook),
@@ -121,7 +130,10 @@ export const importAnsible = async (
   ]
   const after = check ? [] : ['', ...files, '', ...nextSteps(drafts, project)]
   const roles = summaries.filter(({ kind }) => kind === 'role')
-  const report = reportOf(playbooks, roles, [...drafts, ...others.flatMap((other) => other.drafts)], verbose)
-  process.stdout.write(report + after.map((line) => `${safeLine(line)}\n`).join(''))
+  const all = [...drafts, ...others.flatMap((other) => other.drafts)]
+  const stops = errors.length === 0 ? await trialPlan(drafts, topsAmong(drafts, all), place, known) : []
+  const trial = trialLines([...others.flatMap((other) => other.stops), ...stops])
+  const report = reportOf(playbooks, roles, all, verbose)
+  process.stdout.write(report + [...trial, ...after].map((line) => `${safeLine(line)}\n`).join(''))
   throwAll(errors)
 }

@@ -37,6 +37,8 @@ const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
 /** Source: sudoers(5), login.defs(5), pam_umask(8) */
 const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
 
+const SERVICE = /^[ -]*(ansible\.builtin\.)?(service|systemd(_service)?):/m
+
 const REMOTE_USER = /^[ -]*remote_user:/m
 
 /** The settings in which a host, or the way to it, differs from Ansible's. */
@@ -56,6 +58,11 @@ const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
     ...(logsInAsRoot ? [] : about(BY_SU, su)),
     ...about(REMOTE_USER, (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`),
     ...(lacksManaged ? about(/\bansible_managed\b/, managed) : []),
+    ...about(
+      SERVICE,
+      (names) =>
+        `Services: a run fails if a service of ${names} does not keep running, which Ansible does not check. With undo in package.json, a failed run may put its files back.`,
+    ),
     ...about(
       UMASK,
       (names) =>

@@ -12,7 +12,7 @@ export type Replies = ReadonlyMap<string, Reply>
 /** One pass over the selected roles of a host, or over the others. Only imported roles use it. */
 export type Pass = {
   /** Undefined: no host is asked, as in the tests of a role. */
-  readonly replies: Replies | undefined
+  readonly replies: Pick<Replies, 'get'> | undefined
   /** Whether the role with this schema is in the pass. */
   readonly runsWith: (schema: object) => boolean
   /** The state that its roles hand on to the later ones. */

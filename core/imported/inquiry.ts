@@ -46,5 +46,11 @@ export const askNow = (declaring: Declaring, name: string, script: string, { isC
   }
 }
 
+/** The replies of a trial without a host. Only the id of an inquiry has a hash, so other questions stay open. */
+export const EMPTY_REPLIES = {
+  get: (id: string): Reply | undefined =>
+    / \[[\da-f]{12}\]/.test(id) ? { status: 0, stdout: '', stderr: '' } : undefined,
+}
+
 /** Like `askNow`, and returns the reply. @throws DeclarationError until the host has replied */
 export const replyTo = (...given: Parameters<typeof askNow>): Reply => askNow(...given)()

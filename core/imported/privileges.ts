@@ -7,7 +7,7 @@ export const mariadbPrivileges = (grants: readonly string[]): Record<string, str
     grants.map((grant) => {
       const [, on = '', names = ''] =
         /^(.+):([\w ,]+)$/.exec(grant.trim()) ?? unsupported('this privilege is not supported')
-      const privileges = names.toUpperCase().split(/ *, */)
+      const privileges = names.trim().toUpperCase().split(/ *, */)
       return [on, privileges.map((name) => (name === 'GRANT' ? 'GRANT OPTION' : name))]
     }),
   )

@@ -68,7 +68,10 @@ const settingsIn = (file: string): readonly (readonly [string, Setting])[] => {
     .flatMap((line, index) => {
       section = /^\[(\w+)\]/.exec(line)?.[1] ?? section
       const [, key, text = ''] = /^\s*(\w+)\s*[=:](.*)$/.exec(line) ?? []
-      const value = text.replace(/\s;.*/, '').trim()
+      const value = text
+        .replace(/\s;.*/, '')
+        .trim()
+        .replace(/^(["'])(.*)\1$/, '$2')
       const setting = { value, at: `${file}:${index + 1}`, base: dirname(file) }
       return key === undefined || value === '' ? [] : [[`${section}.${key}`, setting] as const]
     })

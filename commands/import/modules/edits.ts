@@ -80,7 +80,9 @@ const blockIn = (task: Options, path: Code): Code => {
 }
 
 const iniIn = (task: Options, path: Code): Code => {
-  const section = task.read('text', 'section')
+  const written = task.read('text', 'section')
+  // Ansible finds `[ ca ]` with or without the spaces
+  const section = written && !task.isComputed('section') ? literal(task.raw('section').trim()) : written
   const key = task.has('option') ? task.need('text', 'option') : undefined
   const settings = (value: Code) => `{ ${propertyOf(key ?? '')}: ${value} }`
   const separator = task.either(

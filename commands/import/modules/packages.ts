@@ -20,7 +20,7 @@ const REPLACING =
 const packagesOf = (task: Options, options: Entries): Code => {
   const names = task.need('list', NAMES)
   const known = task.knownValues(NAMES).flat()
-  if (options.absent || known.some((name) => REPLACING.test(String(name)))) task.note(MAY_REMOVE)
+  if (options.absent || known.length === 0 || known.some((name) => REPLACING.test(String(name)))) task.note(MAY_REMOVE)
   if (!task.isComputed(NAMES) && /(^|,)[^=,]*[*?<>]/.test(task.raw(NAMES)))
     unsupported('the name of a package is a pattern', 'list the packages')
   const isPlain = !task.isComputed(NAMES) && !names.includes('=') && Object.values(options).every((code) => !code)

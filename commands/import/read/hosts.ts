@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CaravanError } from '../../../core/errors.ts'
-import { configuredVars, connectionOf } from '../../../core/inventory/ansible/connection.ts'
+import { type Connection, configuredVars, connectionOf } from '../../../core/inventory/ansible/connection.ts'
 import { type LoadedHost, load } from '../../../core/inventory/ansible/load.ts'
 import { scopeOf } from '../../../core/inventory/ansible/scope.ts'
 import { layered, refuseMerging, type Vars } from '../../../core/inventory/ansible/value.ts'
@@ -39,13 +39,18 @@ export const siteWith = (vars: Vars, vault: Vault) => {
   return { hosts, groups: {}, directory: undefined, extra: new Map(), vault, files: new Map() }
 }
 
+/** A connection reports only its first refusal, so it is tried again without that setting. */
+const refusalsWith = (vars: Vars, vault: Vault): readonly NonNullable<Connection['refused']>[] => {
+  const { refused } = connectionOf(vars, scopeOf(siteWith(vars, vault), 'host'), true)
+  if (!refused?.message.includes(' is not supported')) return []
+  const [, name] = /: (ansible_\w+)/.exec(refused.message) ?? []
+  const others = new Map([...vars].filter(([own]) => own !== name))
+  return [refused, ...(others.size < vars.size ? refusalsWith(others, vault) : [])]
+}
+
 /** Why a run would not connect to some of the hosts, each reason once. */
 export const refusalsOf = (hosts: readonly LoadedHost[], config: Vars, vault: Vault): readonly string[] => {
-  const refusals = hosts.flatMap((host) => {
-    const vars = layered([configuredVars(config), host.vars])
-    const { refused } = connectionOf(vars, scopeOf(siteWith(vars, vault), 'host'), true)
-    return refused?.message.includes(' is not supported') ? refused : []
-  })
+  const refusals = hosts.flatMap((host) => refusalsWith(layered([configuredVars(config), host.vars]), vault))
   // a setting may stand in the line of each host
   const byReason = new Map(refusals.toReversed().map((own) => [own.message.replace(/^\S+ /, ''), own]))
   return [...byReason.values()].map(({ message, hint }) => `${message}. Try: ${hint}`)

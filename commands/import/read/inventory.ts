@@ -2,7 +2,7 @@
 import { existsSync, globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { becomesIn } from '../../../core/imported/login.ts'
-import { readText, varsInText } from '../../../core/inventory/ansible/load.ts'
+import { type LoadedHost, readText, varsInText } from '../../../core/inventory/ansible/load.ts'
 import { hasPlaceholder } from '../../../core/inventory/ansible/scope.ts'
 import { VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
 import { type Vault, vaultOf } from '../../../core/inventory/ansible/vault-password.ts'
@@ -15,6 +15,8 @@ import { isDirectory, isFile, type Written } from './yaml.ts'
 export type KnownVars = Readonly<{
   /** All values of each name, of any host or group. */
   values: ReadonlyMap<string, readonly Written[]>
+  /** Those of all inventories. */
+  hosts?: readonly LoadedHost[]
   /** The encrypted files that it could not open. */
   locked: readonly string[]
   vault: Vault
@@ -78,6 +80,7 @@ export const knownVarsAt = (path: string): KnownVars => {
   const logins = [config?.get('defaults.remote_user') ?? [], values.get('ansible_user') ?? []].flat()
   return {
     values,
+    hosts,
     logsInAsRoot: logins.length > 0 && logins.every(({ value }) => value === 'root'),
     becomes: config !== undefined && becomesIn(config),
     refusals: refusalsOf(hosts, config ?? new Map(), vault),

@@ -17,9 +17,8 @@ export const functionOf = (name: string, body: Code): Code => {
   const yields = /\byield\b(?!:)/.test(withoutStrings(body))
   const block = `{\n${body}${yields ? '' : '\nreturn []'}\n}`
   const usesVars = namesIn(body).has('vars')
-  const needsVars = usesVars || namesIn(body).has('hole')
   if (name !== '')
-    return `function${yields ? '*' : ''} ${name}(${needsVars ? '' : '_'}vars: ${TYPE_OF_VARS}): ${named('Tasks')} ${block}`
+    return `function${yields ? '*' : ''} ${name}(${usesVars ? '' : '_'}vars: ${TYPE_OF_VARS}): ${named('Tasks')} ${block}`
   const parameter = usesVars ? `(vars${readsProperty(body) ? `: ${TYPE_OF_VARS}` : ''})` : '()'
   const [, only] = /^yield ([^\n]*)\n$/.exec(body) ?? []
   const [, others] = /^yield\* ([^\n]*)\n$/.exec(body) ?? []
@@ -100,22 +99,25 @@ const roleOf = (draft: Draft, project: string, isTyped: boolean): Code => {
   return `export default ${call('importedRole', literal(draft.name), definition)}`
 }
 
-/** Characters. Prettier needs too much time and memory for more. */
-const MOST_FORMATTED = 300_000
-
-const formatted = async (body: Code, types: Code | undefined, imports: readonly string[]): Promise<string> => {
+const moduleOf = (body: Code, types: Code | undefined, imports: readonly string[]): string => {
   const typed = [...(types === undefined ? [] : [`const VARS = ${types} as const`]), body]
     .join('\n\n')
     .replaceAll(TYPE_OF_VARS, named('Vars') + (types === undefined ? '' : '<typeof VARS>'))
+  return withoutMarks(`${[...packageImports(typed), ...imports].join('\n')}\n\n${typed}`)
+}
+
+/** Characters. Prettier needs too much time and memory for more. */
+const MOST_FORMATTED = 300_000
+
+const formatted = async (code: string): Promise<string> => {
   const { format } = await import('prettier')
-  const code = withoutMarks(`${[...packageImports(typed), ...imports].join('\n')}\n\n${typed}`)
   const style = { parser: 'babel-ts', printWidth: WIDTH, semi: false, singleQuote: true }
   // the line breaks of the first pass change how a chain of calls is laid out
   return code.length > MOST_FORMATTED ? code : format(await format(code, style), style)
 }
 
-/** `shared`: those of its functions that stand in other files. */
-export const textOf = (draft: Draft, project: string, shared: readonly Shared[]): Promise<string> => {
+/** Without formatting. `shared`: those of its functions that stand in other files. */
+export const rawTextOf = (draft: Draft, project: string, shared: readonly Shared[] = []): string => {
   const functions = [...draft.functions.values()]
     .filter(({ name }) => !shared.some((other) => other.name === name))
     .map(({ name, body }) => (draft.exported.has(name) ? 'export ' : '') + functionOf(name, body))
@@ -125,10 +127,12 @@ export const textOf = (draft: Draft, project: string, shared: readonly Shared[])
   )
   const top = draft.head.join('') + (draft.isRole ? roleOf(draft, project, types !== undefined) : '')
   const body = [top, ...functions].join('\n\n')
-  return formatted(body, types, localImports(draft, body, project, shared))
+  return moduleOf(body, types, localImports(draft, body, project, shared))
 }
+
+export const textOf = (...given: Parameters<typeof rawTextOf>): Promise<string> => formatted(rawTextOf(...given))
 
 export const textOfShared = ({ name, body, types }: Shared): Promise<string> => {
   const remark = types === undefined ? '' : '// Each role that calls it needs these vars in its own VARS.\n'
-  return formatted(`${remark}export ${functionOf(name, body)}`, types, [])
+  return formatted(moduleOf(`${remark}export ${functionOf(name, body)}`, types, []))
 }

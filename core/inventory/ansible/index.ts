@@ -24,7 +24,7 @@ import { layersOf } from './role-files.ts'
 import { roleVarsOf } from './role-vars.ts'
 import { type Additions, noteSite, type Site, scopeOf } from './scope.ts'
 import { isSetting, refuseDiffering, settingsOf } from './settings.ts'
-import { layered, refuseMerging, type Value, type Vars, wrong } from './value.ts'
+import { layered, refuseMerging, type Value, type Vars } from './value.ts'
 import { vaultOf } from './vault-password.ts'
 
 export { withExtraVars } from './extra-vars.ts'

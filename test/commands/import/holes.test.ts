@@ -154,7 +154,3 @@ test('lets the plan show a way that needs a new import', async (t) => {
   const { role } = await importedApp(t, '- include_role: name=missing')
   t.is(resourcesOf(role)[0]?.want.way, 'install it with ansible-galaxy, and import again')
 })
-
-test('gives a function with only a hole its vars, for the code that fills it', async (t) => {
-  t.regex((await importedApp(t, '- snap: name=lxd')).code, /main\(vars: Vars\)/)
-})

@@ -85,6 +85,8 @@ const CASES: readonly (readonly [task: string, ...expected: Expected[]])[] = [
   ['group: name=ops gid={{ gid | default(omit) }} system=yes', c.group('ops', { system: true })],
   ['authorized_key: user=ada key={{ key }} key_options=no-pty', c.authorizedKey('ada', `no-pty ${KEY}`)],
   ['mysql_db: name=shop encoding=utf8mb4', c.mariadbDatabase('shop', { charset: 'utf8mb4' })],
+  ['ini_file: path=/a section=" ca " option=dir value=.', c.ini('/a', { section: 'ca', settings: { dir: '.' }, separator: ' = ', create: true })],
+  ['mysql_user: { name: shop, password: "{{ word }}", priv: "shop.*: ALL" }', c.mariadbUser('shop', { password, privileges: { 'shop.*': ['ALL'] } })],
   ['mysql_user: name=shop password={{ word }} priv=shop.*:ALL,GRANT', c.mariadbUser('shop', { password, privileges: { 'shop.*': ['ALL', 'GRANT OPTION'] } })],
   ['postgresql_db: name=shop owner=ada', c.postgresDatabase('shop', { owner: 'ada' })],
   ['postgresql_ext: name=citext db=shop', c.postgresDatabase('shop', { extensions: ['citext'] })],

@@ -1,4 +1,5 @@
 // The things that a team meets after an import, and that its report must name or that must not happen.
+import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -367,3 +368,48 @@ for (const task of ['apt: name=chrony', 'package: { name: "{{ own }}" }', 'apt: 
     const report = await reportWith(t, `- apt: name=curl\n- ${task}`, { 'group_vars/all.yml': 'own: [vim, postfix]' })
     t.regex(report, /^Packages: apt may remove another package at \S*main\.yml:2,/m)
   })
+
+for (const [tasks, expected] of Object.entries({
+  '- group: name="a b"\n- stat: path=/a\n- snap: name=a\n- service: name="b c" state=started':
+    /^Trial plan: .*\n {2}app: group a b: .*\n {2}app: service "b c": not a unit name/m,
+  '- { group: name=a, when: own }': /^ {2}app: own: own is text that looks like false\. Try: write own \| bool/m,
+  '- group: name={{ unknown }}\n- fail: msg=no': /\(100 %\)\.\n$/,
+}))
+  test(`tries a plan of ${JSON.stringify(tasks)}`, async (t) => {
+    const site = '- { hosts: all, become: true, vars: { own: "no" }, roles: [app] }'
+    const project = projectWith(t, { 'site.yml': site, 'roles/app/tasks/main.yml': tasks })
+    t.regex(await reportOn(project, '.', '--check'), expected)
+    t.false(existsSync(join(project, 'playbooks')))
+  })
+
+test('quotes no text of a vault from its trial plan', async (t) => {
+  const tasks = '- service: name="{{ word }} b" state=started\n- cron: name=a job=b minute={{ word }}'
+  t.notRegex(await reportOn(withVault(t, { 'roles/app/tasks/main.yml': tasks })), /hush/)
+})
+
+test('names each setting of a login that a run would stop at', async (t) => {
+  const hosts = 'web-1 ansible_password=a ansible_become_method=su ansible_ssh_args=-F ansible_ssh_common_args=-L'
+  t.is((await reportWith(t, GROUP, { hosts })).match(/^Login: /gm)?.length, 4)
+})
+
+test('reads a setting of ansible.cfg in quotes, as Ansible does', async (t) => {
+  const files = { hosts: 'web-1', 'ansible.cfg': '[ssh_connection]\nssh_args = "-C -o ControlMaster=auto"' }
+  t.notRegex(await reportWith(t, GROUP, files), /Login/)
+})
+
+test('names the services that a run checks', async (t) => {
+  t.regex(await reportWith(t, '- service: name=a state=started'), /^Services: a run fails if a service of app /m)
+})
+
+test('names a package that only the play chooses', async (t) => {
+  const site = '- { hosts: all, become: true, roles: [{ role: app, wanted: [ntp] }] }'
+  t.regex(await reportWith(t, '- apt: name={{ wanted }}', { 'site.yml': site }), /^Packages: apt may remove/m)
+})
+
+test('runs an imported playbook in a package of CommonJS', async (t) => {
+  const files = { 'package.json': '{ "type": "commonjs" }', hosts: 'web-1', 'roles/app/tasks/main.yml': GROUP }
+  const project = projectWith(t, { ...files, 'site.yml': SITE })
+  await importIn(project, 'site.yml')
+  const listed = execFileSync(process.execPath, ['playbooks/play-site.mjs', '--list-hosts'], { cwd: project })
+  t.regex(String(listed), /web-1/)
+})
