@@ -1,6 +1,6 @@
 /** Finds roles. Source: docs.ansible.com, "Storing and finding roles" */
-import { globSync, readdirSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { globSync, readdirSync, realpathSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
 import { ansibleConfig } from '../../../core/inventory/ansible-config.ts'
 import { withHome } from '../../../core/local/directories.ts'
 import { isDirectory, isFile, yamlAt } from './yaml.ts'
@@ -18,11 +18,16 @@ export const isOnlyRole = (directory: string): boolean => isRole(directory) && !
 
 export const SKIPPED = /^(\.|node_modules$|molecule$|site-packages$)/
 
+/** A repository may link a name to itself, so that its roles can call each other as `team/base`. */
+const leadsBack = (directory: string, name: string): boolean =>
+  isDirectory(resolve(directory, name)) && realpathSync(resolve(directory, name)) === realpathSync(directory)
+
 /** The directory itself if it is a role, and else all roles below it. */
 export const rolesIn = (directory: string): readonly string[] => {
   if (isOnlyRole(directory)) return [directory]
   return readdirSync(directory, { withFileTypes: true })
     .filter((entry) => !SKIPPED.test(entry.name) && (entry.isDirectory() || isRole(join(directory, entry.name))))
+    .filter(({ name }) => !leadsBack(directory, name))
     .flatMap(({ name }) => rolesIn(join(directory, name)))
     .sort()
 }
@@ -42,7 +47,9 @@ export const findRole = (name: string, from: string): string | undefined => {
   const inCollection = name.replace(/^(\w+)\.(\w+)\.(\w+)$/, 'collections/ansible_collections/$1/$2/roles/$3')
   const around = ancestorsOf(from).filter((directory) => directory.endsWith('/roles'))
   return [
-    ...[join(from, 'roles'), ...configuredPaths(from), from, ...around].map((base) => resolve(base, name)),
+    ...[join(from, 'roles'), ...configuredPaths(from), from, ...around].map((base) =>
+      resolve(base, isDirectory(base) && leadsBack(base, dirname(name)) ? basename(name) : name),
+    ),
     ...(inCollection === name ? [] : [from, withHome('~/.ansible')].map((base) => resolve(base, inCollection))),
   ].find((path) => isRole(path) || ['tasks', 'vars'].some((folder) => isDirectory(join(path, folder))))
 }

@@ -49,7 +49,7 @@ const lineFor = ({ message, details: { at, resource = '', hint } }: DeclarationE
 const stopsOn = (plays: readonly Play[], host: HostWithFacts, hosts: readonly HostWithFacts[]): readonly string[] => {
   const { declared, errors } = declareAll(plays, host, hosts)
   const mistakes = errors.length === 0 ? [] : allMistakes(errors, () => declareAll(plays, host, hosts).errors)
-  const lacking = errors.filter(({ message }) => message.includes(' not supported'))
+  const lacking = errors.filter(({ message }) => /: .* not supported/.test(message))
   // the report has the holes that are in the code
   const holes = declared.filter(({ resource: { type, id } }) => type === holeType && id.startsWith('in '))
   return [

@@ -1,6 +1,6 @@
 // The things that a team meets after an import, and that its report must name or that must not happen.
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { Vault } from 'ansible-vault'
@@ -412,4 +412,14 @@ test('runs an imported playbook in a package of CommonJS', async (t) => {
   await importIn(project, 'site.yml')
   const listed = execFileSync(process.execPath, ['playbooks/play-site.mjs', '--list-hosts'], { cwd: project })
   t.regex(String(listed), /web-1/)
+})
+
+test('finds each role once in a directory with a link to itself', async (t) => {
+  const project = projectWith(t, {
+    'meta/main.yml': 'galaxy_info: {}',
+    'app/tasks/main.yml': '- include_role: name=team/base',
+    'base/tasks/main.yml': GROUP,
+  })
+  symlinkSync('.', join(project, 'team'))
+  t.regex(await reportOn(project, '.', '--check'), /^Whole: 2 of 2 roles/m)
 })
