@@ -84,7 +84,9 @@ module.registerHooks({
  * @param {import('node:module').ResolveFnOutput} resolved
  */
 const isMislabelled = ({ format, url }) =>
-  format === 'commonjs-typescript' && /^import .* from /m.test(readFileSync(new URL(url), 'utf8'))
+  format === 'commonjs-typescript' &&
+  url.endsWith('.ts') &&
+  /^import (?!type ).* from /m.test(readFileSync(new URL(url), 'utf8'))
 
 // Node does not strip types below node_modules, so a package of roles would need a build.
 const INSTALLED_TYPESCRIPT = /^file:.*\/node_modules\/.*\.m?ts$/

@@ -3,7 +3,7 @@
  * trial/ tries. That code imports core/imported/, and no run loads this folder.
  */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { CaravanError, throwAll, UsageError } from '../../core/errors.ts'
 import { inventoryFlagIn } from '../../core/inventory/source.ts'
@@ -71,6 +71,18 @@ const hidingOf = ({ name, isRole }: Draft, project: string): readonly string[] =
     : []
 }
 
+/** An earlier import wrote only the functions that its own playbooks needed. */
+const lackingIn = (draft: Draft, project: string): readonly string[] => {
+  const path = pathOf(draft, project)
+  const code = draft.exported.size > 0 && isFile(path) ? readFileSync(path, 'utf8') : undefined
+  const names = [...draft.exported].filter((name) => code?.search(new RegExp(`^export .*\\b${name}\\b`, 'm')) === -1)
+  return names.length === 0
+    ? []
+    : [
+        `${shown(path)} does not export ${names.join(', ')}, so the new code cannot load: move it away, import all its playbooks together, and repeat your edits`,
+      ]
+}
+
 const nextSteps = (drafts: readonly Draft[], project: string): readonly string[] => {
   const playbook = drafts.find(({ isRole }) => !isRole)
   const role = shown(pathOf(drafts[0] as Draft, project))
@@ -125,6 +137,7 @@ export const importAnsible = async (
   const files = [
     ...written.map((path) => `wrote ${path}`),
     ...kept.map((path) => `kept ${path}: delete it to import it again`),
+    ...(check ? [] : drafts).flatMap((draft) => lackingIn(draft, project)),
     ...drafts.flatMap((draft) => hidingOf(draft, project)),
     ...found.map((path) => `left out ${shown(path)}: name a playbook to import it`),
   ]

@@ -11,12 +11,17 @@ const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
 
 const BY_SU = /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m
 
+const MOST_LISTED = 8
+
+const listed = (names: readonly string[], kind: string): string =>
+  names.slice(0, MOST_LISTED).join(', ') +
+  (names.length > MOST_LISTED ? ` and ${count(names.length - MOST_LISTED, kind)}` : '')
+
 /** A line with the places of the tasks that have this note. */
 const aboutNote = (drafts: readonly Draft[], note: string, line: (places: string) => string): readonly string[] => {
   const all = drafts.flatMap(({ outcomes }) => [...outcomes.values()])
-  const [first, ...others] = new Set(all.filter(({ notes }) => notes.includes(note)).map(({ at }) => at))
-  if (first === undefined) return []
-  return [line(others.length === 0 ? first : `${first} and at ${count(others.length, 'other task')}`)]
+  const places = [...new Set(all.filter(({ notes }) => notes.includes(note)).map(({ at }) => at))]
+  return places.length === 0 ? [] : [line(listed(places, 'other task'))]
 }
 
 const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
@@ -30,7 +35,7 @@ const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
     drafts,
     MAY_REMOVE,
     (places) =>
-      `Packages: apt may remove another package at ${places}, as chrony does with systemd-timesyncd. The run then stops there. Declare that package first, with packages.absent().`,
+      `Packages: apt may remove another package at ${places}, as chrony does with systemd-timesyncd. The run then stops there. Declare those that it names first, with packages.absent().`,
   ),
 ]
 
@@ -46,7 +51,7 @@ const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
   const { refusals = [], unreadable = [], logsInAsRoot, lacksManaged } = drafts[0]?.known ?? {}
   const about = (pattern: RegExp, line: (names: string) => string): readonly string[] => {
     const names = new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))
-    return names.size === 0 ? [] : [line([...names].join(', '))]
+    return names.size === 0 ? [] : [line(listed([...names], 'other role'))]
   }
   const su = (names: string) =>
     `Login: become_method: su is left out in ${names}. Unless the login is root, it needs sudo, which gets its become password.`

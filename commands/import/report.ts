@@ -78,7 +78,7 @@ const totalsOf = (playbooks: readonly Row[], roles: readonly Row[], drafts: read
   ]
 }
 
-const MOST_NOTES = 12
+const MOST_NOTES = 30
 
 /** Each note once, the most frequent first. */
 const notesOf = (drafts: readonly Draft[], verbose: boolean): readonly string[] => {

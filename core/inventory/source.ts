@@ -120,11 +120,19 @@ const isInventoryFile = (path: string): boolean =>
   !textOf(path).startsWith('#!/') &&
   !/^[\da-f]*[.:][\da-f.:]+[ \t]+[\w.-]+(\s|$)/m.test(textOf(path))
 
+const isUsualName = (path: string): boolean => USUAL.includes(basename(path)) || ENVIRONMENT.test(basename(path))
+
+/** Such as `inventories/netcup`, `hosts.live` or `servers.ini`, if it has a group or a host's address. */
+const isLikelyInventory = (project: string, path: string): boolean =>
+  /\b(hosts|inventory|inventories|servers)\b/.test(path) &&
+  !/\.(j2|md|txt|cfg|py|sh|bak|example|sample|dist)$/.test(path) &&
+  isInventoryFile(join(project, path)) &&
+  /^(\[[\w.-]+\]|all:)|\bansible_(ssh_)?host[=:]/m.test(textOf(join(project, path)))
+
 /** The inventories of Ansible that a project has, relative to it. Only `-i` selects one that is not the default. */
 export const inventoriesIn = (project: string): readonly string[] =>
   globSync('{,*/,*/*/}*', { cwd: project, exclude: (path) => NOT_OF_PROJECT.test(basename(path)) })
-    .filter((path) => USUAL.includes(basename(path)) || ENVIRONMENT.test(basename(path)))
-    .filter((path) => isInventoryFile(join(project, path)))
+    .filter((path) => (isUsualName(path) ? isInventoryFile(join(project, path)) : isLikelyInventory(project, path)))
     .sort()
 
 /** The flag that a project needs for one of its inventories of Ansible, with a space before it. Empty: it needs none. */

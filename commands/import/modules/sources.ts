@@ -100,6 +100,7 @@ export const SOURCES: Mappings = {
     if (task.flag('accept_hostkey|accept_newhostkey') && !/^(https?|git):/.test(task.raw('repo|name')))
       task.note('accept_hostkey is left out: for SSH, give git() the hostKey')
     if (task.flag('force')) task.note('force discards local changes only when the commit changes')
+    task.note('the checkout is on no branch, so git pull needs a git checkout first')
     const path = task.need('path', 'dest')
     const checkout = call('git', path, {
       repo: task.need('text', 'repo|name'),

@@ -1,6 +1,6 @@
 /** The hosts of all inventories of a repository. */
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { CaravanError } from '../../../core/errors.ts'
 import { type Connection, configuredVars, connectionOf } from '../../../core/inventory/ansible/connection.ts'
 import { type LoadedHost, load } from '../../../core/inventory/ansible/load.ts'
@@ -25,8 +25,12 @@ export const hostsIn = (root: string, config: Vars, vault: Vault) => {
   const unreadable = new Set<string>()
   const note = ({ message, details: { hint } }: CaravanError) =>
     void unreadable.add(hint === undefined ? message : `${message}. Try: ${hint}`)
-  const others = inventoriesIn(root).map((path) => join(root, path))
-  const hosts = [...new Set([...orNothing(() => [defaultInventory(root)]), ...others])]
+  const usual = orNothing(() => [defaultInventory(root)])
+  // the files of a directory may need each other
+  const others = inventoriesIn(root)
+    .map((path) => join(root, path))
+    .filter((path) => !usual.includes(dirname(path)))
+  const hosts = [...new Set([...usual, ...others])]
     .filter((path) => existsSync(path) && isAnsible(path))
     .flatMap((path) => orNothing(() => load(path, [root, join(root, 'playbooks')], vault).hosts, note))
   orNothing(() => [refuseMerging(config)], note)

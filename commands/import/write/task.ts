@@ -17,6 +17,7 @@ import {
   wayFor,
 } from '../modules/index.ts'
 import { lackingEntryIn } from '../read/fact-parts.ts'
+import { filesOf } from '../read/roles.ts'
 import type { Task } from '../read/tasks.ts'
 import { isFalse, isFile, textsIn, textsOf, type Written } from '../read/yaml.ts'
 import { claim } from './claims.ts'
@@ -64,6 +65,8 @@ const optionsFor = (writing: Writing): Options => {
       const names = knownValuesOf(options.take(option) as Written, task, draft).map(String)
       if (!names.every(pathOf))
         writing.doubts.push(`a plan would stop at the value of ${option}: the file does not exist`)
+      const chosen = names.length > 0 ? names.flatMap((name) => pathOf(name) ?? []) : filesOf(draft.directory, folder)
+      if (folder === 'templates') texts.push(...chosen.filter(isFile).map(plainTextOf))
       return undefined
     }
     const found = pathOf(options.raw(option))

@@ -170,13 +170,15 @@ fail_without_solution() {
 
 # refuse_other_removals SIMULATION REMOVES
 refuse_other_removals() {
-  local name
+  local name others=''
   for name in $(printf '%s\n' "$1" | sed -n 's/^Remv \([^ ]*\).*/\1/p'); do
     case " $2 " in *" $name "*) continue ;; esac
     case $name in resolvconf | openresolv) fail_for_name_servers "$name" ;; esac
-    echo "apt would also remove $name, which nothing asks for: declare it absent, or install it by hand"
-    exit 1
+    others="$others $name"
   done
+  [ -n "$others" ] || return 0
+  echo "apt would also remove$others, which nothing asks for: declare that with packages.absent(), or run apt by hand"
+  exit 1
 }
 
 # real_packages NAME…

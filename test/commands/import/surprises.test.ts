@@ -1,6 +1,6 @@
 // The things that a team meets after an import, and that its report must name or that must not happen.
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { Vault } from 'ansible-vault'
@@ -410,6 +410,10 @@ test('runs an imported playbook in a package of CommonJS', async (t) => {
   const files = { 'package.json': '{ "type": "commonjs" }', hosts: 'web-1', 'roles/app/tasks/main.yml': GROUP }
   const project = projectWith(t, { ...files, 'site.yml': SITE })
   await importIn(project, 'site.yml')
+  for (const name of ['own.ts', 'own.cts']) {
+    writeFileSync(join(project, name), "import type { Stats } from 'node:fs'\nmodule.exports = {}")
+    appendFileSync(join(project, 'playbooks/site.plays.ts'), `import '../${name}'\n`)
+  }
   const listed = execFileSync(process.execPath, ['playbooks/play-site.mjs', '--list-hosts'], { cwd: project })
   t.regex(String(listed), /web-1/)
 })
@@ -422,4 +426,41 @@ test('finds each role once in a directory with a link to itself', async (t) => {
   })
   symlinkSync('.', join(project, 'team'))
   t.regex(await reportOn(project, '.', '--check'), /^Whole: 2 of 2 roles/m)
+})
+
+for (const path of ['inventories/netcup', 'hosts.live', 'servers.ini', 'ops/my-inventory.yml'])
+  test(`finds the inventory ${path}`, async (t) => {
+    const text = path.endsWith('.yml') ? 'all: { hosts: { web-1: } }' : '[web]\nweb-1 ansible_host=10.0.0.2'
+    const others = { 'tox.ini': '[tox]\nenvlist = a', 'inventories/README.md': 'Our hosts', 'hosts.j2': '{{ a }}' }
+    const report = await reportWith(t, GROUP, { [path]: text, ...others })
+    t.true(report.includes(`--check -i ${path}\n`), report)
+    t.notRegex(report, /^Inventory/m)
+  })
+
+test('reads the files of a directory of inventories only together', async (t) => {
+  const files = { 'inventory/a': '[web]\nweb-1', 'inventory/b': '[site:children]\nweb' }
+  t.notRegex(await reportWith(t, GROUP, files), /^Inventory/m)
+})
+
+for (const loop of ['[{ src: zone }]', '"{{ unknown }}"'])
+  test(`reads the template that the loop ${loop} chooses`, async (t) => {
+    const tasks = `- template: src={{ item.src }} dest=/a\n  with_items: ${loop}`
+    const files = { 'roles/app/templates/zone': '{{ unknown }} {{ ansible_date_time.epoch }}' }
+    t.regex(await reportWith(t, tasks, files), /main\.yml:1: Caravan does not have ansible_date_time/)
+  })
+
+test('names a function that a new playbook needs, and that a kept role lacks', async (t) => {
+  const project = projectWith(t, {
+    'roles/app/tasks/main.yml': GROUP,
+    'roles/app/tasks/other.yml': GROUP,
+    'site.yml': SITE,
+    'deploy.yml': '- { hosts: all, become: true, tasks: [include_role: { name: app, tasks_from: other }] }',
+  })
+  await reportOn(project)
+  t.regex(await reportOn(project, 'deploy.yml'), /app\/index\.ts does not export other, so the new code cannot load/)
+  t.notRegex(await reportOn(project), /does not export/)
+})
+
+test('notes that a checkout has no branch', async (t) => {
+  t.regex(await reportWith(t, '- git: repo=/a dest=/b version=main'), /1 task +the checkout is on no branch/)
 })

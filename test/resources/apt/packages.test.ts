@@ -205,7 +205,7 @@ needs('private-host', 'apt')('fails: unknown names, and a removal that would rem
   t.is(await reason(one('caravan-aa', { version: '3' })), "E: Version '3' for 'caravan-aa' was not found")
   await applyOnce(one('caravan-bb'), world.options)
   t.regex((await reason(gone('caravan-aa'))) ?? '', /^apt would also remove caravan-bb, which nothing asks for/)
-  t.regex((await reason(one('caravan-cc'))) ?? '', /^apt would also remove caravan-(aa|bb), which nothing asks for/)
+  t.regex((await reason(one('caravan-cc'))) ?? '', /^apt would also remove caravan-(aa|bb) caravan-(aa|bb), which/)
 })
 
 needs('private-host', 'apt')(
