@@ -1,7 +1,7 @@
 /** The lines at the end of the report: obstacles that belong to no single task. */
 import { count } from '../../core/text/layout.ts'
 import { UNKNOWN_AT_FIRST } from './modules/inquiries.ts'
-import { MAY_REMOVE } from './modules/packages.ts'
+import { MAY_REMOVE, REPLACES } from './modules/packages.ts'
 import { CHOSEN } from './read/fact-parts.ts'
 import { shown, textsOf } from './read/yaml.ts'
 import type { Draft } from './write/draft.ts'
@@ -17,23 +17,29 @@ const listed = (names: readonly string[], kind: string): string =>
   names.slice(0, MOST_LISTED).join(', ') +
   (names.length > MOST_LISTED ? ` and ${count(names.length - MOST_LISTED, kind)}` : '')
 
-/** A line with the places of the tasks that have this note. */
-const aboutNote = (drafts: readonly Draft[], note: string, line: (places: string) => string): readonly string[] => {
+/** A line with the places of the tasks that have one of these notes, in the order of the notes. */
+const aboutNote = (
+  drafts: readonly Draft[],
+  own: readonly string[],
+  line: (places: string) => string,
+): readonly string[] => {
   const all = drafts.flatMap(({ outcomes }) => [...outcomes.values()])
-  const places = [...new Set(all.filter(({ notes }) => notes.includes(note)).map(({ at }) => at))]
+  const places = [
+    ...new Set(own.flatMap((note) => all.filter(({ notes }) => notes.includes(note)).map(({ at }) => at))),
+  ]
   return places.length === 0 ? [] : [line(listed(places, 'other task'))]
 }
 
 const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
   ...aboutNote(
     drafts,
-    UNKNOWN_AT_FIRST,
+    [UNKNOWN_AT_FIRST],
     (places) =>
       `First plan: it ends a role at ${places}, and --check exits 2, until a run has kept the output. If a command only reads, replace vars.run() with vars.ask().`,
   ),
   ...aboutNote(
     drafts,
-    MAY_REMOVE,
+    [REPLACES, MAY_REMOVE],
     (places) =>
       `Packages: apt may remove another package at ${places}, as chrony does with systemd-timesyncd. The run then stops there. Declare those that it names first, with packages.absent().`,
   ),
@@ -43,6 +49,8 @@ const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
 const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
 
 const SERVICE = /^[ -]*(ansible\.builtin\.)?(service|systemd(_service)?):/m
+
+const PLAY_VARS = /^[ -]*vars:/m
 
 const REMOTE_USER = /^[ -]*remote_user:/m
 
@@ -55,6 +63,9 @@ const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
   }
   const su = (names: string) =>
     `Login: become_method: su is left out in ${names}. Unless the login is root, it needs sudo, which gets its become password.`
+  const copied = [
+    ...new Set(drafts.filter(({ isRole, text }) => !isRole && PLAY_VARS.test(text)).map(({ name }) => name)),
+  ]
   const managed = (names: string) =>
     `Templates: ansible.cfg has a placeholder in its text, so a plan would stop at ansible_managed in ${names}. Write plain text there.`
   return [
@@ -63,10 +74,15 @@ const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
     ...(logsInAsRoot ? [] : about(BY_SU, su)),
     ...about(REMOTE_USER, (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`),
     ...(lacksManaged ? about(/\bansible_managed\b/, managed) : []),
+    ...(copied.length === 0
+      ? []
+      : [
+          `Vars: those of the plays in ${listed(copied, 'other playbook')} are copied into the code, so change them in both places, or move them to group_vars.`,
+        ]),
     ...about(
       SERVICE,
       (names) =>
-        `Services: a run fails if a service of ${names} does not keep running, which Ansible does not check. With undo in package.json, a failed run may put its files back.`,
+        `Services: a run fails if a service of ${names} does not keep running, or if a unit that is part of it fails. Ansible checks neither. With undo in package.json, a failed run may put its files back.`,
     ),
     ...about(
       UMASK,

@@ -13,6 +13,8 @@ export type Replies = ReadonlyMap<string, Reply>
 export type Pass = {
   /** Undefined: no host is asked, as in the tests of a role. */
   readonly replies: Pick<Replies, 'get'> | undefined
+  /** True: nothing is applied, so a role with a hole still declares its other resources. */
+  readonly isTrial?: boolean
   /** Whether the role with this schema is in the pass. */
   readonly runsWith: (schema: object) => boolean
   /** The state that its roles hand on to the later ones. */

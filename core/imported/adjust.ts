@@ -8,7 +8,7 @@ import { command } from '../resources/run/command.ts'
 import { pathsOf } from '../resources/systemd/observe.ts'
 import { beforeRemovals } from './copy-on-host.ts'
 import { recursAlways } from './every-run.ts'
-import { disturbs, isAskedAgain } from './overlaps.ts'
+import { disturbs, isAskedAgain, precedes } from './overlaps.ts'
 import { ownershipOf } from './trail.ts'
 
 export const withWant = (resource: Resource, more: object): Resource =>
@@ -23,7 +23,7 @@ export const joinedTo = (declared: Resource[], resource: Resource): Resource => 
   if (type.name !== 'permissions' || want.recursive) return resource
   const given = ownershipOf(resource)
   let joined = resource
-  const since = declared.findLastIndex((earlier) => disturbs(earlier, id) || isAskedAgain(earlier))
+  const since = declared.findLastIndex((earlier) => disturbs(earlier, id) || precedes(resource)(earlier))
   for (const [index, owner] of declared.entries()) {
     if (index < since || owner.id !== id || !isWhole(owner)) continue
     const kept = owner.want.kept?.filter((key: string) => want[key] === undefined)

@@ -4,7 +4,8 @@ import { mergeResources, sameWant } from '../declare/merge.ts'
 import { identityOf, pathIdentity, type Resource, thingOf, writtenBy } from '../declare/resource.ts'
 import { revealed } from '../secrets/secret.ts'
 import type { Declaring } from './frame.ts'
-import { isAskedAgain, isEdit, isUndoneBy } from './overlaps.ts'
+import { isEdit, isUndoneBy, precedes } from './overlaps.ts'
+import { is } from './trail.ts'
 
 const wholeOf = (resource: Resource): string => resource.type.owners?.partOf?.(resource.id) ?? thingOf(resource)
 
@@ -39,7 +40,9 @@ const followsItsEnd = (declaring: Declaring, resource: Resource): boolean => {
 
 /** Whether a merge with the thing's earlier task would give that task options that must wait for their turn. */
 const waitsForTurn = (declaring: Declaring, resource: Resource, earlier: Resource): boolean =>
-  !sameWant(earlier.want, resource.want) && (isEdit(resource) || sinceLastTask(declaring, resource).some(isAskedAgain))
+  !sameWant(earlier.want, resource.want) &&
+  // the options at a user's creation decide about its group and its home
+  (isEdit(resource) || is(resource, 'user') || sinceLastTask(declaring, resource).some(precedes(resource)))
 
 /** The resource, with an identity of its own if it contradicts an earlier one, or restores what a command has ended. */
 export const asLaterState = (declaring: Declaring, resource: Resource): Resource => {

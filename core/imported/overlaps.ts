@@ -21,6 +21,12 @@ export const disturbs = (earlier: Resource, path: string): boolean => {
 /** The tasks after it depend on its reply, which may change once the tasks before it are done. */
 export const isAskedAgain = ({ type }: Resource): boolean => type.inquires === 'after changes'
 
+/** Whether the options of a resource cannot be applied before an earlier one, which may read them or create their owner. */
+export const precedes =
+  ({ want }: Resource) =>
+  (earlier: Resource): boolean =>
+    isAskedAgain(earlier) || (is(earlier, 'user', 'group') && [want.owner, want.group].includes(earlier.id))
+
 /** Whether the tasks between two equal ones may make the second necessary. */
 export const isUndoneBy = (between: readonly Resource[], resource: Resource): boolean => {
   // a script may depend on anything

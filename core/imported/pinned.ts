@@ -69,7 +69,8 @@ const needsPin = (declaring: Declaring, resource: Resource): boolean => {
   const getsUser = declared.some(({ owner }) => isUser(owner))
   const found = ownersOnHost(declaring, directory, getsUser)
   const planned = declared.map((own, depth) => ownerAfter(own, found[depth]))
-  const users = found.includes('-') ? [] : [...planned, ...found].filter(isUser)
+  const owners = found.includes('-') ? declared.flatMap(({ owner }) => owner ?? []) : [...planned, ...found]
+  const users = owners.filter(isUser)
   const isPrivate = isEdit(resource)
     ? mayBePrivate(declaring, path, { users, getsUser })
     : users.some((user) => isPrivateFile(resource, user))
@@ -77,8 +78,7 @@ const needsPin = (declaring: Declaring, resource: Resource): boolean => {
   if (isShared || found.includes('-')) return isPrivate
   const exists = found.length === way.length
   // these two also work without their directory
-  if (!exists && (type.name === 'absent' || (type.name === 'directory' && !places.declared('directory', directory))))
-    return false
+  if (!exists && is(resource, 'absent', 'directory') && !places.declared('directory', directory)) return false
   if (type.name === 'absent') return users.length > 0
   // an earlier task may have given a directory to another user for a while
   const hadOtherUser = way.some((above, depth) =>

@@ -111,9 +111,11 @@ const resourcesOf = (member: Member, whole: WholePlay, input: RoleInput<unknown>
     resources.push(resourceFor(error, declaring))
   }
   // the other resources may fail only because of a hole
-  const result = [...memory.resources, ...resources].some(({ type }) => type === holeType)
-    ? resources.filter(({ type }) => type === holeType || type === restType || type.inquires)
-    : adjusted(resources, memory.resources, (text) => labelIn(declaring, text))
+  const hasHole = [...memory.resources, ...resources].some(({ type }) => type === holeType)
+  const result =
+    hasHole && !input.host.pass?.().isTrial
+      ? resources.filter(({ type }) => type === holeType || type === restType || type.inquires)
+      : adjusted(resources, memory.resources, (text) => labelIn(declaring, text))
   for (const resource of result) memory.resources.push(resource)
   return result
 }

@@ -17,8 +17,17 @@ export const ufw = (action: string, rule: Rule = {}): Resource => {
     ['from', rule.from ?? 'any', pair('port', rule.fromPort), 'to', rule.to ?? 'any', pair('port', rule.port)],
     [pair('proto', rule.proto), pair('app', rule.app), pair('comment', rule.comment)],
   ].flat(2)
-  const unless = sh`found=$(LC_ALL=C ufw --dry-run ${words}) && ! echo "$found" | grep -qvE '^(Skipping|Could not delete)'`
-  return guarded(sh`ufw ${words}`, unless)
+  const isSkipped = sh`found=$(LC_ALL=C ufw --dry-run ${words}) && ! echo "$found" | grep -qvE '^(Skipping|Could not delete)'`
+  // ufw claims to delete a rule if one without a protocol covers it
+  const staysEqual = sh`found=$(LC_ALL=C ufw --dry-run ${words}) && [ "$(echo "$found" | grep '^### tuple')" = "$(grep -h '^### tuple' ${filesOf(rule)})" ]`
+  return guarded(sh`ufw ${words}`, rule.delete ? `{ ${isSkipped}; } || { ${staysEqual}; }` : isSkipped)
+}
+
+/** The files with the rules of its address families. Source: ufw-framework(8) */
+const filesOf = ({ from, to }: Rule): readonly string[] => {
+  const addresses = `${from} ${to}`
+  const families = addresses.includes(':') ? ['6'] : /\d/.test(addresses) ? [''] : ['', '6']
+  return families.map((family) => `/etc/ufw/user${family}.rules`)
 }
 
 const WORDS: Readonly<Record<string, string>> = {

@@ -89,3 +89,45 @@ slow('starts a unit that cannot stay active in every run, as Ansible does', asyn
     t.deepEqual([await on('node-1', 'cat /srv/once'), await on('node-2', 'cat /srv/once')], [expected, expected])
   }
 })
+
+const ORDER = `
+- user: name=zed
+- user: name=zed group=sudo
+- file: path=/srv/zed state=directory owner=zed group=zed
+- file: path=/srv/late state=directory
+- user: name=ada
+- group: name=late
+- user: name=ada groups=late
+- file: path=/srv/late state=directory owner=ada
+- file: path=/srv/zed/root state=directory owner=root group=zed mode=0755
+- file: path=/srv/zed/root/old.conf state=absent
+- apt: name=ufw update_cache=yes
+- apt: name=fail2ban install_recommends=no
+- ufw: rule=allow port={{ item }}
+  loop: [443, 81]
+- ufw: rule=allow port=443 proto=tcp delete=yes
+- ufw: rule=allow port=81 delete=yes
+  when: closes is defined
+- systemd: name=dpkg-db-backup.timer enabled=false
+- copy: dest=/srv/same content=a
+  notify: enable
+  when: closes is defined`
+
+const LOOK = `id zed; id ada; stat -c '%n %U:%G' /srv/zed /srv/zed/root /srv/late; ufw show added
+dpkg-query -W whois python3-pyinotify 2>&1; systemctl is-enabled dpkg-db-backup.timer || :`
+
+slow('keeps the order of tasks for one user, directory, rule or unit, and the options of each apt task', async (t) => {
+  const { ansible, caravan } = await begin(t, {
+    'site.yml': '- { hosts: all, roles: [app] }',
+    'roles/app/tasks/main.yml': ORDER,
+    'roles/app/handlers/main.yml':
+      '- { name: enable, systemd: name=dpkg-db-backup.timer state=restarted enabled=true }',
+  })
+  caravan('import', 'site.yml')
+  for (const vars of ['first=1', 'closes=1']) {
+    ansible('-e', vars)
+    caravan('play-site', '--yes', '-l', 'node-2', '-e', vars)
+    t.is(await on('node-2', LOOK), await on('node-1', LOOK))
+    if (vars === 'first=1') caravan('play-site', '--check', '-e', vars)
+  }
+})

@@ -13,6 +13,8 @@ const withoutUpdate = (task: Options): void => {
 
 export const MAY_REMOVE = 'apt may remove another package for it, and a run then stops'
 
+export const REPLACES = 'its package replaces a usual one, and a run stops if the host has that'
+
 /** These conflict with a package that servers usually have: the time daemon, the mail server or the firewall. */
 const REPLACING =
   /^(chrony|(open)?ntpd?|ntpsec|postfix|msmtp-mta|nullmailer|dma|ssmtp|opensmtpd|sendmail|(iptables|netfilter)-persistent)$/
@@ -20,7 +22,8 @@ const REPLACING =
 const packagesOf = (task: Options, options: Entries): Code => {
   const names = task.need('list', NAMES)
   const known = task.knownValues(NAMES).flat()
-  if (options.absent || known.length === 0 || known.some((name) => REPLACING.test(String(name)))) task.note(MAY_REMOVE)
+  if (options.absent || known.length === 0) task.note(MAY_REMOVE)
+  else if (known.some((name) => REPLACING.test(String(name)))) task.note(REPLACES)
   if (!task.isComputed(NAMES) && /(^|,)[^=,]*[*?<>]/.test(task.raw(NAMES)))
     unsupported('the name of a package is a pattern', 'list the packages')
   const isPlain = !task.isComputed(NAMES) && !names.includes('=') && Object.values(options).every((code) => !code)

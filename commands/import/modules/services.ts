@@ -11,15 +11,18 @@ const daemonReload = (task: Options): Code => {
   return guarded(task, run, literal("! systemctl show --all -p NeedDaemonReload '*' | grep -q =yes"))
 }
 
+/** In a handler, a state is declared only after a change. */
+const atItsTurn = (task: Options, part: string, unit: Code): Code =>
+  task.changes() === undefined ? unit : task.method('ifChanged', task.label(part), `() => ${unit}`)
+
 const inState = (task: Options, name: Code, masked?: Code): Code => {
   const [enabled, on] = [task.read('flag', 'enabled'), task.changes()]
   const unit = (options: Entries) => call('service', name, { masked, enabled, ...options })
-  const onlyEnabled = () => ((enabled ?? masked) === undefined ? '' : unit({}))
+  const onlyEnabled = () => ((enabled ?? masked) === undefined ? '' : atItsTurn(task, 'enable', unit({})))
   const once = (verb: string) => () => {
     const run = script`systemctl ${literal(verb)} ${name}`
     return several(onlyEnabled(), unguarded(task, { run }))
   }
-  if (on !== undefined && enabled !== undefined) task.note('enabled also holds without a change')
   const states =
     on === undefined
       ? {
@@ -29,8 +32,8 @@ const inState = (task: Options, name: Code, masked?: Code): Code => {
           reloaded: once('reload-or-restart'),
         }
       : {
-          restarted: () => unit({ restartOn: on }),
-          reloaded: () => unit({ reloadOn: on }),
+          restarted: () => several(onlyEnabled(), call('service', name, { restartOn: on })),
+          reloaded: () => several(onlyEnabled(), call('service', name, { reloadOn: on })),
           started: once('start'),
           stopped: once('stop'),
         }
@@ -56,7 +59,7 @@ const withMask = (task: Options, name: Code): Code => {
   const staysOff = ['', 'stopped'].includes(task.raw('state')) && (task.read('flag', 'enabled') ?? 'false') === 'false'
   return task.changes() === undefined && (masked === 'false' || staysOff)
     ? inState(task, name, masked)
-    : several(call('service', name, { masked }), inState(task, name))
+    : several(atItsTurn(task, 'mask', call('service', name, { masked })), inState(task, name))
 }
 
 const service: Mapping = (task) => {

@@ -1,6 +1,7 @@
 /** The vars that a repository gives its hosts, as far as its files show them. */
 import { existsSync, globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { flagIn } from '../../../core/imported/conversions.ts'
 import { becomesIn } from '../../../core/imported/login.ts'
 import { type LoadedHost, readText, varsInText } from '../../../core/inventory/ansible/load.ts'
 import { hasPlaceholder } from '../../../core/inventory/ansible/scope.ts'
@@ -22,7 +23,7 @@ export type KnownVars = Readonly<{
   vault: Vault
   /** Whether ansible.cfg or the inventory names root as the login, and nobody else. */
   logsInAsRoot?: boolean
-  /** Whether ansible.cfg turns `become` on. */
+  /** Whether ansible.cfg or each host turns `become` on. */
   becomes?: boolean
   /** The settings of connections at which a run would stop. */
   refusals?: readonly string[]
@@ -46,6 +47,8 @@ export const holdsVault = ({ value, isSecret }: Written): boolean => isSecret ==
 
 const hasMark = (value: unknown): boolean =>
   value instanceof Object && (VAULT in value || Object.values(value).some(hasMark))
+
+const hasBecome = ({ vars }: LoadedHost): boolean => flagIn(String(vars.get('ansible_become')?.value)) === true
 
 const rootOf = (path: string): string | undefined =>
   ancestorsOf(isDirectory(path) ? path : dirname(path)).find((directory) =>
@@ -82,7 +85,7 @@ export const knownVarsAt = (path: string): KnownVars => {
     values,
     hosts,
     logsInAsRoot: logins.length > 0 && logins.every(({ value }) => value === 'root'),
-    becomes: config !== undefined && becomesIn(config),
+    becomes: (config !== undefined && becomesIn(config)) || (hosts.length > 0 && hosts.every(hasBecome)),
     refusals: refusalsOf(hosts, config ?? new Map(), vault),
     unreadable,
     lacksManaged:

@@ -2,10 +2,12 @@
  * Lets the written code declare its resources for a host, and finds the declarations that a plan would reject. No host is
  * asked, so each question gets an empty reply.
  */
+
+import { misplaced } from '../../../core/converge/paths/root-alone.ts'
 import type { HostWithFacts } from '../../../core/declare/host.ts'
 import { allMistakes } from '../../../core/declare/mistakes.ts'
 import { hostsOfPlay, type Play, play } from '../../../core/declare/play.ts'
-import type { Resource } from '../../../core/declare/resource.ts'
+import { describe, type Resource } from '../../../core/declare/resource.ts'
 import type { Role, RoleInput } from '../../../core/declare/role.ts'
 import { asCaravanError, CaravanError, DeclarationError } from '../../../core/errors.ts'
 import { SHOWN_SECRET } from '../../../core/imported/conversions.ts'
@@ -20,7 +22,11 @@ import { loadAll } from './load.ts'
 
 /** The resources of each role, and the errors that have ended some. */
 const declareAll = (plays: readonly Play[], given: HostWithFacts, hosts: readonly HostWithFacts[]) => {
-  const pass = { replies: EMPTY_REPLIES, runsWith: (schema: object) => plays.some(({ role }) => role.vars === schema) }
+  const pass = {
+    replies: EMPTY_REPLIES,
+    isTrial: true,
+    runsWith: (schema: object) => plays.some(({ role }) => role.vars === schema),
+  }
   // an imported role reads nothing else
   const input = { host: { ...given, pass: () => pass }, hosts } as unknown as RoleInput<unknown>
   const declared: Readonly<{ role: string; resource: Resource }>[] = []
@@ -52,9 +58,14 @@ const stopsOn = (plays: readonly Play[], host: HostWithFacts, hosts: readonly Ho
   const lacking = errors.filter(({ message }) => /: .* not supported/.test(message))
   // the report has the holes that are in the code
   const holes = declared.filter(({ resource: { type, id } }) => type === holeType && id.startsWith('in '))
+  const conflicts = misplaced(host.name, declared).map(({ message, details }) => {
+    const { role } = declared.find(({ resource }) => describe(resource) === details.resource) ?? {}
+    return lineOf([role, message.replaceAll(/ \([^()]+:\d+\)/g, '')], details.hint)
+  })
   return [
     ...[...mistakes, ...lacking].map(lineFor),
     ...holes.map(({ role, resource: { want } }) => lineOf([role, want.reason], want.way)),
+    ...conflicts,
   ]
 }
 
@@ -93,10 +104,12 @@ export const trialPlan = async (
   return stops.filter((stop) => ![SHOWN_SECRET, ...needs].some((named) => stop.includes(named)))
 }
 
-export const trialLines = (stops: readonly string[]): readonly string[] =>
-  stops.length === 0
-    ? []
-    : [
-        'Trial plan: it also stops here, for a Debian 12 whose commands print nothing.',
-        ...new Set(stops.map((stop) => `  ${stop}`)),
-      ]
+/** A loop or a shared var repeats a reason, so only its first stop is listed. */
+export const trialLines = (stops: readonly string[]): readonly string[] => {
+  if (stops.length === 0) return []
+  const byReason = Map.groupBy(new Set(stops), (stop) => stop.split(': ').slice(-2).join())
+  const lines = [...byReason.values()].map(
+    ([first, ...others]) => `  ${first}${others.length === 0 ? '' : ` (and ${others.length} like it)`}`,
+  )
+  return ['Trial plan: it also stops here, for a Debian 12 whose commands print nothing.', ...lines]
+}

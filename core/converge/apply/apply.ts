@@ -1,5 +1,6 @@
 import { Unknown } from '../../declare/resource.ts'
 import { ApplyError, asCaravanError, ChangedSincePlanError } from '../../errors.ts'
+import { consecutive } from '../../local/consecutive.ts'
 import { sequence } from '../../local/host-script.ts'
 import { leaseLost } from '../../remote/lease.ts'
 import type { Transport } from '../../remote/transport.ts'
@@ -70,16 +71,6 @@ export const apply = async (
 }
 
 /** Splits the works into groups of neighbours that belong together. */
-const consecutive = (works: readonly Work[], belongsTo: (first: Work, next: Work) => boolean) => {
-  const groups: [Work, ...Work[]][] = []
-  for (const work of works) {
-    const last = groups.at(-1)
-    if (last !== undefined && belongsTo(last[0], work)) last.push(work)
-    else groups.push([work])
-  }
-  return groups
-}
-
 const applySegment = async (
   run: string,
   works: readonly Work[],

@@ -15,6 +15,8 @@ export type PackageWant =
       version?: string
       hold?: boolean
       minimal?: true
+      /** True: `minimal` also holds beside other packages, as with Ansible, at the cost of another apt run. */
+      staysMinimal?: true
       release?: string
       deb?: DebOptions
       /** Requires the newest version in the package lists. */

@@ -12,6 +12,7 @@ import {
   type Warning,
   writtenBy,
 } from '../../declare/resource.ts'
+import { consecutive } from '../../local/consecutive.ts'
 import { sequence } from '../../local/host-script.ts'
 import { need } from '../common/need.ts'
 import { type Read, reading } from '../common/reads.ts'
@@ -96,7 +97,10 @@ export const packageType: ResourceType<PackageWant, PackageHave> = reading(reads
     },
   },
   batches: {
-    applyAll: (inputs) => applyPackages(inputs),
+    applyAll: (inputs) =>
+      inputs.some(({ want }) => want.state === 'installed' && want.staysMinimal)
+        ? Promise.all(byMinimal(inputs).map(async (own) => ({ count: own.length, text: await applyPackages(own) })))
+        : applyPackages(inputs),
     // apt installs the recommended packages of all or of none
     transaction: (want, [first]) =>
       want.state === 'installed' && !want.deb && first?.was === 'absent'
@@ -193,8 +197,19 @@ const versionChange = (want: Wanted, have: Present): readonly Change[] => {
 const holdChange = (want: boolean | undefined, have: boolean): readonly Change[] =>
   want === undefined || want === have ? [] : [{ property: 'hold', from: have ? 'on' : 'off', to: want ? 'on' : 'off' }]
 
+type Input = ApplyInput<PackageWant, PackageHave>
+
+/** Consecutive packages that agree in `minimal`. A removal stays with the next installation, which may replace it. */
+const byMinimal = (inputs: readonly Input[]): readonly (readonly Input[])[] => {
+  const installed = (all: readonly Input[]) => all.flatMap(({ want }) => (want.state === 'installed' ? want : []))
+  const isMinimal = inputs.map((_, index) => (installed(inputs.slice(index))[0] ?? installed(inputs).at(-1))?.minimal)
+  return consecutive([...inputs.entries()], ([one], [next]) => isMinimal[one] === isMinimal[next]).map((group) =>
+    group.map(([, input]) => input),
+  )
+}
+
 // One apt run for all packages is faster than one run each.
-const applyPackages = async (inputs: readonly ApplyInput<PackageWant, PackageHave>[]): Promise<string> => {
+const applyPackages = async (inputs: readonly Input[]): Promise<string> => {
   const present = inputs.flatMap(({ id, want, have: observed, changes }) => {
     if (want.state === 'absent') return []
     const have = Unknown.is(observed) ? undefined : observed

@@ -14,7 +14,13 @@ import { asActor, give, ownerAndMode } from '../common/actor.ts'
 import { growingSteps } from '../common/complementary.ts'
 import { checkPath, parentOf } from '../common/declared.ts'
 import { NO_CONTENT, type PathState } from '../common/observe.ts'
-import { OWNER_AND_GROUP, type OwnerAndGroup, ownershipChanges, ownershipOf } from '../common/ownership.ts'
+import {
+  OWNER_AND_GROUP,
+  type OwnerAndGroup,
+  type Ownership,
+  ownershipChanges,
+  ownershipOf,
+} from '../common/ownership.ts'
 import { pathProbe } from '../common/path-probe.ts'
 import { completedBy, declaredOf, type Keeping, keptOf, resultingOwnership } from './kept.ts'
 
@@ -53,6 +59,12 @@ export type DirectoryWant = Keeping &
 /** From the top. */
 const parentsOf = (path: string): readonly string[] =>
   parentOf(path) === '/' ? [] : [...parentsOf(parentOf(path)), parentOf(path)]
+
+const isRoot = (name: string): boolean => /^(root|0+)$/.test(name)
+
+/** The group root usually has no members. The host checks that before it writes. */
+const isRootsAlone = ({ owner, group, mode }: Ownership): boolean =>
+  isRoot(owner) && /[0145]$/.test(mode) && (isRoot(group) || /[0145].$/.test(mode))
 
 export const directoryType: ResourceType<DirectoryWant, PathState> = {
   name: 'directory',
@@ -93,7 +105,7 @@ export const directoryType: ResourceType<DirectoryWant, PathState> = {
   },
   paths: {
     createsNothingElse: true,
-    opens: (id, { owner, mode }) => (/^(root|0+)$/.test(owner) && /[0145][0145]$/.test(mode) ? undefined : id),
+    opens: (id, ownership) => (isRootsAlone(ownership) ? undefined : id),
     writes: (path, { parents, ...ownership }) => [{ path, becomes: 'a directory', parents, user: ANY_USER, ownership }],
   },
   restarts: {

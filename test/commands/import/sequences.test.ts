@@ -383,3 +383,14 @@ test('copies a tree for one user and then for another, into a directory of the s
   )
   for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('pages/sub/index.html')], [[], 'edited'])
 })
+
+for (const owner of ['root', 'daemon'])
+  for (const file of ['group=root mode=0600', 'group=daemon mode=0640', 'group=root mode=0644'])
+    test(`writes root's file with ${file} into a directory of ${owner} with the mode 0775`, async (t) => {
+      const { run, path } = await openSite(t, [
+        `file: path=DIR/own state=directory owner=${owner} group=${owner} mode=0775`,
+        `copy: dest=DIR/own/a content=x owner=root ${file}`,
+      ])
+      for (const _ of [1, 2]) t.deepEqual((await run()).errors, [])
+      t.is(statSync(path('own/a')).uid, 0)
+    })

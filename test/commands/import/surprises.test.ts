@@ -464,3 +464,20 @@ test('names a function that a new playbook needs, and that a kept role lacks', a
 test('notes that a checkout has no branch', async (t) => {
   t.regex(await reportWith(t, '- git: repo=/a dest=/b version=main'), /1 task +the checkout is on no branch/)
 })
+
+test('says that the vars of a play are copied', async (t) => {
+  const site = '- hosts: all\n  become: true\n  vars: { port: 80 }\n  roles: [app]'
+  t.regex(await reportWith(t, GROUP, { 'site.yml': site }), /^Vars: those of the plays in site are copied/m)
+})
+
+test('does not ask for become when the inventory turns it on for all hosts', async (t) => {
+  const files = { 'site.yml': '- { hosts: all, roles: [app] }', hosts: 'a ansible_become=yes' }
+  t.notRegex(await reportWith(t, GROUP, files), /it lacks become/)
+  t.regex(await reportWith(t, GROUP, { ...files, hosts: 'a ansible_become=yes\nb' }), /it lacks become/)
+})
+
+test('finds a conflict of paths in its trial plan, also after a hole', async (t) => {
+  const tasks =
+    '- snap: name=a\n- file: path=/srv/a state=directory owner=ada\n- mount: path=/srv/a/b/c src=tmpfs fstype=tmpfs state=mounted'
+  t.regex(await reportWith(t, tasks), /^ {2}app: mount \/srv\/a\/b\/c is below what directory \/srv\/a gives/m)
+})
