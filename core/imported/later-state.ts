@@ -38,11 +38,15 @@ const followsItsEnd = (declaring: Declaring, resource: Resource): boolean => {
     .some((script) => ENDING.test(script) && script.includes(name))
 }
 
+/** The first options of a user decide about its group and its home, and a version may come from a source in between. */
+const dependsOnItsPlace = (resource: Resource): boolean =>
+  is(resource, 'user') ||
+  (is(resource, 'package') && ['latest', 'version', 'release'].some((key) => resource.want[key]))
+
 /** Whether a merge with the thing's earlier task would give that task options that must wait for their turn. */
 const waitsForTurn = (declaring: Declaring, resource: Resource, earlier: Resource): boolean =>
   !sameWant(earlier.want, resource.want) &&
-  // the options at a user's creation decide about its group and its home
-  (isEdit(resource) || is(resource, 'user') || sinceLastTask(declaring, resource).some(precedes(resource)))
+  (isEdit(resource) || dependsOnItsPlace(resource) || sinceLastTask(declaring, resource).some(precedes(resource)))
 
 /** The resource, with an identity of its own if it contradicts an earlier one, or restores what a command has ended. */
 export const asLaterState = (declaring: Declaring, resource: Resource): Resource => {

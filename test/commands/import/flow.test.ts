@@ -1,4 +1,5 @@
 import test from 'ava'
+import { identityOf } from '../../../core/declare/resource.ts'
 import { names, resourcesOf, textOf } from '../../../testing/index.ts'
 import fc from '../../property.ts'
 import { type Files, importedApp } from './project.ts'
@@ -140,4 +141,10 @@ test('loads a role whose dependency includes its tasks', async (t) => {
   })
   t.regex(code, /function\* dependencies/)
   t.deepEqual(names(resourcesOf(role)), ['file /app'])
+})
+
+test('asks for the latest version of a package only after the source that precedes that task', async (t) => {
+  const tasks = '- apt: name=nginx\n- apt_repository: repo="deb http://a.test/ b c"\n- apt: name=nginx state=latest'
+  const packages = resourcesOf((await importedApp(t, tasks)).role).filter(({ type }) => type.name === 'package')
+  t.is(new Set(packages.map(identityOf)).size, 2)
 })
