@@ -102,9 +102,11 @@ const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
   const { roles = [], tags = [] } = Object.groupBy(unionOf(drafts.map(({ partialTags }) => partialTags)), (tag) =>
     drafts.some(({ isRole, name }) => isRole && name === tag) ? 'roles' : 'tags',
   )
-  const { locked = [], values } = drafts[0]?.known ?? {}
+  const { locked = [], values, passwordScript } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
   return [
+    passwordScript !== undefined &&
+      `Vaults: ${shown(passwordScript)} is a script, which Caravan does not run. Give each run --vault-password-file <(${passwordScript}).`,
     keys.length > 0 &&
       `Vaults: if plans may show these keys, set this in a plain file of group_vars/all: caravan_shown_keys: [${all.join(', ')}]`,
     locked.length > 0 &&

@@ -54,6 +54,10 @@ export const unlogged = (task: Options, code: Code): Code => (task.has('@no_log'
 export const unguarded = (task: Options, options: Entries): Code => {
   const on = task.changes()
   if (on !== undefined) return task.command('shell', { ...options, on })
+  if (task.followsReply)
+    task.note(
+      'it counts as drift whenever its condition holds. If that is always, replace vars.always() with vars.everyRun()',
+    )
   return task.command(task.followsReply ? 'always' : 'everyRun', options)
 }
 

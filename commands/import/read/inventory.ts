@@ -21,6 +21,8 @@ export type KnownVars = Readonly<{
   /** The encrypted files that it could not open. */
   locked: readonly string[]
   vault: Vault
+  /** The file for the password of the vaults, if it is a script. */
+  passwordScript?: string | undefined
   /** Whether ansible.cfg or the inventory names root as the login, and nobody else. */
   logsInAsRoot?: boolean
   /** Whether ansible.cfg or each host turns `become` on. */
@@ -47,6 +49,13 @@ export const holdsVault = ({ value, isSecret }: Written): boolean => isSecret ==
 
 const hasMark = (value: unknown): boolean =>
   value instanceof Object && (VAULT in value || Object.values(value).some(hasMark))
+
+/** A pipe is not a file, so it keeps its password for the vaults. */
+const isScript = (path: string): boolean =>
+  isFile(path) &&
+  orNothing(() => [readText(path)])
+    .join()
+    .startsWith('#!/')
 
 const hasBecome = ({ vars }: LoadedHost): boolean => flagIn(String(vars.get('ansible_become')?.value)) === true
 
@@ -88,6 +97,7 @@ export const knownVarsAt = (path: string): KnownVars => {
     becomes: (config !== undefined && becomesIn(config)) || (hosts.length > 0 && hosts.every(hasBecome)),
     refusals: refusalsOf(hosts, config ?? new Map(), vault),
     unreadable,
+    passwordScript: [setting ?? []].flat().map(pathOf).find(isScript),
     lacksManaged:
       !values.has('ansible_managed') && hasPlaceholder(config?.get('defaults.ansible_managed')?.value ?? ''),
     locked: read.flatMap(({ file, text, layers }) => (layers.length === 0 && isVault(text) ? file : [])),

@@ -6,7 +6,8 @@
 import { misplaced } from '../../../core/converge/paths/root-alone.ts'
 import type { HostWithFacts } from '../../../core/declare/host.ts'
 import { allMistakes } from '../../../core/declare/mistakes.ts'
-import { hostsOfPlay, type Play, play } from '../../../core/declare/play.ts'
+import { namesInPatterns } from '../../../core/declare/patterns.ts'
+import { hostsNamed, hostsOfPlay, type Play, play } from '../../../core/declare/play.ts'
 import { describe, type Resource } from '../../../core/declare/resource.ts'
 import type { Role, RoleInput } from '../../../core/declare/role.ts'
 import { asCaravanError, CaravanError, DeclarationError } from '../../../core/errors.ts'
@@ -51,11 +52,14 @@ const roleAt = (at = ''): string | undefined => /.*\b(?:roles|playbooks)\/([^/]+
 const lineFor = ({ message, details: { at, resource = '', hint } }: DeclarationError): string =>
   lineOf([roleAt(at), message.startsWith(resource) ? '' : resource, message], hint)
 
+/** The errors of Jinja that Ansible does not have. */
+const LACKING = /: .*( not supported|cannot be listed|has only a part of)/
+
 /** An undefined var or a failed `assert` is left out, because Ansible stops there too. */
 const stopsOn = (plays: readonly Play[], host: HostWithFacts, hosts: readonly HostWithFacts[]): readonly string[] => {
   const { declared, errors } = declareAll(plays, host, hosts)
   const mistakes = errors.length === 0 ? [] : allMistakes(errors, () => declareAll(plays, host, hosts).errors)
-  const lacking = errors.filter(({ message }) => /: .* not supported/.test(message))
+  const lacking = errors.filter(({ message }) => LACKING.test(message))
   // the report has the holes that are in the code
   const holes = declared.filter(({ resource: { type, id } }) => type === holeType && id.startsWith('in '))
   const conflicts = misplaced(host.name, declared).map(({ message, details }) => {
@@ -69,19 +73,26 @@ const stopsOn = (plays: readonly Play[], host: HostWithFacts, hosts: readonly Ho
   ]
 }
 
+/** Ansible only warns of such a name. */
+const unknownExclusions = ({ on }: Play, hosts: readonly HostWithFacts[]): readonly string[] =>
+  namesInPatterns(on.match(/![^\s,:]+/g) ?? [])
+    .filter((name) => hosts.length > 0 && hostsNamed(name, { hosts }).length === 0)
+    .map((name) => `a play excludes ${name}, which has no host. Try: delete that name, or add it as an empty group`)
+
 /** Each play is tried for its first host, together with the other plays of that host. */
 const stopsOf = (plays: readonly Play[], { hosts, spare }: ReturnType<typeof trialHosts>): readonly string[] => {
   const selected = plays.map((own) => orNothing(() => hostsOfPlay(own, { hosts })))
   const has = (index: number, host: HostWithFacts) =>
     host === spare ? selected[index]?.length === 0 : selected[index]?.includes(host)
   const firsts = new Set(selected.map(([first]) => hosts.find((host) => host === first) ?? spare))
-  return [...firsts].flatMap((host) =>
+  const stops = [...firsts].flatMap((host) =>
     stopsOn(
       plays.filter((_, index) => has(index, host)),
       host,
       hosts,
     ),
   )
+  return [...plays.flatMap((own) => unknownExclusions(own, hosts)), ...stops]
 }
 
 /** `drafts`: with all that they import. `tried`: those of them to try. */

@@ -64,7 +64,7 @@ const KEEP_IT = 'put the value into a vault. Do not make a random one in the rol
 export const checkJinja = (texts: readonly string[], draft: Draft): void => {
   const problem = texts.map((text) => problemIn(text, draft)).find(Boolean)
   if (problem !== undefined)
-    unsupported(problem, /password|random/.test(problem) ? KEEP_IT : 'compute the value in TypeScript')
+    unsupported(problem, /lookup password|random/.test(problem) ? KEEP_IT : 'compute the value in TypeScript')
   for (const name of deepUses(texts, draft).names) {
     if (['change', 'inexact'].includes(draft.origins.get(name) ?? ''))
       unsupported(

@@ -481,3 +481,19 @@ test('finds a conflict of paths in its trial plan, also after a hole', async (t)
     '- snap: name=a\n- file: path=/srv/a state=directory owner=ada\n- mount: path=/srv/a/b/c src=tmpfs fstype=tmpfs state=mounted'
   t.regex(await reportWith(t, tasks), /^ {2}app: mount \/srv\/a\/b\/c is below what directory \/srv\/a gives/m)
 })
+
+const IF_THERE = '- { stat: path=/a, register: a }\n- command: /a update\n  when: a.stat.exists'
+
+// biome-ignore format: one case a line
+const NAMED: readonly (readonly [title: string, tasks: string, files: Files, expected: RegExp])[] = [
+  ['a list of the vars of a host', '- copy: dest=/a content={{ hostvars[inventory_hostname] | join }}', {}, /the vars of a host cannot be listed/],
+  ['an excluded host that the inventory lacks', GROUP, { hosts: 'web-1', 'site.yml': '- { hosts: "all,!nova", roles: [app] }' }, /^ {2}a play excludes nova/m],
+  ['a script for the password of a vault', GROUP, { 'ansible.cfg': '[defaults]\nvault_password_file = pass', pass: '#!/bin/sh' }, /^Vaults: \S*pass is a script/m],
+  ['the rounds of a hash', '- user: { name: a, password: "{{ word | password_hash }}" }', {}, /1 task +the hash has 5,000 rounds/],
+  ['a command that is drift', IF_THERE, {}, /1 task +it counts as drift/],
+]
+
+for (const [title, tasks, files, expected] of NAMED)
+  test(`names ${title}`, async (t) => {
+    t.regex(await reportWith(t, tasks, files), expected)
+  })
