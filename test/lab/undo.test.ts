@@ -196,6 +196,24 @@ slow('undoes a change that takes sudo from the user of the run', async (t) => {
   }
 })
 
+slow(
+  'reports the undo of a change that takes sudo, if a later resource of its script fails or changes data',
+  async (t) => {
+    const path = '/etc/sudoers.d/zz-terminal'
+    t.teardown(() => shell(`rm -f ${path} /run/toy-migrated; userdel toy-twin || :`))
+    const sudoers: Call = ['file', path, { content: 'Defaults:ops requiretty\n', mode: '0440' }]
+    const failing: Call = ['user', 'toy-twin', { home: '/proc/toy' }]
+    t.regex((await startSite([[sudoers, failing]], 'ops').ended).output, /undone: file \/etc\/sudoers/)
+    t.is(await shell('runuser -u ops -- sudo -n id -u'), '0')
+    const migration: Call = [
+      'command',
+      'migrate',
+      { run: 'touch /run/toy-migrated', unless: 'test -e /run/toy-migrated' },
+    ]
+    t.regex((await startSite([[sudoers, migration]], 'ops').ended).output, /not undone, because .*migrate/)
+  },
+)
+
 slow('stops an installed unit that has taken the port of the former one', async (t) => {
   const path = '/etc/systemd/system/rival.service'
   t.teardown(() => shell(`systemctl disable --now rival; rm ${path}`))

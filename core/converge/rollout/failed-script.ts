@@ -12,6 +12,7 @@ import { notUndone, passPoint, resultOf } from '../undo/outcome.ts'
 import { reporting } from '../undo/script.ts'
 import { afterUndo, goBack } from './going-back.ts'
 import { keyOf } from './look.ts'
+import { isLockedOut } from './spare-shell.ts'
 import { judgeTurn, type Turn } from './turn.ts'
 
 export const hasPassed = (wait: Entry, { before, passed, hostRun }: Turn): boolean => {
@@ -52,6 +53,8 @@ export const afterFailedScript = async (turn: Turn, ofWaiting: ReadonlySet<strin
   const isOld = failed !== undefined && isOldFault(failed, turn)
   const hadJournal = !isEmpty(hostRun)
   if (!hadJournal && !(isOld && policy.asksAll)) return { undo: undefined, isExcused: false }
+  if (hadJournal && (await isLockedOut(hostRun, turn.spare)))
+    return { undo: await goBack(turn, undefined, inCluster), isExcused: false }
   const result = hadJournal ? await resultOf(hostRun, reporting(input.id)) : undefined
   if (result !== undefined) return { undo: await afterUndo(result, turn), isExcused: false }
   const seen = await judgeTurn(turn, { ofWaiting })

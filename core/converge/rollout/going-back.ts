@@ -38,9 +38,11 @@ export const goBack = async (turn: Turn, seen: Judgement | undefined, inCluster?
   const stays = (reason: string) => notUndone(reason, hostRun, seen ?? { found: [], worse: [] }, input)
   const refusal = await inCluster?.awaitTurn().then(() => undefined, asCaravanError)
   if (refusal !== undefined) return stays(refusal.message)
-  const transport = ((await isLockedOut(hostRun, spare)) && spare) || hostRun.transport
-  const result = await resultOf({ transport }, undoingNow(input.id))
-  return result === undefined ? stays('another run holds the host') : afterUndo(result, turn, seen)
+  const onlyWay = (await isLockedOut(hostRun, spare)) ? spare : undefined
+  const result = await resultOf({ transport: onlyWay ?? hostRun.transport }, undoingNow(input.id))
+  if (result === undefined) return stays('another run holds the host')
+  // after a refusal, no check can be asked without sudo
+  return afterUndo(result, turn, seen ?? (onlyWay && { found: [], worse: [], behind: [] }))
 }
 
 /** Adds the outcome to the error with which a host leaves the run. */

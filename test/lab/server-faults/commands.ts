@@ -4,7 +4,11 @@ import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { on } from '../machines.ts'
 
-export type Call = readonly [type: 'compose' | 'directory' | 'file' | 'ready' | 'service', id: string, options?: object]
+export type Call = readonly [
+  type: 'command' | 'compose' | 'directory' | 'file' | 'ready' | 'service' | 'user',
+  id: string,
+  options?: object,
+]
 export type Roles = readonly (readonly Call[])[]
 
 export const shell = (script: string) => on('node-1', script)

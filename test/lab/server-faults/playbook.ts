@@ -1,5 +1,6 @@
 // The playbooks of commands.ts. ROLES has each role's calls as JSON, and PLAYBOOK is `site` or `status`.
 import {
+  command,
   compose,
   defineRole,
   directory,
@@ -10,11 +11,12 @@ import {
   service,
   site,
   status,
+  user,
   z,
 } from '../../../index.ts'
 import type { Roles } from './commands.ts'
 
-const TYPES = { compose, directory, file, ready, service }
+const TYPES = { command, compose, directory, file, ready, service, user }
 
 /** `true` for `reloadOn`, `restartOn` or `buildOn` stands for the role's earlier resources. */
 const resourcesOf = (calls: Roles[number]) => {
