@@ -86,7 +86,7 @@ test('rejects a file that only root can read in a directory that the same run gi
   const below = file(`${home}/.ssh/authorized_keys`, { content: 'x', mode: '0600' })
   for (const [given, opener] of [
     [directory(home, { owner: 'nobody' }), `directory ${home}`],
-    [directory(home, { mode: '0775' }), `directory ${home}`],
+    [directory(home, { group: 'nogroup', mode: '0775' }), `directory ${home}`],
     [user('caravan-test', { home }), 'user caravan-test'],
   ] as const) {
     const run = await toyRun([host], { first: () => [given], second: () => [directory(`${home}/.ssh`), below] })

@@ -54,8 +54,11 @@ const runCluster = (
   return toyRun(toys, {}, { plays, selected: new Set(plays.keys()), ...more })
 }
 
+/** On a slow computer, a wait for the servers has such an event too. */
 const applies = (result: Awaited<ReturnType<typeof toyRun>>) =>
-  result.events.flatMap((event) => (event.event === 'applied' ? [event.host] : []))
+  result.events.flatMap((event) =>
+    event.event === 'applied' && event.resource !== 'servers of toy' ? [event.host] : [],
+  )
 
 // Starting a server: it is up at once, and node-1 leads.
 const start = (dir: string) => [note(`${dir}/up`, ''), ...(dir.length > 0 ? [note(`${dir}/config`, '1')] : [])]
