@@ -86,7 +86,7 @@ module.registerHooks({
 const isMislabelled = ({ format, url }) =>
   format === 'commonjs-typescript' &&
   url.endsWith('.ts') &&
-  /^import (?!type ).* from /m.test(readFileSync(new URL(url), 'utf8'))
+  /^(im|ex)port (?!type |interface |\w+ = require|= )/m.test(readFileSync(new URL(url), 'utf8'))
 
 // Node does not strip types below node_modules, so a package of roles would need a build.
 const INSTALLED_TYPESCRIPT = /^file:.*\/node_modules\/.*\.m?ts$/

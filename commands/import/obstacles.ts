@@ -9,8 +9,6 @@ import type { Draft } from './write/draft.ts'
 const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
   [...new Set(sets.flatMap((set) => [...set]))].sort()
 
-const BY_SU = /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m
-
 const MOST_LISTED = 8
 
 const listed = (names: readonly string[], kind: string): string =>
@@ -45,62 +43,76 @@ const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
   ),
 ]
 
-/** Source: sudoers(5), login.defs(5), pam_umask(8) */
-const UMASK = /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/
+/** A line about the roles and playbooks whose text has the pattern. */
+type Sign = Readonly<{ pattern: RegExp; when?: (draft: Draft) => boolean; line: (names: string) => string }>
 
-const SERVICE = /^[ -]*(ansible\.builtin\.)?(service|systemd(_service)?):/m
+const usesSudo = ({ known }: Draft): boolean => !known.logsInAsRoot
 
-const PLAY_VARS = /^[ -]*vars:/m
-
-const REMOTE_USER = /^[ -]*remote_user:/m
+const SIGNS: readonly Sign[] = [
+  {
+    pattern: /^[^#\n]*\bbecome_method: *["']?(ansible\.builtin\.)?su\b/m,
+    when: usesSudo,
+    line: (names) =>
+      `Login: become_method: su is left out in ${names}. Unless the login is root, it needs sudo, which gets its become password.`,
+  },
+  {
+    pattern: /\bDefaults\b.*(?<!!)\brequiretty\b/,
+    when: usesSudo,
+    line: (names) =>
+      `Login: ${names} may set requiretty, with which Caravan cannot use sudo. Add Defaults:USER !requiretty for its login.`,
+  },
+  {
+    pattern: /^[ -]*remote_user:/m,
+    line: (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`,
+  },
+  {
+    pattern: /\bansible_managed\b/,
+    when: ({ known }) => known.lacksManaged === true,
+    line: (names) =>
+      `Templates: ansible.cfg has a placeholder in its text, so a plan would stop at ansible_managed in ${names}. Write plain text there.`,
+  },
+  {
+    pattern: /^[ -]*vars:/m,
+    when: ({ isRole }) => !isRole,
+    line: (names) =>
+      `Vars: those that stand in the playbook ${names} are copied into the code, so change them in both places, or move them to group_vars.`,
+  },
+  {
+    pattern: /^[ -]*(ansible\.builtin\.)?(service|systemd(_service)?):/m,
+    line: (names) =>
+      `Services: a run fails if a service of ${names} does not keep running, or if a unit that is part of it fails. Ansible checks neither. With undo in package.json, a failed run may put its files back.`,
+  },
+  {
+    // Source: sudoers(5), login.defs(5), pam_umask(8)
+    pattern: /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/,
+    line: (names) =>
+      `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
+  },
+  {
+    pattern: CHOSEN,
+    line: (names) =>
+      `Facts: a var chooses a fact in ${names}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
+  },
+]
 
 /** The settings in which a host, or the way to it, differs from Ansible's. */
 const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
-  const { refusals = [], unreadable = [], logsInAsRoot, lacksManaged } = drafts[0]?.known ?? {}
-  const about = (pattern: RegExp, line: (names: string) => string): readonly string[] => {
-    const names = new Set(drafts.filter(({ text }) => pattern.test(text)).map(({ name }) => name))
-    return names.size === 0 ? [] : [line(listed([...names], 'other role'))]
+  const { refusals = [], unreadable = [] } = drafts[0]?.known ?? {}
+  const linesOf = ({ pattern, when = () => true, line }: Sign) => {
+    const names = new Set(drafts.filter((draft) => when(draft) && pattern.test(draft.text)).map(({ name }) => name))
+    return names.size === 0 ? [] : line(listed([...names], 'other'))
   }
-  const su = (names: string) =>
-    `Login: become_method: su is left out in ${names}. Unless the login is root, it needs sudo, which gets its become password.`
-  const copied = [
-    ...new Set(drafts.filter(({ isRole, text }) => !isRole && PLAY_VARS.test(text)).map(({ name }) => name)),
-  ]
-  const managed = (names: string) =>
-    `Templates: ansible.cfg has a placeholder in its text, so a plan would stop at ansible_managed in ${names}. Write plain text there.`
   return [
     ...unreadable.map((reason) => `Inventory: ${reason}.`),
     ...refusals.map((refusal) => `Login: ${refusal}.`),
-    ...(logsInAsRoot ? [] : about(BY_SU, su)),
-    ...about(REMOTE_USER, (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`),
-    ...(lacksManaged ? about(/\bansible_managed\b/, managed) : []),
-    ...(copied.length === 0
-      ? []
-      : [
-          `Vars: those of the plays in ${listed(copied, 'other playbook')} are copied into the code, so change them in both places, or move them to group_vars.`,
-        ]),
-    ...about(
-      SERVICE,
-      (names) =>
-        `Services: a run fails if a service of ${names} does not keep running, or if a unit that is part of it fails. Ansible checks neither. With undo in package.json, a failed run may put its files back.`,
-    ),
-    ...about(
-      UMASK,
-      (names) =>
-        `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
-    ),
-    ...about(
-      CHOSEN,
-      (names) =>
-        `Facts: a var chooses a fact in ${names}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
-    ),
+    ...SIGNS.flatMap(linesOf),
   ]
 }
 
 const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
   const keys = unionOf(drafts.map(({ shownKeys }) => shownKeys))
   const { roles = [], tags = [] } = Object.groupBy(unionOf(drafts.map(({ partialTags }) => partialTags)), (tag) =>
-    drafts.some(({ isRole, name }) => isRole && name === tag) ? 'roles' : 'tags',
+    drafts.some(({ listedRoles }) => listedRoles.has(tag)) ? 'roles' : 'tags',
   )
   const { locked = [], values, passwordScript } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]

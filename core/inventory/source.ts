@@ -120,13 +120,14 @@ const isInventoryFile = (path: string): boolean =>
   !textOf(path).startsWith('#!/') &&
   !/^[\da-f]*[.:][\da-f.:]+[ \t]+[\w.-]+(\s|$)/m.test(textOf(path))
 
-const isUsualName = (path: string): boolean => USUAL.includes(basename(path)) || ENVIRONMENT.test(basename(path))
+export const isUsualName = (path: string): boolean => USUAL.includes(basename(path)) || ENVIRONMENT.test(basename(path))
 
 /** Such as `inventories/netcup`, `hosts.live` or `servers.ini`, if it has a group or a host's address. */
 const isLikelyInventory = (project: string, path: string): boolean =>
   /\b(hosts|inventory|inventories|servers)\b/.test(path) &&
-  !/\.(j2|md|txt|cfg|py|sh|bak|example|sample|dist)$/.test(path) &&
+  !/\.(j2|md|txt|cfg|conf|cnf|py|sh|bak|example|sample|dist)$/.test(path) &&
   isInventoryFile(join(project, path)) &&
+  !/^- /m.test(textOf(join(project, path))) &&
   /^(\[[\w.-]+\]|all:)|\bansible_(ssh_)?host[=:]/m.test(textOf(join(project, path)))
 
 /** The inventories of Ansible that a project has, relative to it. Only `-i` selects one that is not the default. */

@@ -7,7 +7,7 @@ import { type LoadedHost, load } from '../../../core/inventory/ansible/load.ts'
 import { scopeOf } from '../../../core/inventory/ansible/scope.ts'
 import { layered, refuseMerging, type Vars } from '../../../core/inventory/ansible/value.ts'
 import type { Vault } from '../../../core/inventory/ansible/vault-password.ts'
-import { defaultInventory, inventoriesIn, isAnsible } from '../../../core/inventory/source.ts'
+import { defaultInventory, inventoriesIn, isAnsible, isUsualName } from '../../../core/inventory/source.ts'
 
 /** A broken inventory does not end the import, which only loses what it could have known. */
 export const orNothing = <Item>(read: () => readonly Item[], note?: (error: CaravanError) => void): readonly Item[] => {
@@ -32,7 +32,11 @@ export const hostsIn = (root: string, config: Vars, vault: Vault) => {
     .filter((path) => !usual.includes(dirname(path)))
   const hosts = [...new Set([...usual, ...others])]
     .filter((path) => existsSync(path) && isAnsible(path))
-    .flatMap((path) => orNothing(() => load(path, [root, join(root, 'playbooks')], vault).hosts, note))
+    .flatMap((path) => {
+      // an error quotes its line, and another file may have a secret there
+      const isCertain = usual.includes(path) || isUsualName(path)
+      return orNothing(() => load(path, [root, join(root, 'playbooks')], vault).hosts, isCertain ? note : undefined)
+    })
   orNothing(() => [refuseMerging(config)], note)
   return { hosts, unreadable: [...unreadable] }
 }

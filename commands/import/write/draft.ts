@@ -42,6 +42,8 @@ export type Draft = Readonly<{
   tags: Set<string>
   /** The tags of a playbook that cover only a part of a role. */
   partialTags: Set<string>
+  /** The roles that the plays of a playbook list, and that `--tags` therefore takes. */
+  listedRoles: Set<string>
   /** The handlers that have become `restartOn` or `reloadOn`. */
   restarted: Set<string>
   /** By their file, and the keywords that their tasks inherit. */
@@ -141,6 +143,7 @@ export const newDraft = (name: string, directory: string, known: KnownVars, play
   shownKeys: new Set(),
   tags: new Set(),
   partialTags: new Set(),
+  listedRoles: new Set(),
   restarted: new Set(),
   functions: new Map(),
   exported: new Set(),

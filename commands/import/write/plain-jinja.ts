@@ -34,7 +34,8 @@ const withDefault = (
 const piecesOf = (jinja: string) => {
   const pieces = jinja.split(PLAIN)
   const [texts, references, defaults] = [0, 1, 2].map((offset) => pieces.filter((_, index) => index % 3 === offset))
-  const isPlain = !texts?.some((own) => hasJinja(own) || own.includes('\r'))
+  // Jinja drops a last line break, and Ansible puts it back only if the value lacks one
+  const isPlain = !texts?.some((own) => hasJinja(own) || own.includes('\r')) && !/\}\}\n+$/.test(jinja)
   return isPlain && texts && references && defaults ? { texts, references, defaults } : undefined
 }
 

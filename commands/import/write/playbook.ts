@@ -217,7 +217,7 @@ const writePlay = (play: Vars, file: YamlFile, { draft, library, project, tags: 
   const notes = Object.entries(NOTES).flatMap(([name, note]) => (play.has(name) ? comment(`Note: ${note}.`) : []))
   const tags = [...outer, ...tagsOf(play)]
   return {
-    tagged: parts.map(({ whole, inner }) => ({ whole: [...tags, ...whole], inner })),
+    tagged: parts.map(({ whole, inner, name }) => ({ whole: [...tags, ...whole], inner, name })),
     code: (partial) => {
       const entries = parts.map((part) => entryCode(part, partial))
       const all = { ...options, tags: tagsCode(tags, partial), roles: `[\n${entries.join(',\n')}]`, ...last }
@@ -264,6 +264,7 @@ export const writePlaybook = (path: string, library: Library, project: string): 
   const pieces = playsIn(path, { draft, library, project, trail: [], tags: [] })
   const partial = partialTags(pieces.flatMap(({ tagged }) => tagged))
   for (const tag of partial) draft.partialTags.add(tag)
+  for (const { name } of pieces.flatMap(({ tagged }) => tagged)) if (name !== undefined) draft.listedRoles.add(name)
   // the name of a role is accepted in any case, so it selects all that it can
   const names = [...library.tops.values()].map((top) => top.draft.name)
   const refused = new Set([...partial].filter((tag) => !names.includes(tag)))

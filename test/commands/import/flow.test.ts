@@ -148,3 +148,9 @@ test('asks for the latest version of a package only after the source that preced
   const packages = resourcesOf((await importedApp(t, tasks)).role).filter(({ type }) => type.name === 'package')
   t.is(new Set(packages.map(identityOf)).size, 2)
 })
+
+test('adds no line break to a var that ends with its own, as Ansible does', async (t) => {
+  const files = { 'defaults/main.yml': 'motd: "a\\n"' }
+  const { role } = await importedApp(t, '- copy: { dest: /a, content: "{{ motd }}\\n" }', files)
+  t.is(textOf(resourcesOf(role), '/a'), 'a\n')
+})

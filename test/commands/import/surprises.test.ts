@@ -467,7 +467,7 @@ test('notes that a checkout has no branch', async (t) => {
 
 test('says that the vars of a play are copied', async (t) => {
   const site = '- hosts: all\n  become: true\n  vars: { port: 80 }\n  roles: [app]'
-  t.regex(await reportWith(t, GROUP, { 'site.yml': site }), /^Vars: those of the plays in site are copied/m)
+  t.regex(await reportWith(t, GROUP, { 'site.yml': site }), /^Vars: those that stand in the playbook site are copied/m)
 })
 
 test('does not ask for become when the inventory turns it on for all hosts', async (t) => {
@@ -497,3 +497,19 @@ for (const [title, tasks, files, expected] of NAMED)
   test(`names ${title}`, async (t) => {
     t.regex(await reportWith(t, tasks, files), expected)
   })
+
+test('names a role that makes sudo require a terminal', async (t) => {
+  const tasks = '- copy: { dest: /etc/sudoers.d/a, content: "Defaults requiretty" }'
+  t.regex(await reportWith(t, tasks), /^Login: app may set requiretty/m)
+  t.notRegex(await reportWith(t, tasks.replace('requiretty', '!requiretty')), /requiretty/)
+})
+
+test('says that --tags does not take a role that only a task imports', async (t) => {
+  const site = '- { hosts: all, become: true, tasks: [{ import_role: name=app, tags: app }, group: name=b] }'
+  t.regex(await reportWith(t, GROUP, { 'site.yml': site }), /so it does not take app\./)
+})
+
+test('quotes nothing from a file that only looks like an inventory', async (t) => {
+  const files = { 'servers.conf': '[default]\nadmin:hunter2', 'hosts.old': '[a]\nadmin:hunter2' }
+  t.notRegex(await reportWith(t, GROUP, files), /hunter2|servers\.conf/)
+})
