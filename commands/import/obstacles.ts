@@ -99,7 +99,8 @@ const SIGNS: readonly Sign[] = [
 const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
   const { refusals = [], unreadable = [] } = drafts[0]?.known ?? {}
   const linesOf = ({ pattern, when = () => true, line }: Sign) => {
-    const names = new Set(drafts.filter((draft) => when(draft) && pattern.test(draft.text)).map(({ name }) => name))
+    const hasIt = ({ text, importedTexts }: Draft) => [text, ...importedTexts].some((own) => pattern.test(own))
+    const names = new Set(drafts.filter((draft) => when(draft) && hasIt(draft)).map(({ name }) => name))
     return names.size === 0 ? [] : line(listed([...names], 'other'))
   }
   return [

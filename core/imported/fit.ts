@@ -59,8 +59,21 @@ const refuseClosedParent = (resource: Resource, declaring: Declaring): void => {
   }
 }
 
+/** Root enters a directory with any mode, and its owner does not. */
+const refuseUnenterable = (resource: Resource, declaring: Declaring): void => {
+  for (const parent of writtenBy(resource).map(({ path }) => dirname(path))) {
+    const { owner = 'root', mode = '' } = declaredAt(declaring, parent)
+    if (!/^(root|0)$/.test(owner) && /[0246]\d\d$/.test(mode))
+      throw new Unsupported(`${owner} works in ${parent} in place of root, and cannot enter it with the mode ${mode}`, {
+        at: resource.at,
+        hint: 'give its owner the permission x',
+      })
+  }
+}
+
 export const requireOpenParent = (declaring: Declaring, resource: Resource): void => {
   if (resource.want.isPinned) return
+  refuseUnenterable(resource, declaring)
   refuseClosedParent(resource, declaring)
   refuseSharedParent(resource, placesAt(declaring), declaring)
 }

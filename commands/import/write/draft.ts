@@ -32,6 +32,8 @@ export type Draft = Readonly<{
   isRole: boolean
   /** The text of its tasks, vars and templates. */
   text: string
+  /** The text of each playbook that it imports. */
+  importedTexts: string[]
   /** All values that its files of vars have for a name. */
   values: ReadonlyMap<string, readonly Written[]>
   known: KnownVars
@@ -138,6 +140,7 @@ export const newDraft = (name: string, directory: string, known: KnownVars, play
     '\n',
   ),
   values: playbook === undefined ? valuesOf(directory) : new Map(),
+  importedTexts: [],
   known,
   types: new Map(),
   shownKeys: new Set(),

@@ -231,6 +231,7 @@ const playsIn = (path: string, writing: Writing): readonly Piece[] => {
   if (file.top.items === undefined)
     throw wrong(file.top.at, 'a playbook must be a list of plays', 'name a playbook, or the directory of a role')
   const trail = [...writing.trail, path]
+  if (trail.length > 1) writing.draft.importedTexts.push(file.lines.join('\n'))
   return file.top.items.flatMap(({ entries = new Map<string, Written>(), at }) => {
     if (entries.has('hosts')) return writePlay(entries, file, writing)
     const [key, written] = [...entries].find(([name]) => /^(import_playbook|include)$/.test(shortName(name))) ?? []

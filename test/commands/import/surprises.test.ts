@@ -513,3 +513,17 @@ test('quotes nothing from a file that only looks like an inventory', async (t) =
   const files = { 'servers.conf': '[default]\nadmin:hunter2', 'hosts.old': '[a]\nadmin:hunter2' }
   t.notRegex(await reportWith(t, GROUP, files), /hunter2|servers\.conf/)
 })
+
+test('names a file in a directory that its owner cannot enter', async (t) => {
+  const tasks = '- file: path=/srv/logs state=directory owner=ada mode=0664\n- file: path=/srv/logs/a state=touch'
+  t.regex(await reportWith(t, tasks), /app: ada works in \/srv\/logs in place of root, and cannot enter it/)
+  t.notRegex(await reportWith(t, tasks.replace('0664', '0764')), /Trial plan/)
+})
+
+test('names the remote_user of a playbook that another imports', async (t) => {
+  const files = {
+    'site.yml': '- import_playbook: web.yml',
+    'web.yml': '- hosts: all\n  remote_user: ops\n  roles: [app]',
+  }
+  t.regex(await reportWith(t, GROUP, files), /^Login: remote_user is left out in site/m)
+})
