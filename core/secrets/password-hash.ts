@@ -4,7 +4,7 @@ import { Secret } from './secret.ts'
 // The hash is slow by design, and all hosts ask for the same one.
 const known = new Map<string, string>()
 
-/** The crypt(5) hash of a password (SHA-512, 5000 rounds). A stored `salt` keeps it the same in each run. */
+/** The crypt(5) hash of a password (SHA-512). A stored `salt` keeps it the same in each run, and may start with `rounds=N$`. Default: 5000. */
 export const passwordHash = (password: Secret, salt: Secret): Secret => {
   const key = `${password.mark} ${salt.mark}`
   const hash = known.get(key) ?? encrypt(password.reveal(), `$6$${salt.reveal()}`)

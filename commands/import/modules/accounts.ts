@@ -49,7 +49,7 @@ export const withPlainPassword = (task: Task): Task => {
 
 const passwordOf = (task: Options): Code | undefined => {
   if (task.has(PLAIN_PASSWORD)) {
-    task.note('the hash has 5,000 rounds, where Ansible has 656,000. For those, keep the hash itself in a vault')
+    task.note('a new hash has 5,000 rounds, where Ansible has 656,000. For those, keep the hash itself in a vault')
     return task.need('secret', PLAIN_PASSWORD)
   }
   task.ignore('password')

@@ -58,13 +58,18 @@ export const readsReply = (texts: readonly string[], draft: Draft): boolean =>
       /^(ansible_(packages|services)|(ansible_)?getent_\w+)$/.test(name),
   )
 
-const KEEP_IT = 'put the value into a vault. Do not make a random one in the role, which runs several times in a run'
+const wayAround = (problem: string): string => {
+  if (problem.includes('password_hash'))
+    return 'give user() the password itself with vars.secret(), or keep its hash in a vault'
+  return /lookup \S*password|random/.test(problem)
+    ? 'put the value into a vault. Do not make a random one in the role, which runs several times in a run'
+    : 'compute the value in TypeScript'
+}
 
 /** @throws Unsupported unless a run can render these texts of a task */
 export const checkJinja = (texts: readonly string[], draft: Draft): void => {
   const problem = texts.map((text) => problemIn(text, draft)).find(Boolean)
-  if (problem !== undefined)
-    unsupported(problem, /lookup password|random/.test(problem) ? KEEP_IT : 'compute the value in TypeScript')
+  if (problem !== undefined) unsupported(problem, wayAround(problem))
   for (const name of deepUses(texts, draft).names) {
     if (['change', 'inexact'].includes(draft.origins.get(name) ?? ''))
       unsupported(

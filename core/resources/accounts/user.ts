@@ -209,6 +209,7 @@ const applyUser = ({ id, want, have, changes }: ApplyInput<UserWant, UserHave>):
 
 const isHashOf = (password: Secret, hash = ''): boolean => {
   if (isStoredForm(password)) return password.reveal() === hash
-  const [, salt] = /^\$6\$([\w./]{1,16})\$/.exec(hash) ?? []
+  // Ansible has 656,000 rounds, which take under a second. The host must not ask for many more
+  const [, salt] = /^\$6\$((?:rounds=[1-9]\d{3,5}\$)?[\w./]{1,16})\$/.exec(hash) ?? []
   return salt !== undefined && !salt.includes('_') && passwordHash(password, Secret.of('salt', salt)).reveal() === hash
 }

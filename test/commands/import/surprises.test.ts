@@ -489,7 +489,7 @@ const NAMED: readonly (readonly [title: string, tasks: string, files: Files, exp
   ['a list of the vars of a host', '- copy: dest=/a content={{ hostvars[inventory_hostname] | join }}', {}, /the vars of a host cannot be listed/],
   ['an excluded host that the inventory lacks', GROUP, { hosts: 'web-1', 'site.yml': '- { hosts: "all,!nova", roles: [app] }' }, /^ {2}a play excludes nova/m],
   ['a script for the password of a vault', GROUP, { 'ansible.cfg': '[defaults]\nvault_password_file = pass', pass: '#!/bin/sh' }, /^Vaults: \S*pass is a script/m],
-  ['the rounds of a hash', '- user: { name: a, password: "{{ word | password_hash }}" }', {}, /1 task +the hash has 5,000 rounds/],
+  ['the rounds of a hash', '- user: { name: a, password: "{{ word | password_hash }}" }', {}, /1 task +a new hash has 5,000 rounds/],
   ['a command that is drift', IF_THERE, {}, /1 task +it counts as drift/],
 ]
 

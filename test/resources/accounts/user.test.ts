@@ -137,6 +137,7 @@ needs('private-host')('law: sets a password that the host accepts, and sends onl
     const { stdout: hash } = await sh(`perl -e 'print crypt("word", $ARGV[0])' '${setting}'`)
     await applyOnce(ada(hash), world.options)
     t.deepEqual(await differences(ada(hash), world.options), [])
+    if (setting.startsWith('$6$')) t.deepEqual(await differences(ada('word'), world.options), [])
     t.is((await sh(`perl -e '${accepts}' word`, world.options)).stdout, '1', setting)
   }
   await applyOnce(ada('!'), world.options)
