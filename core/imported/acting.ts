@@ -1,6 +1,8 @@
 /** The parts of `Vars` that declare `file` and `command` with Ansible's defaults. */
+
 import { statSync } from 'node:fs'
 import { basename, extname } from 'node:path'
+import { amended } from '../declare/amended.ts'
 import type { OwnershipOptions } from '../resources/common/ownership.ts'
 import { type FileOptions, file } from '../resources/files/file.ts'
 import { type CommandOptions, command } from '../resources/run/command.ts'
@@ -85,7 +87,8 @@ export const runningWith = (label: (name: string) => string) => ({
     directories(path, ownership),
     changesOfAll(path, ownership).map(({ what, run, test }) => {
       const unless = sh`! find -H ${path} ! -type l ! ${test} 2>&1 | grep -q .`
-      return command(label(`${what} of all in ${path}`), asCommand({ run, unless }))
+      const changing = command(label(`${what} of all in ${path}`), asCommand({ run, unless }))
+      return amended(changing, { givesAll: { path, ownership } })
     }),
   ],
   /** A `command` in `sh`, with an hour. Without `user`, it starts in /root. With `on`, it has `alreadyDone`. */

@@ -14,6 +14,7 @@ const localLogin = (task: Options, administrator: string): void => {
 /** Returns the password. */
 const mysqlLogin = (task: Options): Code | undefined => {
   localLogin(task, 'root')
+  task.expect('login_port', '3306')
   return task.read('content', 'login_password')
 }
 
@@ -114,7 +115,7 @@ export const DATABASES: Mappings = {
     if (task.raw('name|user') === '' || (isRoot && task.has('priv')))
       unsupported(
         'it changes the privileges of root, or the anonymous user',
-        "leave it out, because Debian's MariaDB starts with both closed",
+        "for root, delete priv and import again, which keeps the password. Debian's MariaDB has no anonymous user",
       )
     return call('mysqlUser', task.need('text', 'name|user'), {
       host: task.read('text', 'host'),

@@ -89,7 +89,8 @@ export const userType: ResourceType<UserWant, UserHave> = {
         have,
       )
     if (have.state === 'absent') return [creation()]
-    const changed = PROPERTIES.filter((property) => want[property] !== undefined && want[property] !== have[property])
+    const found = { ...have, home: have.home.replace(/(?<=.)\/+$/, '') }
+    const changed = PROPERTIES.filter((key) => ![undefined, have[key], found[key]].includes(want[key]))
     return [
       ...changed.map((property) => ({ property, from: shown(have[property]), to: shown(want[property]) })),
       ...joins(want.groups, have),

@@ -394,3 +394,14 @@ for (const owner of ['root', 'daemon'])
       for (const _ of [1, 2]) t.deepEqual((await run()).errors, [])
       t.is(statSync(path('own/a')).uid, 0)
     })
+
+test('counts only the last mode of a directory that a later recurse reaches', async (t) => {
+  const { run, path } = await openSite(t, [
+    'file: path=DIR/w/a state=directory mode=0775',
+    'file: path=DIR/w mode=0750 recurse=yes',
+  ])
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, statSync(path('w/a')).mode & 0o777], [[], 0o750])
+  t.is((await run({ check: true })).exit, 0)
+  chmodSync(path('w/a'), 0o700)
+  t.is((await run({ check: true })).exit, 2)
+})

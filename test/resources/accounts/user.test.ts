@@ -24,6 +24,7 @@ diffTable(userType, [
   ['nothing asked', want(), have, []],
   ['system is for new ones', want({ system: true }), have, []],
   ['equal', want({ uid: 990, group: 'nomad', home: '/home/nomad', shell: '/bin/sh', groups: ['adm'] }), have, []],
+  ['a home with a last slash', want({ home: '/home/nomad' }), { ...have, home: '/home/nomad/' }, []],
   ['uid', want({ uid: 0 }), have, ['uid: 990 → 0', 'its files in /home/nomad: 990:nomad → 0:nomad']],
   ['group', want({ group: 'adm' }), have, ['group: nomad → adm', 'its files in /home/nomad: 990:nomad → 990:adm']],
   [
