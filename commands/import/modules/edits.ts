@@ -10,8 +10,9 @@ const edit = (task: Options, resource: (path: Code) => Code, factory = 'ownPermi
   fileOptions(task)
   const path = task.need('path', PATH)
   const permissions = permissionsOf(path, ownership(task), factory)
-  const mayBeMissing = permissions && task.raw('state') === 'absent'
-  return several(resource(path), mayBeMissing ? `${task.method('exists', path)} && (${permissions})` : permissions)
+  if (!permissions) return resource(path)
+  const ifExists = () => `${task.method('exists', path)} && (${permissions})`
+  return several(resource(path), task.choose('state', 'present', { present: () => permissions, absent: ifExists }))
 }
 
 const isAtStart = (task: Options): boolean => task.raw('insertbefore|insertafter') === 'BOF'

@@ -405,3 +405,11 @@ test('counts only the last mode of a directory that a later recurse reaches', as
   chmodSync(path('w/a'), 0o700)
   t.is((await run({ check: true })).exit, 2)
 })
+
+for (const state of ['absent', 'present'])
+  test(`gives a missing file an owner only if a var makes its block ${state}`, async (t) => {
+    const task = `blockinfile: path=DIR/a block=x create=yes owner=daemon state={{ own | default('${state}') }}`
+    const { run, path } = await openSite(t, [task])
+    t.deepEqual((await run()).errors, [])
+    t.is(statSync(path('a'), { throwIfNoEntry: false })?.uid, state === 'present' ? DAEMON : undefined)
+  })
