@@ -30,6 +30,7 @@ import { borrowedHandlers, type Library, listedRole, ownHandlers } from './role.
 import { holdsSecret } from './secrets.ts'
 import { entryCode, type Part, partialTags, type Tagged, taggedList, taggedRole, tagsCode } from './tags.ts'
 import { writeTasks } from './tasks.ts'
+import { checkPlayVars } from './uses.ts'
 
 /** `project`: where the code goes. */
 type Writing = Readonly<{
@@ -205,6 +206,7 @@ const writePlay = (play: Vars, file: YamlFile, { draft, library, project, tags: 
   const usable = (name: string) =>
     play.get(name)?.value && !needOf(name, play.get(name) as Written, play) ? play.get(name) : undefined
   const vars = itemsOf(usable('vars')).flatMap(({ entries = [] }) => [...entries])
+  checkPlayVars(vars, place)
   const options = {
     name: literal(`${basename(file.path)} ${textsOf(play.get('name') ?? play.get('hosts'))}`),
     on: literal(patternOf(usable('hosts'))),

@@ -2,7 +2,7 @@
 import { unsupported } from '../../../core/imported/stop.ts'
 import { lackOf, type Uses, usesOf } from '../read/jinja.ts'
 import { textsIn, type Written } from '../read/yaml.ts'
-import type { Draft } from './draft.ts'
+import { type Draft, type Place, reachedFrom, record } from './draft.ts'
 
 /** All values of a var in the role's files and in the inventory. */
 export const valuesOf = (name: string, { values, known }: Draft): readonly Written[] => [
@@ -87,3 +87,13 @@ export const mayBeUnset = (expression: string, { values }: Draft): boolean =>
 /** The vars that these texts read, and that a hole sets. */
 export const awaitedIn = (texts: readonly string[], draft: Draft): readonly string[] =>
   deepUses(texts, draft).names.filter((name) => draft.origins.get(name) === 'hole')
+
+/** Records the vars of a play that a run cannot render, if its tasks or roles name them. */
+export const checkPlayVars = (vars: readonly (readonly [string, Written])[], place: Place): void => {
+  const texts = [...reachedFrom([place.draft])].flatMap(({ text, importedTexts }) => [text, ...importedTexts])
+  for (const [name, { value, at }] of vars) {
+    const { problem } = deepUses(textsIn(value), place.draft)
+    const use = new RegExp(`\\b${name.replaceAll(/\W/g, '.')}\\b(?!:)`)
+    if (problem !== undefined && texts.some((text) => use.test(text))) record(place, at, `the var ${name}: ${problem}`)
+  }
+}

@@ -527,3 +527,13 @@ test('names the remote_user of a playbook that another imports', async (t) => {
   }
   t.regex(await reportWith(t, GROUP, files), /^Login: remote_user is left out in site/m)
 })
+
+test('names a var of a play that Caravan cannot render', async (t) => {
+  const site = '- { hosts: all, become: true, vars: { nic: "{{ ansible_interfaces | first }}" }, roles: [app] }'
+  const reportFor = (tasks: string) => reportWith(t, tasks, { 'site.yml': site })
+  t.regex(
+    await reportFor('- snap: name={{ nic }}'),
+    /site\.yml:1: the var nic: Caravan does not have ansible_interfaces/,
+  )
+  t.regex(await reportFor(GROUP), /Whole: 1 of 1 playbook/)
+})
