@@ -89,6 +89,11 @@ const SIGNS: readonly Sign[] = [
       `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
   },
   {
+    pattern: /\bchattr +-\w*i/,
+    line: (names) =>
+      `Files: ${names} may unlock an immutable file. A plan refuses to change such a file, so write it in the command that unlocks it.`,
+  },
+  {
     pattern: CHOSEN,
     line: (names) =>
       `Facts: a var chooses a fact in ${names}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,

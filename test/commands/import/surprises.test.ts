@@ -537,3 +537,7 @@ test('names a var of a play that Caravan cannot render', async (t) => {
   )
   t.regex(await reportFor(GROUP), /Whole: 1 of 1 playbook/)
 })
+
+test('names a role that unlocks an immutable file', async (t) => {
+  t.regex(await reportWith(t, '- command: chattr -i /etc/resolv.conf'), /^Files: app may unlock/m)
+})
