@@ -98,13 +98,13 @@ const nextSteps = (drafts: readonly Draft[], project: string): readonly string[]
 }
 
 /** Each is judged alone, as its own import would be. Its mistakes do not count against the directory. */
-const judged = async (path: string, known: KnownVars) => {
+const judged = (path: string, known: KnownVars) => {
   const { drafts, errors } = draftsOf([path], dirname(path), false, known)
   const draft = drafts.find(({ isRole }) => !isRole) ?? newDraft('', dirname(path), known, '')
   const mistakes = errors.map(({ message }) => ({ at: shown(path), reason: message }))
   const playbook = playbookOf(draft)
-  const stops = errors.length === 0 ? await trialPlan(drafts, [draft], dirname(path), known) : []
-  return { drafts, stops, playbook: { ...playbook, name: shown(path), needs: [...mistakes, ...playbook.needs] } }
+  const tryPlan = () => trialPlan(drafts, errors.length === 0 ? [draft] : [], dirname(path), known)
+  return { drafts, tryPlan, playbook: { ...playbook, name: shown(path), needs: [...mistakes, ...playbook.needs] } }
 }
 
 /** The playbooks, and the roles that none of `all` uses. Another role may need the vars of its caller. */
@@ -127,7 +127,7 @@ export const importAnsible = async (
   if (!check || json || drafts.length === 0) throwAll(errors)
   const summaries = drafts.map(summaryOf)
   const found = paths.filter(isDirectory).flatMap(playbooksIn)
-  const others = await Promise.all((check ? found : []).map((path) => judged(path, known)))
+  const others = check ? found.map((path) => judged(path, known)) : []
   const playbooks = [
     ...drafts.filter(({ isRole }) => !isRole).map(playbookOf),
     ...others.map(({ playbook }) => playbook),
@@ -144,9 +144,10 @@ export const importAnsible = async (
   const after = check ? [] : ['', ...files, '', ...nextSteps(drafts, project)]
   const roles = summaries.filter(({ kind }) => kind === 'role')
   const all = [...drafts, ...others.flatMap((other) => other.drafts)]
-  const stops = errors.length === 0 ? await trialPlan(drafts, topsAmong(drafts, all), place, known) : []
-  const trial = trialLines([...others.flatMap((other) => other.stops), ...stops])
+  const stops: string[] = []
+  for (const { tryPlan } of others) stops.push(...(await tryPlan()))
+  if (errors.length === 0) stops.push(...(await trialPlan(drafts, topsAmong(drafts, all), place, known)))
   const report = reportOf(playbooks, roles, all, verbose)
-  process.stdout.write(report + [...trial, ...after].map((line) => `${safeLine(line)}\n`).join(''))
+  process.stdout.write(report + [...trialLines(stops), ...after].map((line) => `${safeLine(line)}\n`).join(''))
   throwAll(errors)
 }

@@ -1,7 +1,7 @@
 /** The hosts and roles that a command line selects. */
 import { readFileSync } from 'node:fs'
 import { CONTROLLER, type Host } from '../../core/declare/host.ts'
-import { hostsMatching, isName, isUnnamedIn, namesInPatterns } from '../../core/declare/patterns.ts'
+import { excludedNames, hostsMatching, isName, isUnnamedIn, namesInPatterns } from '../../core/declare/patterns.ts'
 import { hostsOfPlay, type Play } from '../../core/declare/play.ts'
 import { FactsRequiredError, ifAvailable, UnavailableError } from '../../core/declare/private-network.ts'
 import { ownVarsOf, type Role } from '../../core/declare/role.ts'
@@ -121,7 +121,7 @@ const errorOf = (work: () => unknown): readonly UnavailableError[] => {
 export const skippedNames = ({ role, on }: Play, inventory: Inventory): readonly string[] => {
   if (!role.isImported || on === CONTROLLER) return []
   const known = [...inventory.hosts.map(({ name }) => name), ...Object.keys(inventory.groups), 'all']
-  const excluded = namesInPatterns(on.match(/![^\s,:]+/g) ?? [])
+  const excluded = excludedNames(on)
   return namesInPatterns([on]).filter((name) => !known.includes(name) && !excluded.includes(name))
 }
 

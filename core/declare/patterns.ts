@@ -99,3 +99,6 @@ const wildcard = (sign: string, not?: string, among?: string): string =>
   among === undefined
     ? ({ '*': '.*', '?': '.' }[sign] ?? `\\${sign}`)
     : `[${not ? '^' : ''}${among.replaceAll(/[\\^[]/g, '\\$&')}]`
+
+/** The names after a `!`. */
+export const excludedNames = (pattern: string): readonly string[] => namesInPatterns(pattern.match(/![^\s,:]+/g) ?? [])

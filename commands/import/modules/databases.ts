@@ -115,7 +115,7 @@ export const DATABASES: Mappings = {
     if (task.raw('name|user') === '' || (isRoot && task.has('priv')))
       unsupported(
         'it changes the privileges of root, or the anonymous user',
-        "for root, delete priv and import again, which keeps the password. Debian's MariaDB has no anonymous user",
+        "for root, delete priv and import again, which keeps the password. Debian's MariaDB does not have an anonymous user",
       )
     return call('mysqlUser', task.need('text', 'name|user'), {
       host: task.read('text', 'host'),

@@ -6,7 +6,7 @@
 import { misplaced } from '../../../core/converge/paths/root-alone.ts'
 import type { HostWithFacts } from '../../../core/declare/host.ts'
 import { allMistakes } from '../../../core/declare/mistakes.ts'
-import { namesInPatterns } from '../../../core/declare/patterns.ts'
+import { excludedNames } from '../../../core/declare/patterns.ts'
 import { hostsNamed, hostsOfPlay, type Play, play } from '../../../core/declare/play.ts'
 import { describe, type Resource } from '../../../core/declare/resource.ts'
 import type { Role, RoleInput } from '../../../core/declare/role.ts'
@@ -75,9 +75,12 @@ const stopsOn = (plays: readonly Play[], host: HostWithFacts, hosts: readonly Ho
 
 /** Ansible only warns of such a name. */
 const unknownExclusions = ({ on }: Play, hosts: readonly HostWithFacts[]): readonly string[] =>
-  namesInPatterns(on.match(/![^\s,:]+/g) ?? [])
+  excludedNames(on)
     .filter((name) => hosts.length > 0 && hostsNamed(name, { hosts }).length === 0)
-    .map((name) => `a play excludes ${name}, which has no host. Try: delete that name, or add it as an empty group`)
+    .map(
+      (name) =>
+        `a play excludes ${name}, which does not match a host. Try: delete that name, or add it as an empty group`,
+    )
 
 /** Each play is tried for its first host, together with the other plays of that host. */
 const stopsOf = (plays: readonly Play[], { hosts, spare }: ReturnType<typeof trialHosts>): readonly string[] => {

@@ -3,7 +3,7 @@ import { hasJinja } from '../../../core/inventory/ansible/value.ts'
 import { type Task, tasksIn, withInner } from '../read/tasks.ts'
 import { readYaml, yamlAt } from '../read/yaml.ts'
 import { type Code, literal, object } from './code.ts'
-import type { Draft } from './draft.ts'
+import { type Draft, reachedFrom } from './draft.ts'
 import { tagsOf } from './keywords.ts'
 
 /** A role or a list of tasks in a play. `whole`: the tags of all its tasks. `inner`: those of any. */
@@ -26,8 +26,7 @@ export const taggedList = (tasks: readonly Task[]): Tagged => ({
 
 /** `entry`: its entry in `roles`. */
 export const taggedRole = (entry: Task, role: Draft | undefined): Tagged => {
-  const reached = new Set(role && [role])
-  for (const { imports } of reached) for (const other of imports.keys()) reached.add(other)
+  const reached = reachedFrom(role ? [role] : [])
   const main = role && !role.definition.dependencies ? yamlAt(`${role.directory}/tasks/main`) : undefined
   const own = main === undefined ? [] : taggedList(tasksIn(readYaml(main).top, readYaml(main))).whole
   const inner = [...reached].flatMap(({ tags }) => [...tags])

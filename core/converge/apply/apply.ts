@@ -70,7 +70,6 @@ export const apply = async (
   }
 }
 
-/** Splits the works into groups of neighbours that belong together. */
 const applySegment = async (
   run: string,
   works: readonly Work[],

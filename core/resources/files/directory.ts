@@ -62,7 +62,7 @@ const parentsOf = (path: string): readonly string[] =>
 
 const isRoot = (name: string): boolean => /^(root|0+)$/.test(name)
 
-/** The group root usually has no members. The host checks that before it writes. */
+/** The group root is usually empty. The host checks that before it writes. */
 const isRootsAlone = ({ owner, group, mode }: Ownership): boolean =>
   isRoot(owner) && /[0145]$/.test(mode) && (isRoot(group) || /[0145].$/.test(mode))
 

@@ -461,7 +461,7 @@ test('names a function that a new playbook needs, and that a kept role lacks', a
   t.notRegex(await reportOn(project), /does not export/)
 })
 
-test('notes that a checkout has no branch', async (t) => {
+test('notes the detached HEAD of a checkout', async (t) => {
   t.regex(await reportWith(t, '- git: repo=/a dest=/b version=main'), /1 task +the checkout is on no branch/)
 })
 
