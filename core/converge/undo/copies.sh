@@ -32,7 +32,9 @@ save_input() {
   if "$4" && [ -f "$path" ]; then : >"$copy.same"; fi
   print_input_state "$path" "$copy" >"$copy.old"
   if [ ! -e "$copy.same" ] && { [ -L "$path" ] || [ -e "$path" ]; }; then
-    tar_as_actor "${path%/*}/" --no-unquote --no-recursion -c "./${path##*/}" >"$copy.tar"
+    # status 1: it has changed meanwhile, which does not spoil the attributes of a directory. Source: tar(1)
+    tar_as_actor "${path%/*}/" --no-unquote --no-recursion -c "./${path##*/}" >"$copy.tar" ||
+      { [ $? = 1 ] && [ -s "$copy.tar" ] && grep -q '^directory ' "$copy.old"; }
   fi
   printf '%s.' "$path" >"$copy.path"
   echo "${copy##*/}" >>"${copy%/*}/order"

@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
 import type { Resource } from '../../../core/declare/resource.ts'
@@ -73,6 +75,20 @@ test('removes the parents that a new directory has brought', async (t) => {
   const { dir, etc, run, before } = host(t)
   await run(program(dir, [c.directory(`${etc}/a/b/c`, { parents: true })], 'false'))
   t.is(inDirectory(etc, SNAPSHOT), before)
+})
+
+test('undoes a change below a directory in which a program keeps creating files', async (t) => {
+  const { dir, etc, run, before } = host(t)
+  const script = "console.log(); for (;;) { fs.mkdirSync('busy'); fs.rmdirSync('busy') }"
+  const writer = spawn(process.execPath, ['-e', script], { cwd: `${etc}/sub` })
+  t.teardown(() => void writer.kill())
+  await once(writer.stdout, 'data')
+  // each of them saves its parent, which changes during only some of the saves
+  const below = Array.from({ length: 20 }, (_, name) => c.directory(`${etc}/sub/${name}`, { parents: true }))
+  await run(program(dir, below, 'false'))
+  writer.kill()
+  await once(writer, 'close')
+  t.is(inDirectory(etc, `rm -df sub/busy; ${SNAPSHOT}`), before)
 })
 
 test('warns in the plan of a change that was undone, but not of its correction', async (t) => {
