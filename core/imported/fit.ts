@@ -10,7 +10,7 @@ import { directories } from './paths.ts'
 import { type Fit, movedTo, type Places, placesAt } from './places.ts'
 import { refuseSharedParent } from './shared-parent.ts'
 import { Unsupported } from './stop.ts'
-import { declaredAt, pathOf } from './trail.ts'
+import { declaredAt, is, pathOf } from './trail.ts'
 import { asInAnsible } from './variants.ts'
 
 /** The owner and the mode belong to the target of a link, unless a task replaces the link. */
@@ -59,11 +59,13 @@ const refuseClosedParent = (resource: Resource, declaring: Declaring): void => {
   }
 }
 
-/** Root enters a directory with any mode, and its owner does not. */
+/** Root enters a directory with any mode, and its owner does not. A path that exists there may need no work. */
 const refuseUnenterable = (resource: Resource, declaring: Declaring): void => {
-  for (const parent of writtenBy(resource).map(({ path }) => dirname(path))) {
+  for (const { path } of writtenBy(resource)) {
+    const parent = dirname(path)
     const { owner = 'root', mode = '' } = declaredAt(declaring, parent)
-    if (!/^(root|0)$/.test(owner) && /[0246]\d\d$/.test(mode))
+    if (/^(root|0)$/.test(owner) || !/[0246]\d\d$/.test(mode)) continue
+    if (placesAt(declaring).at(path).kind === 'missing' && !is(resource, 'absent'))
       throw new Unsupported(`${owner} works in ${parent} in place of root, and cannot enter it with the mode ${mode}`, {
         at: resource.at,
         hint: 'give its owner the permission x',

@@ -139,3 +139,10 @@ needs('getfacl')('leaves a file to the user who can read it, so that an undo sti
   execFileSync('setfacl', ['-m', 'u:daemon:r', path('d/a')])
   t.deepEqual([(await run()).errors, statSync(path('d/seen')).uid], [[], DAEMON])
 })
+
+test('accepts an existing file in a directory that its owner cannot enter for a while, as 1.2.0 does', async (t) => {
+  const { run, path } = await livedIn(t, `${USERS} mode=0664`, `${OPEN} mode=0644`, `${USERS} mode=0755`)
+  chmodSync(path('d/a'), 0o644)
+  t.deepEqual((await run()).errors, [])
+  t.is(statSync(path('d')).mode & 0o777, 0o755)
+})
