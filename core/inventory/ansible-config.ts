@@ -21,6 +21,7 @@ const VARIABLES = {
   'defaults.private_key_file': 'ANSIBLE_PRIVATE_KEY_FILE',
   'defaults.host_key_checking': 'ANSIBLE_HOST_KEY_CHECKING',
   'defaults.roles_path': 'ANSIBLE_ROLES_PATH',
+  'defaults.collections_path': 'ANSIBLE_COLLECTIONS_PATH',
   'defaults.transport': 'ANSIBLE_TRANSPORT',
   'defaults.hash_behaviour': 'ANSIBLE_HASH_BEHAVIOUR',
   'defaults.vault_password_file': 'ANSIBLE_VAULT_PASSWORD_FILE',

@@ -169,10 +169,12 @@ export const PACKAGES: Mappings = {
   debconf: (task) => {
     const types = ['string', 'boolean', 'select', 'multiselect', 'password', 'note', 'text']
     const type = task.choose('vtype', '', Object.fromEntries(types.map((name) => [name, literal(name)])))
+    // debconf() makes a secret of a password, and takes an empty one too
+    const kind = task.raw('vtype') === 'password' ? 'content' : task.has('@no_log') ? 'secret' : 'answer'
     return call('debconf', task.need('text', 'question|selection|setting'), {
       package: task.need('text', 'name|pkg'),
       type,
-      value: task.need(task.raw('vtype') === 'password' || task.has('@no_log') ? 'secret' : 'answer', 'value|answer'),
+      value: task.need(kind, 'value|answer'),
     })
   },
 

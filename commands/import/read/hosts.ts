@@ -47,9 +47,17 @@ export const siteWith = (vars: Vars, vault: Vault) => {
   return { hosts, groups: {}, directory: undefined, extra: new Map(), vault, files: new Map() }
 }
 
+const connectionWith = (vars: Vars, vault: Vault): Connection =>
+  connectionOf(vars, scopeOf(siteWith(vars, vault), 'host'), true)
+
+const CHANGED_KEY = {
+  message: 'a changed host key stops a run, also without host key checking',
+  hint: 'ssh-keygen -R ADDRESS after you reinstall a host',
+}
+
 /** A connection reports only its first refusal, so it is tried again without that setting. */
 const refusalsWith = (vars: Vars, vault: Vault): readonly NonNullable<Connection['refused']>[] => {
-  const { refused } = connectionOf(vars, scopeOf(siteWith(vars, vault), 'host'), true)
+  const { refused } = connectionWith(vars, vault)
   if (!refused?.message.includes(' is not supported')) return []
   const [, name] = /: (ansible_\w+)/.exec(refused.message) ?? []
   const others = new Map([...vars].filter(([own]) => own !== name))
@@ -58,8 +66,12 @@ const refusalsWith = (vars: Vars, vault: Vault): readonly NonNullable<Connection
 
 /** Why a run would not connect to some of the hosts, each reason once. */
 export const refusalsOf = (hosts: readonly LoadedHost[], config: Vars, vault: Vault): readonly string[] => {
-  const refusals = hosts.flatMap((host) => refusalsWith(layered([configuredVars(config), host.vars]), vault))
+  const all = hosts.map((host) => layered([configuredVars(config), host.vars]))
+  const refusals = all.flatMap((vars) => refusalsWith(vars, vault))
   // a setting may stand in the line of each host
   const byReason = new Map(refusals.toReversed().map((own) => [own.message.replace(/^\S+ /, ''), own]))
-  return [...byReason.values()].map(({ message, hint }) => `${message}. Try: ${hint}`)
+  const skipsKeys = all.some((vars) => connectionWith(vars, vault).acceptsNewKey)
+  return [...byReason.values(), ...(skipsKeys ? [CHANGED_KEY] : [])].map(
+    ({ message, hint }) => `${message}. Try: ${hint}`,
+  )
 }

@@ -35,22 +35,32 @@ export const rolesIn = (directory: string): readonly string[] => {
 export const ancestorsOf = (directory: string): readonly string[] =>
   dirname(directory) === directory ? [] : [directory, ...ancestorsOf(dirname(directory))]
 
-const configuredPaths = (from: string): readonly string[] => {
-  const project = ancestorsOf(from).find((directory) => isFile(join(directory, 'ansible.cfg')))
-  const { value = '~/.ansible/roles:/etc/ansible/roles', base = '.' } =
-    ansibleConfig(project).get('defaults.roles_path') ?? {}
+/** The directories of the first of these keys that ansible.cfg has. */
+const configuredPaths = (from: string, keys: readonly string[], usual: string): readonly string[] => {
+  const config = ansibleConfig(ancestorsOf(from).find((directory) => isFile(join(directory, 'ansible.cfg'))))
+  const [{ value, base } = { value: usual, base: '.' }] = keys.flatMap((key) => config.get(`defaults.${key}`) ?? [])
   return value.split(':').map((path) => resolve(base, withHome(path)))
 }
 
+const rolesPaths = (from: string) => configuredPaths(from, ['roles_path'], '~/.ansible/roles:/etc/ansible/roles')
+
+/** A configured path may have the last name itself. */
+const collectionsPaths = (from: string): readonly string[] =>
+  [
+    join(from, 'collections'),
+    ...configuredPaths(from, ['collections_path', 'collections_paths'], '/usr/share/ansible/collections'),
+    withHome('~/.ansible/collections'),
+  ].map((path) => (basename(path) === 'ansible_collections' ? path : join(path, 'ansible_collections')))
+
 /** `from`: the directory of the playbook, or that which holds the calling role. */
 export const findRole = (name: string, from: string): string | undefined => {
-  const inCollection = name.replace(/^(\w+)\.(\w+)\.(\w+)$/, 'collections/ansible_collections/$1/$2/roles/$3')
+  const inCollection = name.replace(/^(\w+)\.(\w+)\.(\w+)$/, '$1/$2/roles/$3')
   const around = ancestorsOf(from).filter((directory) => directory.endsWith('/roles'))
   return [
-    ...[join(from, 'roles'), ...configuredPaths(from), from, ...around].map((base) =>
+    ...[join(from, 'roles'), ...rolesPaths(from), from, ...around].map((base) =>
       resolve(base, isDirectory(base) && leadsBack(base, dirname(name)) ? basename(name) : name),
     ),
-    ...(inCollection === name ? [] : [from, withHome('~/.ansible')].map((base) => resolve(base, inCollection))),
+    ...(inCollection === name ? [] : collectionsPaths(from).map((base) => resolve(base, inCollection))),
   ].find((path) => isRole(path) || ['tasks', 'vars'].some((folder) => isDirectory(join(path, folder))))
 }
 

@@ -52,8 +52,8 @@ const roleAt = (at = ''): string | undefined => /.*\b(?:roles|playbooks)\/([^/]+
 const lineFor = ({ message, details: { at, resource = '', hint } }: DeclarationError): string =>
   lineOf([roleAt(at), message.startsWith(resource) ? '' : resource, message], hint)
 
-/** The errors of Jinja that Ansible does not have. */
-const LACKING = /: .*( not supported|cannot be listed|has only a part of)/
+/** The errors of Jinja and of secrets that Ansible does not have. */
+const LACKING = /: .*( not supported|cannot be listed|has only a part of)|^the secret /
 
 /** An undefined var or a failed `assert` is left out, because Ansible stops there too. */
 const stopsOn = (plays: readonly Play[], host: HostWithFacts, hosts: readonly HostWithFacts[]): readonly string[] => {

@@ -20,6 +20,8 @@ export const assignedBy = ({ module, options, keywords }: Task): readonly string
 
 export const isUnlogged = ({ keywords }: Task): boolean => keywords.has('no_log') && !isFalse(keywords.get('no_log'))
 
+const hidesNothing = (text: string): boolean => text === '' || isComputed(text)
+
 const optionsHoldSecret = (task: Task): boolean => {
   const entries = [...task.options].map(([name, { value }]) => [name, value] as const)
   const options = Object.fromEntries(entries)
@@ -49,7 +51,7 @@ export const hasSecret = (task: Task): boolean => {
     (task.module !== 'block' && optionsHoldSecret(task)) ||
     own.some(([name, { value }]) => holdsSecret({ [name]: value })) ||
     (isHidden &&
-      texts.some(([name, { value }]) => (name === 'argv' ? !isComputed(value) : !textsIn(value).every(isComputed))))
+      texts.some(([name, { value }]) => (name === 'argv' ? !isComputed(value) : !textsIn(value).every(hidesNothing))))
   )
 }
 

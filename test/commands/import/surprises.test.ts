@@ -11,8 +11,9 @@ import type { Play } from '../../../core/declare/play.ts'
 import { placesOf } from '../../../core/imported/reading.ts'
 import { scopeOf, siteOf } from '../../../core/inventory/ansible/scope.ts'
 import { toData } from '../../../core/templates/jinja/values.ts'
+import { resourcesOf } from '../../../testing/index.ts'
 import { runHere } from '../in-process.ts'
-import { type Files, importIn, projectWith } from './project.ts'
+import { type Files, importedApp, importIn, projectWith } from './project.ts'
 
 const reportOn = async (project: string, path = 'site.yml', ...flags: readonly string[]) =>
   (await runHere('commands/caravan.mjs', ['import', join(project, path), '--to', project, ...flags])).stdout
@@ -327,6 +328,7 @@ const reportWith = (t: ExecutionContext, tasks: string, more: Files = {}) =>
 const SETTINGS: readonly (readonly [Files, RegExp])[] = [
   [{ 'ansible.cfg': '[defaults]\ninventory = list', list: '#!/bin/sh\necho {}' }, /^Inventory: \S*list:1: this inventory is a script.* Try: /m],
   [{ 'ansible.cfg': '[defaults]\nhash_behaviour = merge' }, /^Inventory: \S*ansible\.cfg:2: hash_behaviour = merge is not supported/m],
+  [{ 'ansible.cfg': '[defaults]\nhost_key_checking = False', hosts: 'web-1' }, /^Login: a changed host key stops a run.* Try: ssh-keygen -R/m],
   [{ 'ansible.cfg': '[defaults]\nansible_managed = from {file}' }, /^Templates: .* ansible_managed in app\./m],
 ]
 
@@ -540,4 +542,32 @@ test('names a var of a play that Caravan cannot render', async (t) => {
 
 test('names a role that unlocks an immutable file', async (t) => {
   t.regex(await reportWith(t, '- command: chattr -i /etc/resolv.conf'), /^Files: app may unlock/m)
+})
+
+for (const value of ["''", "'{{ own }}'"])
+  test(`accepts the empty password ${value} for debconf`, async (t) => {
+    const { role, needs } = await importedApp(t, `- debconf: name=a question=a/b vtype=password value=${value}`, {
+      'defaults/main.yml': "own: ''",
+    })
+    t.deepEqual(needs, [])
+    t.like(resourcesOf(role), [{ id: 'a/b', want: { value: '' } }])
+  })
+
+test('names an empty password that a plan would stop at', async (t) => {
+  const tasks = '- user: name=a password={{ own | password_hash("sha512") }}'
+  t.regex(await reportWith(t, tasks, { 'group_vars/all.yml': "own: ''" }), /is empty/)
+})
+
+for (const key of ['collections_path', 'collections_paths'])
+  test(`finds the role of a collection through ${key}`, async (t) => {
+    const project = projectWith(t, {
+      'ansible.cfg': `[defaults]\n${key} = other:vendor`,
+      'vendor/ansible_collections/team/base/roles/app/tasks/main.yml': GROUP,
+      'site.yml': SITE.replace('app', 'team.base.app'),
+    })
+    t.regex(await reportOn(project), /Whole: 1 of 1 playbook/)
+  })
+
+test('names the autoremove that may take a declared package', async (t) => {
+  t.regex(await reportWith(t, '- apt: autoremove=yes'), /^Packages: autoremove in app .*apt-mark manual/m)
 })
