@@ -3,6 +3,7 @@
 import { dirname } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
 import { type Resource, writtenBy } from '../declare/resource.ts'
+import { directoryType } from '../resources/files/directory.ts'
 import { file } from '../resources/files/file.ts'
 import { displacedBy } from './accounts.ts'
 import type { Declaring } from './frame.ts'
@@ -36,6 +37,16 @@ const withParents = (resource: Resource, places: Places): readonly Resource[] =>
   const mayBeMissing = parent !== '/' && !places.declared('symlink', parent)
   const isMissing = mayBeMissing && !places.isDirectory(parent) && places.at(parent).isKnown
   return isMissing ? [amended(directories(parent), { at: resource.at }), resource] : [resource]
+}
+
+/** A user who creates a parent in place of root cannot go on inside it once it is another's. So each gets its own turn. */
+const withOwnParents = (resource: Resource, places: Places): readonly Resource[] => {
+  const { type, id, want } = resource
+  if (type !== directoryType || !want.isRoots || !want.ownParents) return [resource]
+  const parent = dirname(id)
+  const creator = places.declared('directory', parent) ? undefined : places.creatorOf(parent)
+  if (creator === undefined || creator.user === want.owner || places.isDirectory(parent)) return [resource]
+  return [...withOwnParents(movedTo(parent, resource), places), resource]
 }
 
 /** The user who creates the resource's new parent in place of root, if the tasks give that directory to another. */
@@ -84,5 +95,6 @@ export const fitted = (declaring: Declaring, given: Resource & Readonly<{ fit?: 
   const places = placesAt(declaring)
   return (given.fit?.(places) ?? [given, ...displacedBy(given, declaring)])
     .flatMap((resource) => withParents(resource, places))
+    .flatMap((resource) => withOwnParents(resource, places))
     .flatMap((resource) => withRootsFile(following(asInAnsible(resource), places), places))
 }

@@ -413,3 +413,14 @@ for (const state of ['absent', 'present'])
     t.deepEqual((await run()).errors, [])
     t.is(statSync(path('a'), { throwIfNoEntry: false })?.uid, state === 'present' ? DAEMON : undefined)
   })
+
+for (const [owner, uid] of Object.entries({ 'www-data': WWW_DATA, root: 0 }))
+  test(`creates a directory of ${owner} and its parents below that of another user`, async (t) => {
+    const { run, path } = await openSite(t, [
+      'command: install -d -o daemon DIR/app creates=DIR/app',
+      `file: path=DIR/app/a/b/c state=directory owner=${owner} mode=0700`,
+    ])
+    t.deepEqual((await run()).errors, [])
+    for (const name of ['a', 'a/b', 'a/b/c']) t.like(statSync(path(`app/${name}`)), { uid, mode: 0o40700 })
+    t.like((await run()).summary.hosts['node-1'], { changed: 0, failed: 0 })
+  })
