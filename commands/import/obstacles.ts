@@ -39,7 +39,7 @@ const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
     drafts,
     [REPLACES, MAY_REMOVE],
     (places) =>
-      `Packages: apt may remove another package at ${places}, as chrony does with systemd-timesyncd. The run then stops there. Declare those that it names first, with packages.absent().`,
+      `Packages: apt may remove another package at ${places}, as chrony does with systemd-timesyncd. The run then stops there. Declare those that it names first, with packages.absent(). Tasks in a row share one transaction, so their packages must not conflict.`,
   ),
 ]
 
@@ -64,6 +64,16 @@ const SIGNS: readonly Sign[] = [
   {
     pattern: /^[ -]*remote_user:/m,
     line: (names) => `Login: remote_user is left out in ${names}. Set ansible_user, or give -u.`,
+  },
+  {
+    pattern: /\bsshd_config\b/,
+    line: (names) =>
+      `Login: ${names} may change sshd. A run fails if its own user can then no longer log in on its own port, and undo takes the change back. Keep the old way open until the inventory has the new one.`,
+  },
+  {
+    pattern: /\brule *[:=] *["']?limit\b/,
+    line: (names) =>
+      `Login: a limit of ufw in ${names} can stall runs in quick succession, because each tries a new login after its changes. Allow this computer's address before that rule.`,
   },
   {
     pattern: /\bansible_managed\b/,

@@ -25,9 +25,10 @@ export const SHOWN_SECRET = 'it is a secret, and plans would show it'
 const text = (value: Value): string => {
   const result = mapped(value, str)
   if (!isSecret(result)) return result
+  const sources = [...new Set(result.parts.map(({ name }) => name))].join(', ')
   return unsupported(
     SHOWN_SECRET,
-    'if they may, add its key in the vault to caravan_shown_keys. npx caravan import . --check names the key',
+    `if they may, add ${sources || 'its var'} to caravan_shown_keys, or its key if that var has maps`,
   )
 }
 

@@ -2,12 +2,18 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { CaravanError } from '../../../core/errors.ts'
-import { type Connection, configuredVars, connectionOf } from '../../../core/inventory/ansible/connection.ts'
+import {
+  type Connection,
+  configuredVars,
+  connectionOf,
+  isOfConnection,
+} from '../../../core/inventory/ansible/connection.ts'
 import { type LoadedHost, load } from '../../../core/inventory/ansible/load.ts'
 import { scopeOf } from '../../../core/inventory/ansible/scope.ts'
 import { layered, refuseMerging, type Vars } from '../../../core/inventory/ansible/value.ts'
 import type { Vault } from '../../../core/inventory/ansible/vault-password.ts'
 import { defaultInventory, inventoriesIn, isAnsible, isUsualName } from '../../../core/inventory/source.ts'
+import { Missing } from '../../../core/templates/jinja/values.ts'
 
 /** A broken inventory does not end the import, which only loses what it could have known. */
 export const orNothing = <Item>(read: () => readonly Item[], note?: (error: CaravanError) => void): readonly Item[] => {
@@ -47,6 +53,8 @@ export const siteWith = (vars: Vars, vault: Vault) => {
   return { hosts, groups: {}, directory: undefined, extra: new Map(), vault, files: new Map() }
 }
 
+type Refusal = NonNullable<Connection['refused']>
+
 const connectionWith = (vars: Vars, vault: Vault): Connection =>
   connectionOf(vars, scopeOf(siteWith(vars, vault), 'host'), true)
 
@@ -56,7 +64,7 @@ const CHANGED_KEY = {
 }
 
 /** A connection reports only its first refusal, so it is tried again without that setting. */
-const refusalsWith = (vars: Vars, vault: Vault): readonly NonNullable<Connection['refused']>[] => {
+const refusalsWith = (vars: Vars, vault: Vault): readonly Refusal[] => {
   const { refused } = connectionWith(vars, vault)
   if (!refused?.message.includes(' is not supported')) return []
   const [, name] = /: (ansible_\w+)/.exec(refused.message) ?? []
@@ -64,10 +72,36 @@ const refusalsWith = (vars: Vars, vault: Vault): readonly NonNullable<Connection
   return [refused, ...(others.size < vars.size ? refusalsWith(others, vault) : [])]
 }
 
-/** Why a run would not connect to some of the hosts, each reason once. */
-export const refusalsOf = (hosts: readonly LoadedHost[], config: Vars, vault: Vault): readonly string[] => {
+const NOT_OF_PLAYS = 'move that var to group_vars, because a connection does not read vars_files'
+
+/** The settings of a host's connection that need a var of `vars_files`. */
+const needsOfPlays = (vars: Vars, ofPlays: Vars, vault: Vault): readonly Refusal[] => {
+  const scope = scopeOf(siteWith(vars, vault), 'host')
+  return [...vars]
+    .filter(([name]) => isOfConnection(name))
+    .flatMap(([name, written]) => {
+      const value = scope.resolve(name, written)
+      const [, lacking = ''] = (value instanceof Missing && /(\w+) is undefined/.exec(value.error.message)) || []
+      return ofPlays.has(lacking)
+        ? { message: `${written.at}: ${name}: ${lacking} is undefined`, hint: NOT_OF_PLAYS }
+        : []
+    })
+}
+
+/** Why a run would not connect to some of the hosts, each reason once. `ofPlays`: the vars of all `vars_files`. */
+export const refusalsOf = (
+  hosts: readonly LoadedHost[],
+  config: Vars,
+  vault: Vault,
+  ofPlays: Vars,
+): readonly string[] => {
   const all = hosts.map((host) => layered([configuredVars(config), host.vars]))
-  const refusals = all.flatMap((vars) => refusalsWith(vars, vault))
+  const refusals = [
+    ...all.flatMap((vars) => [...refusalsWith(vars, vault), ...needsOfPlays(vars, ofPlays, vault)]),
+    ...[...ofPlays].flatMap(([name, { at }]) =>
+      isOfConnection(name) ? { message: `${at}: ${name} is left out`, hint: NOT_OF_PLAYS } : [],
+    ),
+  ]
   // a setting may stand in the line of each host
   const byReason = new Map(refusals.toReversed().map((own) => [own.message.replace(/^\S+ /, ''), own]))
   const skipsKeys = all.some((vars) => connectionWith(vars, vault).acceptsNewKey)

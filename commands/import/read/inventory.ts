@@ -1,17 +1,17 @@
 /** The vars that a repository gives its hosts, as far as its files show them. */
 import { existsSync, globSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { flagIn } from '../../../core/imported/conversions.ts'
 import { becomesIn } from '../../../core/imported/login.ts'
 import { type LoadedHost, readText, varsInText } from '../../../core/inventory/ansible/load.ts'
 import { hasPlaceholder } from '../../../core/inventory/ansible/scope.ts'
-import { VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
+import { layered, VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
 import { type Vault, vaultOf } from '../../../core/inventory/ansible/vault-password.ts'
 import { ansibleConfig, pathOf } from '../../../core/inventory/ansible-config.ts'
 import { isVault } from '../../../core/secrets/encryption.ts'
 import { hostsIn, orNothing, refusalsOf } from './hosts.ts'
 import { ancestorsOf, SKIPPED } from './roles.ts'
-import { isDirectory, isFile, type Written } from './yaml.ts'
+import { isDirectory, isFile, itemsOf, readYaml, textsOf, type Written } from './yaml.ts'
 
 export type KnownVars = Readonly<{
   /** All values of each name, of any host or group. */
@@ -64,16 +64,31 @@ const rootOf = (path: string): string | undefined =>
     ['ansible.cfg', 'group_vars', 'host_vars', 'package.json'].some((name) => existsSync(join(directory, name))),
   )
 
-const filesMatching = (root: string, patterns: readonly string[]) =>
-  globSync([...patterns], { cwd: root })
-    .filter((name) => !name.split('/').some((part) => SKIPPED.test(part)))
-    .sort()
-    .map((name) => join(root, name))
-    .filter(isFile)
-    .flatMap((file) => orNothing(() => [{ file, text: readText(file) }]))
+const withTexts = (files: readonly string[]) =>
+  files.filter(isFile).flatMap((file) => orNothing(() => [{ file, text: readText(file) }]))
 
-/** A role reads its own plain files. Its vaults count for all, as do those that `vars_files` may name. */
-const filesOfVars = (root: string) => [
+const filesMatching = (root: string, patterns: readonly string[]) =>
+  withTexts(
+    globSync([...patterns], { cwd: root })
+      .filter((name) => !name.split('/').some((part) => SKIPPED.test(part)))
+      .sort()
+      .map((name) => join(root, name)),
+  )
+
+const varsFilesOf = (playbook: string): readonly string[] =>
+  orNothing(() => itemsOf(readYaml(playbook).top))
+    .flatMap(({ entries }) => textsOf(entries?.get('vars_files')))
+    .map((name) => resolve(dirname(playbook), name.replace(/^\{\{ *playbook_dir *\}\}/, '.')))
+
+/** The files that plays name without a var. */
+const varsFilesIn = (root: string): readonly string[] =>
+  filesMatching(root, ['{,*/}*.{yml,yaml}'])
+    .filter(({ text }) => text.includes('vars_files'))
+    .flatMap(({ file }) => varsFilesOf(file))
+
+/** A role reads its own plain files. Its vaults count for all, as do those that a play may load. */
+const filesOfVars = (root: string, ofPlays: readonly string[]) => [
+  ...withTexts(ofPlays),
   ...filesMatching(root, ['{,*/,*/*/}{group,host}_vars/**', '{,playbooks/}vars/**']),
   ...filesMatching(root, ['{,*/}*.{yml,yaml}', '{,*/}roles/*/{vars,defaults}/**']).filter(({ text }) => isVault(text)),
 ]
@@ -85,17 +100,19 @@ export const knownVarsAt = (path: string): KnownVars => {
   const [config] = orNothing(() => [ansibleConfig(root)])
   const setting = config?.get('defaults.vault_password_file')
   const vault = vaultOf(setting === undefined ? {} : { vaultPasswordFile: pathOf(setting) })
-  const files = [...new Map(filesOfVars(root).map((own) => [own.file, own])).values()]
+  const varsFiles = varsFilesIn(root)
+  const files = [...new Map(filesOfVars(root, varsFiles).map((own) => [own.file, own])).values()]
   const read = files.map(({ file, text }) => ({ file, text, layers: orNothing(() => [varsInText(text, file, vault)]) }))
   const { hosts, unreadable } = hostsIn(root, config ?? new Map(), vault)
   const values = valuesByName([...hosts.map(({ vars }) => vars), ...read.flatMap(({ layers }) => layers)])
+  const ofPlays = layered(read.flatMap(({ file, layers }) => (varsFiles.includes(file) ? layers : [])))
   const logins = [config?.get('defaults.remote_user') ?? [], values.get('ansible_user') ?? []].flat()
   return {
     values,
     hosts,
     logsInAsRoot: logins.length > 0 && logins.every(({ value }) => value === 'root'),
     becomes: (config !== undefined && becomesIn(config)) || (hosts.length > 0 && hosts.every(hasBecome)),
-    refusals: refusalsOf(hosts, config ?? new Map(), vault),
+    refusals: refusalsOf(hosts, config ?? new Map(), vault, ofPlays),
     unreadable,
     passwordScript: [setting ?? []].flat().map(pathOf).find(isScript),
     lacksManaged:

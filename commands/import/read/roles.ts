@@ -52,6 +52,9 @@ const collectionsPaths = (from: string): readonly string[] =>
     withHome('~/.ansible/collections'),
   ].map((path) => (basename(path) === 'ansible_collections' ? path : join(path, 'ansible_collections')))
 
+/** Ansible takes any directory. An empty one may be a submodule that is not checked out, so it does not count. */
+const isPlaceholder = (path: string): boolean => isDirectory(path) && /^\.(git)?keep$/.test(readdirSync(path).join())
+
 /** `from`: the directory of the playbook, or that which holds the calling role. */
 export const findRole = (name: string, from: string): string | undefined => {
   const inCollection = name.replace(/^(\w+)\.(\w+)\.(\w+)$/, '$1/$2/roles/$3')
@@ -61,7 +64,10 @@ export const findRole = (name: string, from: string): string | undefined => {
       resolve(base, isDirectory(base) && leadsBack(base, dirname(name)) ? basename(name) : name),
     ),
     ...(inCollection === name ? [] : collectionsPaths(from).map((base) => resolve(base, inCollection))),
-  ].find((path) => isRole(path) || ['tasks', 'vars'].some((folder) => isDirectory(join(path, folder))))
+  ].find(
+    (path) =>
+      isRole(path) || isPlaceholder(path) || ['tasks', 'vars'].some((folder) => isDirectory(join(path, folder))),
+  )
 }
 
 /** The files in these folders of a role. */

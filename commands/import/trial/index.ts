@@ -115,7 +115,8 @@ export const trialPlan = async (
     return stopsOf(draft.isRole ? [play(loaded.default)] : loaded.plays, hosts)
   })
   const needs = drafts.flatMap(({ outcomes }) => [...outcomes.values()].flatMap(({ need }) => need ?? []))
-  return stops.filter((stop) => ![SHOWN_SECRET, ...needs].some((named) => stop.includes(named)))
+  const named = drafts.some(({ shownKeys }) => shownKeys.size > 0) ? [SHOWN_SECRET, ...needs] : needs
+  return stops.filter((stop) => !named.some((reason) => stop.includes(reason)))
 }
 
 /** A loop or a shared var repeats a reason, so only its first stop is listed. */

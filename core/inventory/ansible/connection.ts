@@ -35,6 +35,9 @@ const NAMES = {
   extraArgs: ['ssh_extra_args'],
 } as const
 
+export const isOfConnection = (name: string): boolean =>
+  Object.values(NAMES).some((endings) => endings.some((ending) => name === `ansible_${ending}`))
+
 export const CONNECTION_VARS = Object.values(NAMES).flatMap((names) => names.map((name) => `ansible_${name}`))
 
 /** The settings of ansible.cfg that are the defaults of vars. */

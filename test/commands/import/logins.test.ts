@@ -1,0 +1,60 @@
+// The lines of the report about the way to a host.
+import { join } from 'node:path'
+import { Vault } from 'ansible-vault'
+import test, { type ExecutionContext } from 'ava'
+import { runHere } from '../in-process.ts'
+import { type Files, projectWith } from './project.ts'
+
+const SITE = '- { hosts: all, become: true, vars_files: [vars, vault], roles: [app] }'
+
+const reportWith = async (t: ExecutionContext, tasks: string, more: Files = {}) => {
+  const vault = new Vault({ password: 'word' }).encryptSync('vault_port: 2222\nvault_address: 10.0.0.9', '')
+  const project = projectWith(t, {
+    'ansible.cfg': '[defaults]\nvault_password_file = pass',
+    pass: 'word',
+    'site.yml': SITE,
+    'roles/app/tasks/main.yml': tasks,
+    vars: 'own_port: "{{ vault_port }}"',
+    vault,
+    ...more,
+  })
+  return (await runHere('commands/caravan.mjs', ['import', join(project, 'site.yml'), '--to', project])).stdout
+}
+
+const ALLOW = '- ufw: rule=allow port={{ own_port }}'
+
+test('names the key of a vault that only vars_files names', async (t) => {
+  t.regex(await reportWith(t, ALLOW), /caravan_shown_keys: \[vault_port\]/)
+})
+
+test('names such a vault if it cannot open it', async (t) => {
+  t.regex(await reportWith(t, ALLOW, { 'ansible.cfg': '' }), /^Not opened: \S*vault\./m)
+})
+
+test('names an address that needs a var of a play', async (t) => {
+  const report = await reportWith(t, '- group: name=a', { hosts: 'web-1 ansible_host="{{ vault_address }}"' })
+  t.regex(report, /^Login: \S*hosts:1: ansible_host: vault_address is undefined\. Try: .*group_vars/m)
+})
+
+test('names a secret that a plan would show, and that only the trial plan finds', async (t) => {
+  const report = await reportWith(
+    t,
+    "- set_fact: { name_of: \"{{ vars['own_' ~ 'port'] }}\" }\n- group: name=a{{ name_of }}",
+  )
+  t.regex(report, /^ {2}app: .*it is a secret, and plans would show it\. Try: if they may, add vault_port to/m)
+})
+
+test('names a role that changes sshd', async (t) => {
+  const report = await reportWith(t, '- lineinfile: path=/etc/ssh/sshd_config line="Port 2222"')
+  t.regex(report, /^Login: app may change sshd\./m)
+})
+
+test('names a limit of the firewall on new connections', async (t) => {
+  t.regex(await reportWith(t, '- ufw: rule=limit port=22'), /^Login: a limit of ufw in app /m)
+})
+
+test('names a setting of the connection in vars_files', async (t) => {
+  const report = await reportWith(t, '- group: name=a', { vars: 'ansible_become_pass: hush' })
+  t.regex(report, /^Login: \S*vars:1: ansible_become_pass is left out\. Try: .*group_vars/m)
+  t.notRegex(report, /hush/)
+})
