@@ -18,7 +18,7 @@ export type KnownVars = Readonly<{
   values: ReadonlyMap<string, readonly Written[]>
   /** Those of all inventories. */
   hosts?: readonly LoadedHost[]
-  /** The encrypted files that it could not open. */
+  /** The files that it could not open, or whose encrypted vars it could not. */
   locked: readonly string[]
   vault: Vault
   /** The file for the password of the vaults, if it is a script. */
@@ -49,6 +49,12 @@ export const holdsVault = ({ value, isSecret }: Written): boolean => isSecret ==
 
 const hasMark = (value: unknown): boolean =>
   value instanceof Object && (VAULT in value || Object.values(value).some(hasMark))
+
+/** Only the first `!vault` of a file is tried, because each takes a while. */
+const hasLockedVar = (text: string, vault: Vault): boolean => {
+  const [first] = /^ +\$ANSIBLE_VAULT;.*(\r?\n +[\da-f]+$)+/m.exec(text) ?? []
+  return first !== undefined && orNothing(() => [vault(first.replaceAll(' ', ''), '')]).length === 0
+}
 
 /** A pipe is not a file, so it keeps its password for the vaults. */
 const isScript = (path: string): boolean =>
@@ -117,7 +123,9 @@ export const knownVarsAt = (path: string): KnownVars => {
     passwordScript: [setting ?? []].flat().map(pathOf).find(isScript),
     lacksManaged:
       !values.has('ansible_managed') && hasPlaceholder(config?.get('defaults.ansible_managed')?.value ?? ''),
-    locked: read.flatMap(({ file, text, layers }) => (layers.length === 0 && isVault(text) ? file : [])),
+    locked: read.flatMap(({ file, text, layers }) =>
+      (isVault(text) ? layers.length === 0 : hasLockedVar(text, vault)) ? file : [],
+    ),
     vault,
   }
 }

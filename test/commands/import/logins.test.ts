@@ -58,3 +58,10 @@ test('names a setting of the connection in vars_files', async (t) => {
   t.regex(report, /^Login: \S*vars:1: ansible_become_pass is left out\. Try: .*group_vars/m)
   t.notRegex(report, /hush/)
 })
+
+test('names an encrypted var that it cannot open', async (t) => {
+  const varsWith = (password: string) =>
+    `address: !vault |\n${new Vault({ password }).encryptSync('10.0.0.9', '').replaceAll(/^/gm, '  ')}\ndb: a`
+  const files = { 'group_vars/all.yml': varsWith('other'), 'group_vars/web.yml': varsWith('word') }
+  t.regex(await reportWith(t, '- ufw: rule=allow from={{ address }}', files), /^Not opened: \S*group_vars\/all\.yml\./m)
+})
