@@ -99,11 +99,6 @@ const SIGNS: readonly Sign[] = [
       `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
   },
   {
-    pattern: /^[^#\n]*\bautoremove\b/m,
-    line: (names) =>
-      `Packages: autoremove in ${names} may take a declared package that the host first got as a dependency. Ansible prevents that with apt-mark manual, and Caravan does not.`,
-  },
-  {
     pattern: /\bchattr +-\w*i/,
     line: (names) =>
       `Files: ${names} may unlock an immutable file. A plan refuses to change such a file, so write it in the command that unlocks it.`,

@@ -94,7 +94,10 @@ const VARIANTS: Readonly<Record<string, (resource: Resource) => Resource>> = {
   timezone: (zone) => amended(zone, { type: linkedZoneType }),
   mariadbDatabase: (database) => amended(database, { type: creatingDatabaseType }),
   user: (user) => withWant(user, { ...(!user.want.system && { createHome: true }), ...user.want, asInAnsible: true }),
-  package: (own) => (own.want.minimal ? withWant(own, { staysMinimal: true }) : own),
+  package: (own) =>
+    own.want.state === 'absent'
+      ? own
+      : withWant(own, { manual: true, ...(own.want.minimal && { staysMinimal: true }) }),
   line: (line) => withWant(line, { asLineinfile: true }),
 }
 

@@ -103,6 +103,9 @@ const ORDER = `
 - file: path=/srv/zed/root/old.conf state=absent
 - apt: name=ufw update_cache=yes
 - apt: name=fail2ban install_recommends=no
+- copy: dest=/srv/between content=a
+- apt: name=iptables
+  notify: note
 - ufw: rule=allow port={{ item }}
   loop: [443, 81]
 - ufw: rule=allow port=443 proto=tcp delete=yes
@@ -114,6 +117,7 @@ const ORDER = `
   when: closes is defined`
 
 const LOOK = `id zed; id ada; stat -c '%n %U:%G' /srv/zed /srv/zed/root /srv/late; ufw show added
+apt-mark showmanual iptables; ls /srv
 dpkg-query -W whois python3-pyinotify 2>&1; systemctl is-enabled dpkg-db-backup.timer || :`
 
 slow('keeps the order of tasks for one user, directory, rule or unit, and the options of each apt task', async (t) => {
@@ -121,7 +125,7 @@ slow('keeps the order of tasks for one user, directory, rule or unit, and the op
     'site.yml': '- { hosts: all, roles: [app] }',
     'roles/app/tasks/main.yml': ORDER,
     'roles/app/handlers/main.yml':
-      '- { name: enable, systemd: name=dpkg-db-backup.timer state=restarted enabled=true }',
+      '- { name: enable, systemd: name=dpkg-db-backup.timer state=restarted enabled=true }\n- { name: note, command: touch /srv/noted }',
   })
   caravan('import', 'site.yml')
   for (const vars of ['first=1', 'closes=1']) {

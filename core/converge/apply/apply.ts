@@ -175,7 +175,7 @@ const fragmentsOf = async (works: readonly Work[], transport: Transport): Promis
         const batched = group.slice(done, done + count)
         done += count
         const resources = batched.map(({ resource }) => resource)
-        fragments.push({ works: batched, text: sequence(...resources.map(onlyRoot), stamping(resources), text) })
+        fragments.push({ works: batched, text: sequence(...resources.map(onlyRoot), stamping(batched), text) })
       }
     } catch (error) {
       throw asCaravanError(error).with(detailsOf(group))

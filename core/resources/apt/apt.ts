@@ -13,6 +13,8 @@ export type AptWork = Readonly<{
   remove: readonly string[]
   hold: readonly string[]
   unhold: readonly string[]
+  /** Installed packages that autoremove must leave. */
+  manual?: readonly string[]
   /** An exact version is requested, which may be a downgrade. */
   pinned: boolean
   /** A package is half installed, so apt reinstalls the packages. */
@@ -26,10 +28,11 @@ export type AptWork = Readonly<{
  * Refreshes the lists only if they are missing, over a day old, older than the sources, or lack a package.
  */
 export const aptFragment = (work: AptWork): string => {
-  const { install, staging = '', finishing = '', remove, hold, unhold } = work
+  const { install, staging = '', finishing = '', remove, hold, unhold, manual = [] } = work
   const lists = [optionsOf(work), install, remove].map((list) => list.join(' '))
   return sequence(
     sh.call('set_apt_environment'),
+    manual.length === 0 ? '' : `apt-mark manual ${manual.join(' ')}`,
     'files= file_packages=',
     staging,
     `${sh.call('change_packages', ...lists)} "$files" "$file_packages"`,

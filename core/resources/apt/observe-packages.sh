@@ -52,3 +52,10 @@ is_behind_release() {
 
 # print_if_behind NAME RELEASE
 print_if_behind() { if is_behind_release "$@"; then echo "behind|$1|"; fi; }
+
+# print_automatic NAME…
+# apt-mark would first rebuild its cache.
+print_automatic() {
+  local states=/var/lib/apt/extended_states
+  [ ! -r $states ] || awk -v names="$*" -v native="$(dpkg --print-architecture)" -f automatic.awk $states
+}

@@ -17,6 +17,8 @@ export type PackageWant =
       minimal?: true
       /** True: `minimal` also holds beside other packages, as with Ansible, at the cost of another apt run. */
       staysMinimal?: true
+      /** True: apt must not count it as a mere dependency, which autoremove may take. */
+      manual?: true
       release?: string
       deb?: DebOptions
       /** Requires the newest version in the package lists. */
@@ -43,6 +45,8 @@ export type PackageHave = (
       isStale?: true
       /** True: it is not from the declared release. */
       isBehind?: true
+      /** True: apt has installed it only as a dependency. Set only with `manual`. */
+      isAutomatic?: true
       /** True: this version was installed from another file than the declared `.deb`. */
       isOtherBuild?: true
     }>
@@ -72,10 +76,12 @@ export const probePackages = (packages: Packages): string => {
   const wanted = packages.flatMap(({ id, want }) => (want.state === 'installed' ? [{ id, ...want }] : []))
   const requests = wanted.flatMap((want) => (want.deb ? [] : [requestOf(want.id, want)]))
   const latest = wanted.flatMap((want) => (want.latest ? [requestOf(want.id, want)] : []))
+  const manual = wanted.flatMap((want) => (want.manual ? [want.id] : []))
   return sequence(
     sh.call('print_packages', ...packages.map(({ id }) => id)),
     requests.length === 0 ? '' : `${sh.call('check_missing_packages')} "$rows" ${words(requests)}`,
     latest.length === 0 ? '' : `${latestSh.call('print_latest', ...latest)} $providers`,
+    manual.length === 0 ? '' : sh.call('print_automatic', ...manual),
     candidatesOf(wanted.flatMap(({ id, newest }) => (newest ? [id] : []))),
     ...wanted.flatMap(({ id, deb }) => (deb ? [probeDeb(id, deb)] : [])),
     ...wanted.flatMap(({ id, release }) => (release ? [sh.call('print_if_behind', id, release)] : [])),
@@ -89,7 +95,7 @@ const candidatesOf = (names: readonly string[]): string =>
     : `LC_ALL=C timeout 30 apt-cache policy ${names.join(' ')} $providers | awk '/^[^ ]/ { sub(/:$/, "", $1); name = $1 } /^  Candidate:/ { print "candidate|" name "|" $2 }'`
 
 /** A line `KIND|NAME|VALUE`, beside the rows of dpkg. */
-const NOTE = /^(unknown|virtual|candidate|stale|behind|deb|replaced)\|([^|]+)\|([^|]*)$/
+const NOTE = /^(unknown|virtual|candidate|stale|behind|automatic|deb|replaced)\|([^|]+)\|([^|]*)$/
 
 /** @throws ProbeError for unexpected output. */
 export const parsePackages = (output: string, packages: Packages): Observed<PackageHave> => {
@@ -114,6 +120,7 @@ export const parsePackages = (output: string, packages: Packages): Observed<Pack
         ...(candidate && { candidate }),
         ...(valuesOf('stale').length > 0 && { isStale: true }),
         ...(valuesOf('behind').length > 0 && { isBehind: true }),
+        ...(valuesOf('automatic').length > 0 && { isAutomatic: true }),
         ...(valuesOf('replaced').includes(have.version) && { isOtherBuild: true }),
       }
     }

@@ -28,9 +28,15 @@ type Present = Exclude<PackageHave, { state: 'absent' }>
 const readsOf = (want: PackageWant): readonly Read[] =>
   want.state === 'installed' && want.deb?.path !== undefined ? [{ path: want.deb.path, isChecked: true }] : []
 
+/** These change only apt's records. */
+const RECORDS = ['hold', 'mark']
+
+const isRecord = ({ property }: Change): boolean => RECORDS.includes(property)
+
 export const packageType: ResourceType<PackageWant, PackageHave> = reading(readsOf, {
   name: 'package',
-  effect: codeUnlessNew,
+  effect: (changes) =>
+    changes.length > 0 && changes.every(({ property }) => property === 'mark') ? 'none' : codeUnlessNew(changes),
   observes: (_, want) =>
     // the latest version may come from a repository in any directory
     want.state === 'installed' && (want.latest || want.newest)
@@ -44,7 +50,8 @@ export const packageType: ResourceType<PackageWant, PackageHave> = reading(reads
     const real = mayBecomeReal(have, plan)
       ? [{ property: 'state', from: `provided by ${have.provider}`, to: 'installed' }]
       : []
-    return [...real, ...versionChange(want, have), ...holdChange(want.hold, have.hold)]
+    const mark = want.manual && have.isAutomatic ? [{ property: 'mark', from: 'automatic', to: 'manual' }] : []
+    return [...real, ...versionChange(want, have), ...holdChange(want.hold, have.hold), ...mark]
   },
   apply: (input) => applyPackages([input]),
   warnings: (want, have) => (want.state === 'installed' && have.state !== 'absent' ? latestWarnings(want, have) : []),
@@ -78,13 +85,12 @@ export const packageType: ResourceType<PackageWant, PackageHave> = reading(reads
   },
   restarts: {
     inputs: (id) => [`/var/lib/dpkg/info/${id}.md5sums`],
-    ignores: ['hold'],
+    ignores: RECORDS,
     // a new package stops nothing, but a version change restarts the package's services
-    nonDisruptive: (changes) => changes.every((change) => change.property === 'hold' || creates(change)),
+    nonDisruptive: (changes) => changes.every((change) => isRecord(change) || creates(change)),
   },
   order: {
-    installs: (changes) =>
-      changes.some(({ property, removes }) => property !== 'hold' && !removes) ? 'package' : undefined,
+    installs: (changes) => (changes.some((change) => !isRecord(change) && !change.removes) ? 'package' : undefined),
     ifInstalled: ({ state }) =>
       state === 'absent'
         ? [{ property: 'state', from: '(another package may need it)', to: 'absent', removes: true }]
@@ -117,7 +123,7 @@ const mayLack = (
   if (Unknown.is(have) || want.state === 'absent' || want.deb) return false
   const observed = have as PackageHave | undefined
   const unknown = observed?.state === 'absent' ? observed.unknown : undefined
-  const isDoubtful = requestOf(id, want) !== id && changes.some(({ property }) => property !== 'hold')
+  const isDoubtful = requestOf(id, want) !== id && !changes.every(isRecord)
   return unknown === 'no lists' ? thorough : Boolean(unknown) || isDoubtful
 }
 
@@ -231,6 +237,9 @@ const applyPackages = async (inputs: readonly Input[]): Promise<string> => {
     remove: inputs.filter(({ want }) => want.state === 'absent').map(({ id }) => id),
     hold: present.filter(({ hold }) => hold === true).map(({ name }) => name),
     unhold: present.filter(({ hold }) => hold === false).map(({ name }) => name),
+    manual: present
+      .filter(({ manual, have }) => manual && have?.state === 'installed' && have.isAutomatic)
+      .map(({ name }) => name),
     pinned: due.some(({ version, deb }) => version !== undefined || deb !== undefined),
     minimal: due.every(({ minimal }) => minimal),
     broken: due.some(({ have }) => have?.state === 'broken'),

@@ -568,10 +568,6 @@ for (const key of ['collections_path', 'collections_paths'])
     t.regex(await reportOn(project), /Whole: 1 of 1 playbook/)
   })
 
-test('names the autoremove that may take a declared package', async (t) => {
-  t.regex(await reportWith(t, '- apt: autoremove=yes'), /^Packages: autoremove in app .*apt-mark manual/m)
-})
-
 test('takes a role without any files, as Ansible does', async (t) => {
   t.regex(await reportOn(projectWith(t, { 'site.yml': SITE, 'roles/app/.gitkeep': '' })), /Whole: 1 of 1 playbook/)
 })
