@@ -63,8 +63,9 @@ const optionsFor = (writing: Writing): Options => {
     const pathOf = (name: string) => placesOf(bases, folder, name).find(existsSync)
     if (options.isComputed(option)) {
       const names = knownValuesOf(options.take(option) as Written, task, draft).map(String)
-      if (!names.every(pathOf))
-        writing.doubts.push(`a plan would stop at the value of ${option}: the file does not exist`)
+      const missing = names.find((name) => pathOf(name) === undefined)
+      if (missing !== undefined)
+        writing.doubts.push(`a plan would stop at the value of ${option}: the file ${missing} does not exist`)
       const chosen = names.length > 0 ? names.flatMap((name) => pathOf(name) ?? []) : filesOf(draft.directory, folder)
       if (folder === 'templates') texts.push(...chosen.filter(isFile).map(plainTextOf))
       return undefined
