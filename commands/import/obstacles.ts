@@ -5,6 +5,7 @@ import { MAY_REMOVE, REPLACES } from './modules/packages.ts'
 import { CHOSEN } from './read/fact-parts.ts'
 import { shown, textsOf } from './read/yaml.ts'
 import type { Draft } from './write/draft.ts'
+import { plainSecretsIn } from './write/shown-secrets.ts'
 
 const unionOf = (sets: readonly ReadonlySet<string>[]): readonly string[] =>
   [...new Set(sets.flatMap((set) => [...set]))].sort()
@@ -68,7 +69,7 @@ const SIGNS: readonly Sign[] = [
   {
     pattern: /\bsshd_config\b/,
     line: (names) =>
-      `Login: ${names} may change sshd. A run fails if its own user can then no longer log in on its own port, and undo takes the change back. Keep the old way open until the inventory has the new one.`,
+      `Login: ${names} may change sshd. A run fails if its own user can then no longer log in on its own port, and undo may take the change back. Keep the old way open until the inventory has the new one.`,
   },
   {
     pattern: /\brule *[:=] *["']?limit\b/,
@@ -132,7 +133,10 @@ const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
   )
   const { locked = [], values, passwordScript } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
+  const plain = unionOf(drafts.map((draft) => new Set(plainSecretsIn(draft))))
   return [
+    plain.length > 0 &&
+      `Secrets: a plan prints changed lines, also without --diff, and so may print the text of ${listed(plain, 'other var')}. It hides what comes from a vault, and the content of a task with no_log.`,
     passwordScript !== undefined &&
       `Vaults: ${shown(passwordScript)} is a script, which Caravan does not run. Give each run --vault-password-file <(${passwordScript}).`,
     keys.length > 0 &&

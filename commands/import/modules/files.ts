@@ -15,7 +15,8 @@ const contentOptions = (task: Options): Entries => {
 }
 
 /** `vars.render` and `vars.copy` complete the path themselves. */
-const destinationOf = (task: Options): Code => task.need(task.isComputed('dest') ? 'text' : 'destination', 'dest')
+const destinationOf = (task: Options): Code =>
+  task.isComputed('dest') ? task.needText('destination', 'dest') : task.need('destination', 'dest')
 
 const sensitive = (task: Options): Code | undefined => (task.has('@no_log') ? 'true' : undefined)
 

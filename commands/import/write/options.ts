@@ -128,6 +128,15 @@ const requireOneOf = (words: readonly string[]) => (value: Value) =>
   meaningsOf(value).some((word) => words.includes(word)) ||
   unsupported(`only ${words.filter(Boolean).join(', ') || 'no value'} is supported`)
 
+/** Reads an option as text, for a function that converts it itself. */
+const needText =
+  ({ tryValues }: Given, { take, need }: Readers) =>
+  (kind: Kind, name: string): Code => {
+    const code = need('text', name)
+    tryValues(name, take(name) as Written, CONVERSIONS[kind])
+    return code
+  }
+
 const choosers = ({ checks, mayBeUnset, tryValues }: Given, { take, method, raw, readOr }: Readers) => ({
   /** The code for the option's value, or code that chooses in each run. */
   choose: (name: string, usual: string, choices: Choices): Code => {
@@ -166,7 +175,11 @@ const choosers = ({ checks, mayBeUnset, tryValues }: Given, { take, method, raw,
   },
 })
 
-export const optionsOf = (given: Given) => ({ ...readers(given), ...choosers(given, readers(given)) })
+export const optionsOf = (given: Given) => ({
+  ...readers(given),
+  ...choosers(given, readers(given)),
+  needText: needText(given, readers(given)),
+})
 
 /** The argument of a mapping. */
 export type Options = ReturnType<typeof optionsOf> &

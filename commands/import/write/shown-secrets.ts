@@ -4,6 +4,7 @@ import { CONVERSIONS, type Kind, SHOWN_SECRET } from '../../../core/imported/con
 import { VAULT, type Vars } from '../../../core/inventory/ansible/value.ts'
 import { Hidden, mapScalars, orFailed, type Value } from '../../../core/templates/jinja/values.ts'
 import { holdsVault } from '../read/inventory.ts'
+import { usesOf } from '../read/jinja.ts'
 import type { Task } from '../read/tasks.ts'
 import { textsIn, type Written } from '../read/yaml.ts'
 import type { Draft } from './draft.ts'
@@ -75,4 +76,16 @@ export const secretLineIn = (task: Task, draft: Draft): string | undefined => {
   return lines.some((own) => own instanceof Hidden)
     ? 'a plan would stop at a secret line without a regexp, so give it a match'
     : undefined
+}
+
+/** The vars that are named like a secret, and that lead to no vault. */
+export const plainSecretsIn = (draft: Draft): readonly string[] => {
+  const expressions = new Set(draft.text.match(/\{\{[^{}]*\}\}/g))
+  const names = new Set([...expressions].flatMap((expression) => usesOf(expression).names).filter(isSecretName))
+  const isLocked = (name: string) => draft.known.locked.length > 0 && valuesOf(name, draft).length === 0
+  const isHidden = (name: string) =>
+    deepUses([`{{ ${name} }}`], draft, { withVaults: true }).names.some(
+      (own) => isLocked(own) || valuesOf(own, draft).some(holdsVault),
+    )
+  return [...names].filter((name) => !isHidden(name))
 }

@@ -571,3 +571,24 @@ for (const key of ['collections_path', 'collections_paths'])
 test('takes a role without any files, as Ansible does', async (t) => {
   t.regex(await reportOn(projectWith(t, { 'site.yml': SITE, 'roles/app/.gitkeep': '' })), /Whole: 1 of 1 playbook/)
 })
+
+for (const task of ['template: src=a dest=~{{ own }}/a', 'copy: src=a dest=~{{ own }}/a'])
+  test(`names the destination of ${task}`, async (t) => {
+    const files = { 'group_vars/all.yml': 'own: ada', 'roles/app/templates/a': '', 'roles/app/files/a': '' }
+    t.regex(
+      await reportWith(t, `- ${task}`, files),
+      /main\.yml:1: a plan would stop at the value of dest: only the host/,
+    )
+  })
+
+test('names the passwords outside a vault, which a plan may print', async (t) => {
+  const report = await reportOn(
+    withVault(t, {
+      'roles/app/tasks/main.yml': '- template: src=a dest=/a',
+      'roles/app/templates/a': '{{ smtp_password }} {{ db_password }} {{ given_secret | upper }} {{ password_file }}',
+      'group_vars/all/plain.yml': 'smtp_password: hush\ndb_password: "{{ word }}"',
+    }),
+  )
+  t.regex(report, /^Secrets: a plan prints .* the text of given_secret, smtp_password\./m)
+  t.notRegex(report, /hush/)
+})
