@@ -34,7 +34,7 @@ const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
     drafts,
     [UNKNOWN_AT_FIRST],
     (places) =>
-      `First plan: it ends a role at ${places}, and --check exits 2, until a run has kept the output. If a command only reads, replace vars.run() with vars.ask().`,
+      `First plan: it ends a role at ${places}, and --check exits 2, until a run has kept the output. Later plans assume that output, which the run's own changes may outdate. If a command only reads, replace vars.run(NAME, SCRIPT) with vars.ask(SCRIPT).`,
   ),
   ...aboutNote(
     drafts,
@@ -100,6 +100,10 @@ const SIGNS: readonly Sign[] = [
       `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
   },
   {
+    pattern: /\bvalidate *[:=](?!.*\b(visudo|sshd)\b)/,
+    line: (names) => `Modes: validate has the umask 077 in ${names}, so a log that it creates is private.`,
+  },
+  {
     pattern: /\bchattr +-\w*i/,
     line: (names) =>
       `Files: ${names} may unlock an immutable file. A plan refuses to change such a file, so write it in the command that unlocks it.`,
@@ -111,9 +115,13 @@ const SIGNS: readonly Sign[] = [
   },
 ]
 
+const lackingBecome = (owners: readonly string[]): string =>
+  `Login: tasks of ${owners.join(', ')} lack become. Caravan runs them as root, also for ~ and ansible_env.HOME. Name the user in those that Ansible runs for the login.`
+
 /** The settings in which a host, or the way to it, differs from Ansible's. */
 const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
   const { refusals = [], unreadable = [] } = drafts[0]?.known ?? {}
+  const withoutBecome = unionOf(drafts.map(({ ownersWithoutBecome }) => ownersWithoutBecome))
   const linesOf = ({ pattern, when = () => true, line }: Sign) => {
     const hasIt = ({ text, importedTexts }: Draft) => [text, ...importedTexts].some((own) => pattern.test(own))
     const names = new Set(drafts.filter((draft) => when(draft) && hasIt(draft)).map(({ name }) => name))
@@ -122,6 +130,7 @@ const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
   return [
     ...unreadable.map((reason) => `Inventory: ${reason}.`),
     ...refusals.map((refusal) => `Login: ${refusal}.`),
+    ...(withoutBecome.length === 0 ? [] : [lackingBecome(withoutBecome)]),
     ...SIGNS.flatMap(linesOf),
   ]
 }

@@ -73,7 +73,7 @@ const totalsOf = (playbooks: readonly Row[], roles: readonly Row[], drafts: read
     ...(recurring === 0
       ? []
       : [
-          `Recurring: ${count(recurring, 'task')} in every run, as under Ansible. To guard one, replace vars.everyRun() with vars.shell() and its unless or on.`,
+          `Recurring: ${count(recurring, 'task')} in every run, as under Ansible. To guard one, replace vars.everyRun() with vars.shell() and its unless or on. A plan also marks a later guard, unless it has after: [].`,
         ]),
   ]
 }

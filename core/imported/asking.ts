@@ -23,6 +23,10 @@ type AskOptions = Surroundings &
 const refuseSecret = (): never =>
   unsupported('the script holds a secret, and replies are cached', 'make it the guard of a command()')
 
+const refuseName = (): never => {
+  throw new DeclarationError('vars.ask() takes a script and options, and no name', { at: callSite() })
+}
+
 const ask = (declaring: Declaring, script: string | Secret, { failure, ...surroundings }: AskOptions): Data => {
   const whole = withUserAndEnv('ask', script, surroundings)
   if (isSecret(whole) || isSecret(script)) return refuseSecret()
@@ -149,7 +153,8 @@ export const askingAt = ({ declaring, loop }: Frame) => {
   const keep = (name: string, data: Data): void => void declaring.memory.facts.set(name, final(fromData(data, name)))
   return {
     /** Runs a read-only script in `sh`, also under `--check`. Its output is cached, so it must not be a secret. */
-    ask: (script: string | Secret, options: AskOptions = {}) => result(ask(declaring, script, options)),
+    ask: (script: string | Secret, options: AskOptions = {}) =>
+      typeof options === 'string' ? refuseName() : result(ask(declaring, script, options)),
     /** Like `ask`, for a script that changes the host. It is an `everyRun`, and a plan assumes its last result. */
     run: (name: string, script: string | Secret, options: AskOptions = {}) =>
       result(run(declaring, name, script, options)),

@@ -37,12 +37,12 @@ const secret = (value: Value): Secret => {
   return isSecret(result) ? result : Secret.of('of a var', result)
 }
 
-/** With its last slash, which marks a directory. */
+/** With its last slash, which marks a directory. So does a last `/.`. */
 const destination = (value: Value): string => {
   const path = text(value).replace(/^~(root)?(?=\/|$)/, '/root')
   if (!path.startsWith('/') || /\$[{A-Za-z_]|\/\.\.(\/|$)/.test(path))
     unsupported('only the host can complete this path', 'write the absolute path')
-  return normalize(path)
+  return normalize(path.replace(/\/\.$/, '/'))
 }
 
 /** Undefined: Ansible takes this text for neither true nor false. */

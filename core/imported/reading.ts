@@ -101,8 +101,8 @@ export const filesAt = (frame: Frame) => {
     throw new DeclarationError(`${relative(projectRoot, places[0] ?? name)} does not exist`, { at: callSite() })
   }
   return {
-    /** The path of one of the role's `files/`. A last slash stays. */
-    file: (name: string): string => pathOf('files', name) + (name.endsWith('/') ? '/' : ''),
+    /** The path of one of the role's `files/`. A last slash stays, and a last `.` becomes one. */
+    file: (name: string): string => pathOf('files', name) + (/\/$|(^|\/)\.$/.test(name) ? '/' : ''),
     /** Renders one of the role's `templates/`. */
     template: (name: string, { lstripBlocks = false } = {}): string | Secret =>
       renderTemplate(

@@ -66,6 +66,8 @@ export type Draft = Readonly<{
   withoutBecome: string[]
   /** For each play that needs the login root, its first such task. */
   needsRoot: string[]
+  /** The roles and files that have such tasks, in these plays. */
+  ownersWithoutBecome: Set<string>
   /** The last task that declares each thing without a condition. */
   claims: Map<string, Readonly<{ state: string; at: string }>>
   outcomes: Map<string, Outcome>
@@ -158,6 +160,7 @@ export const newDraft = (name: string, directory: string, known: KnownVars, play
   notified: new Set(),
   withoutBecome: [],
   needsRoot: [],
+  ownersWithoutBecome: new Set(),
   claims: new Map(),
   outcomes: new Map(),
   names: new Set(RESERVED),

@@ -159,7 +159,10 @@ const withoutBecome = (play: Vars, { draft, logsInAsRoot }: Place): Code | undef
   const [task] = draft.withoutBecome
   if (task === undefined || logsInAsRoot || becomes(play)) return undefined
   const isRoot = draft.known.logsInAsRoot && loginOf(play) === undefined
-  if (!isRoot && !(draft.known.becomes && !isOff(play))) draft.needsRoot.push(task)
+  if (!isRoot && !(draft.known.becomes && !isOff(play))) {
+    draft.needsRoot.push(task)
+    for (const origin of draft.withoutBecome) draft.ownersWithoutBecome.add(origin.replace(/[/:].*/, ''))
+  }
   return literal(defined({ task, login: loginOf(play), isOff: isOff(play) || undefined }))
 }
 

@@ -65,3 +65,12 @@ test('names an encrypted var that it cannot open', async (t) => {
   const files = { 'group_vars/all.yml': varsWith('other'), 'group_vars/web.yml': varsWith('word') }
   t.regex(await reportWith(t, '- ufw: rule=allow from={{ address }}', files), /^Not opened: \S*group_vars\/all\.yml\./m)
 })
+
+test('names each role with tasks that lack become', async (t) => {
+  const report = await reportWith(t, '- group: name=a', {
+    'site.yml': '- { hosts: all, roles: [app, db, web] }',
+    'roles/db/tasks/main.yml': '- { group: name=b, become: true }',
+    'roles/web/tasks/main.yml': '- group: name=c',
+  })
+  t.regex(report, /^Login: tasks of app, web lack become/m)
+})

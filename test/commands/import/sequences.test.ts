@@ -424,3 +424,15 @@ for (const [owner, uid] of Object.entries({ 'www-data': WWW_DATA, root: 0 }))
     for (const name of ['a', 'a/b', 'a/b/c']) t.like(statSync(path(`app/${name}`)), { uid, mode: 0o40700 })
     t.like((await run()).summary.hosts['node-1'], { changed: 0, failed: 0 })
   })
+
+for (const source of ['src=pages/sub/.', 'src=DIR/from/. remote_src=yes'])
+  test(`copies the content of a directory for ${source}`, async (t) => {
+    const tasks = ['copy: src=pages/sub/ dest=DIR/from/', `copy: ${source} dest=DIR/site/`]
+    const { run, read } = await openSite(t, tasks, PAGES)
+    t.deepEqual([(await run()).errors, read('site/index.html')], [[], 'hello'])
+  })
+
+test("copies the content of a role's files for src=.", async (t) => {
+  const { run, read } = await openSite(t, ['copy: src=. dest=DIR/site/'], { 'roles/r0/files/a': 'hello' })
+  t.deepEqual([(await run()).errors, read('site/a')], [[], 'hello'])
+})

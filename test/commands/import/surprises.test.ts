@@ -8,6 +8,7 @@ import test, { type ExecutionContext } from 'ava'
 import { openInventory } from '../../../commands/shared/open-inventory.ts'
 import { selectPlays } from '../../../commands/site/index.ts'
 import type { Play } from '../../../core/declare/play.ts'
+import { importedRole } from '../../../core/imported/index.ts'
 import { placesOf } from '../../../core/imported/reading.ts'
 import { scopeOf, siteOf } from '../../../core/inventory/ansible/scope.ts'
 import { toData } from '../../../core/templates/jinja/values.ts'
@@ -591,4 +592,20 @@ test('names the passwords outside a vault, which a plan may print', async (t) =>
   )
   t.regex(report, /^Secrets: a plan prints .* the text of given_secret, smtp_password\./m)
   t.notRegex(report, /hush/)
+})
+
+test('refuses the arguments of vars.run in vars.ask, which would run the name', (t) => {
+  const role = importedRole('app', {
+    *tasks(vars) {
+      vars.ask('reboot if needed', 'test -e /run/reboot-required' as never)
+      yield []
+    },
+  })
+  t.throws(() => resourcesOf(role), { message: /takes a script and options, and no name/ })
+})
+
+test('names a validator that may create a private log', async (t) => {
+  const taskWith = (validate: string) => `- copy: { dest: /a, content: a, validate: ${validate} %s }`
+  t.regex(await reportWith(t, taskWith('nginx -t -c')), /^Modes: validate has the umask 077 in app,/m)
+  t.notRegex(await reportWith(t, taskWith('visudo -cf')), /Modes/)
 })
