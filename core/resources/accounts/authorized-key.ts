@@ -93,7 +93,8 @@ const usersOf = (keys: readonly Resource<KeyWant>[]) =>
 
 const changeOf = ({ use, path, state, lines }: KeyFile, { blob, lines: declared }: KeyWant): readonly Change[] => {
   if (declared.length > 0 && use === 'other') return []
-  const found = lines.filter((text) => blobOf(text) === blob)
+  // Ansible ends a key without a comment with a space
+  const found = lines.filter((text) => blobOf(text) === blob).map((text) => text.trimEnd())
   // a copy with other options would lift the declared restrictions
   const wanted = use === 'target' ? declared : [...new Set(found)].filter((line) => declared.includes(line))
   if (found.join('\n') === wanted.join('\n')) return []

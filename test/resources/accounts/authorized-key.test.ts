@@ -52,6 +52,14 @@ echo '${key}' >authorized_keys2`)
   t.is(await run("stat -c '%U:%G %a' /var/ada/.ssh/*"), 'ada.l:adm 600\nroot:root 644\n')
 })
 
+withSshd('accepts the space that Ansible leaves after a key without a comment', async (t) => {
+  const { world, run, key } = await hostWith(t)
+  const bare = key.replace(/ ada$/, '')
+  await law(t, world, authorizedKey('ada.l', bare))
+  await run("sed -i 's/$/ /' /var/ada/.ssh/authorized_keys")
+  t.deepEqual(await law(t, world, authorizedKey('ada.l', bare)), [])
+})
+
 withSshd('adds and removes a key in the file that a Match block names', async (t) => {
   const { world, run, key, logsIn } = await hostWith(t, 'Match Group ada.l\n AuthorizedKeysFile /etc/ssh/keys/%u')
   t.like(await law(t, world, authorizedKey('ada.l', key)), [{ property: '/etc/ssh/keys/ada.l' }])
