@@ -7,13 +7,14 @@ import type { Declaring } from './frame.ts'
 import { isEdit, isUndoneBy, precedes } from './overlaps.ts'
 import { is } from './trail.ts'
 
-const wholeOf = (resource: Resource): string => resource.type.owners?.partOf?.(resource.id) ?? thingOf(resource)
+const wholeOf = (resource: Resource): string =>
+  'setting' in resource ? String(resource.setting) : (resource.type.owners?.partOf?.(resource.id) ?? thingOf(resource))
 
-/** Whether the engine would report a conflict. */
+/** Whether the engine would report a conflict, or two commands give one setting different values. */
 const areRivals = (first: Resource, second: Resource): boolean =>
   thingOf(first) === thingOf(second)
     ? mergeResources(first, second) === undefined
-    : [first, second].some((resource) => wholeOf(resource) === thingOf(resource))
+    : [first, second].some((resource) => 'setting' in resource || wholeOf(resource) === thingOf(resource))
 
 /** A checkout keeps its directory, and `permissions` may only add to a file. The drift of these still counts. */
 const undoes = ({ type, want }: Resource, earlier: Resource): boolean =>

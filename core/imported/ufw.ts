@@ -1,4 +1,5 @@
 /** Source: ufw(8), and the module community.general.ufw */
+import { amended } from '../declare/amended.ts'
 import type { Resource } from '../declare/resource.ts'
 import { command } from '../resources/run/command.ts'
 import { sh } from './scripts.ts'
@@ -7,6 +8,9 @@ type Text = 'direction' | 'interface' | 'from' | 'fromPort' | 'to' | 'port' | 'p
 type Rule = Readonly<Partial<Record<Text, string> & Record<'log' | 'route' | 'delete', boolean>>>
 
 const guarded = (run: string, unless: string): Resource => command(run, { run, unless, after: [], shell: 'sh' })
+
+/** One of several commands that give this setting a value. See later-state.ts. */
+const choosing = (setting: string, run: string, unless: string): Resource => amended(guarded(run, unless), { setting })
 
 /** A rule of ufw, as in `ufw('allow', { port: '22', proto: 'tcp' })`. */
 export const ufw = (action: string, rule: Rule = {}): Resource => {
@@ -36,7 +40,8 @@ const WORDS: Readonly<Record<string, string>> = {
 }
 
 ufw.policy = (action: string, direction = 'incoming'): Resource =>
-  guarded(
+  choosing(
+    `ufw default ${direction}`,
     sh`ufw default ${action} ${direction}`,
     sh`grep -q ${`^DEFAULT_${WORDS[direction]}_POLICY=.${WORDS[action]}`} /etc/default/ufw`,
   )
@@ -45,11 +50,12 @@ ufw.policy = (action: string, direction = 'incoming'): Resource =>
 ufw.logging = (given: string): Resource => {
   const level = given.replace('True', 'on').replace('False', 'off')
   const levels = level === 'on' ? 'low|medium|high|full' : level
-  return guarded(sh`ufw logging ${level}`, sh`grep -qE ${`^LOGLEVEL="?(${levels})`} /etc/ufw/ufw.conf`)
+  return choosing('ufw logging', sh`ufw logging ${level}`, sh`grep -qE ${`^LOGLEVEL="?(${levels})`} /etc/ufw/ufw.conf`)
 }
 
 ufw.enabled = (isOn: boolean): Resource =>
-  guarded(
+  choosing(
+    'ufw status',
     `ufw --force ${isOn ? 'enable' : 'disable'}`,
     `LC_ALL=C ufw status | grep -qx 'Status: ${isOn ? 'active' : 'inactive'}'`,
   )

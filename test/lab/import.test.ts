@@ -106,6 +106,10 @@ const ORDER = `
 - copy: dest=/srv/between content=a
 - apt: name=iptables
   notify: note
+- ufw: policy={{ item }}
+  loop: [reject, deny]
+- ufw: logging={{ item }}
+  loop: [high, low]
 - ufw: rule=allow port={{ item }}
   loop: [443, 81]
 - ufw: rule=allow port=443 proto=tcp delete=yes
@@ -117,7 +121,7 @@ const ORDER = `
   when: closes is defined`
 
 const LOOK = `id zed; id ada; stat -c '%n %U:%G' /srv/zed /srv/zed/root /srv/late; ufw show added
-apt-mark showmanual iptables; ls /srv
+grep -h 'POLICY=\\|^LOGLEVEL' /etc/default/ufw /etc/ufw/ufw.conf; apt-mark showmanual iptables; ls /srv
 dpkg-query -W whois python3-pyinotify 2>&1; systemctl is-enabled dpkg-db-backup.timer || :`
 
 slow('keeps the order of tasks for one user, directory, rule or unit, and the options of each apt task', async (t) => {

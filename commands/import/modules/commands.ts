@@ -29,11 +29,18 @@ export const scriptOf = (task: Options, module: string): Code => {
   return shell === undefined || shell === '"/bin/sh"' ? script : call('scriptIn', shell, script)
 }
 
-export const surroundingsOf = (task: Options): Entries => ({
-  user: task.read('text', '@become_user'),
-  cwd: task.read('path', 'chdir'),
-  env: task.read('env', '@environment'),
-})
+const RELATIVE_PATH = /(^|\s)(\.\/|\w[\w.-]+\/[\w.{])|> *\w/
+
+export const surroundingsOf = (task: Options): Entries => {
+  const script = task.raw(SCRIPT)
+  if (!task.has('chdir') && RELATIVE_PATH.test(script) && !/\bcd /.test(script))
+    task.note("a relative path starts in /root or /, and not in the login's home")
+  return {
+    user: task.read('text', '@become_user'),
+    cwd: task.read('path', 'chdir'),
+    env: task.read('env', '@environment'),
+  }
+}
 
 const guardOf = (task: Options): Code | undefined => {
   const exists = (name: string) => (task.has(name) ? call('exists', task.need('text', name)) : undefined)

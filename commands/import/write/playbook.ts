@@ -61,7 +61,7 @@ const needOf = (name: string, { value, items }: Written, play: Vars): readonly [
   if (name === 'vars' && holdsSecret(value))
     return ['a secret is written in vars', 'move it into a file of vars, and import again']
   if (name === 'vars' && Object.keys(Object(value)).some(changesAnsible))
-    return ['its vars change the connection', 'set them in the inventory']
+    return ['its vars change the connection', 'set those in the inventory, and delete this hole']
   if (name === 'vars_files' && items?.some((item) => item.items))
     return ['vars_files has alternatives', 'name one file']
   if (name === 'tags' && hasTag(play, 'never')) return ['it has the tag never', 'move it into a playbook of its own']
@@ -191,6 +191,12 @@ const partsOf = (
   ].flat()
 }
 
+/** Without those that are a hole. */
+const ownVarsOf = (play: Vars) =>
+  itemsOf(holdsSecret(play.get('vars')?.value) ? undefined : play.get('vars'))
+    .flatMap(({ entries = [] }) => [...entries])
+    .filter(([name]) => !changesAnsible(name))
+
 const writePlay = (play: Vars, file: YamlFile, { draft, library, project, tags: outer }: Writing): Piece => {
   const directory = dirname(file.path)
   const roles = itemsOf(play.get('roles')).map((entry) => listedRole(entry, file))
@@ -208,7 +214,7 @@ const writePlay = (play: Vars, file: YamlFile, { draft, library, project, tags: 
   const parts = partsOf(play, roles, file, place, { library, project })
   const usable = (name: string) =>
     play.get(name)?.value && !needOf(name, play.get(name) as Written, play) ? play.get(name) : undefined
-  const vars = itemsOf(usable('vars')).flatMap(({ entries = [] }) => [...entries])
+  const vars = ownVarsOf(play)
   checkPlayVars(vars, place)
   const options = {
     name: literal(`${basename(file.path)} ${textsOf(play.get('name') ?? play.get('hosts'))}`),

@@ -61,6 +61,7 @@ export const readsReply = (texts: readonly string[], draft: Draft): boolean =>
 const wayAround = (problem: string): string => {
   if (problem.includes('password_hash'))
     return 'give user() the password itself with vars.secret(), or keep its hash in a vault'
+  if (problem.includes('ansible_date_time')) return 'let a command() call date, because a role must not use the clock'
   return /lookup \S*password|random/.test(problem)
     ? 'put the value into a vault. Do not make a random one in the role, which runs several times in a run'
     : 'compute the value in TypeScript'

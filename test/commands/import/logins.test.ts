@@ -1,9 +1,10 @@
 // The lines of the report about the way to a host.
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Vault } from 'ansible-vault'
 import test, { type ExecutionContext } from 'ava'
 import { runHere } from '../in-process.ts'
-import { type Files, projectWith } from './project.ts'
+import { type Files, importIn, projectWith } from './project.ts'
 
 const SITE = '- { hosts: all, become: true, vars_files: [vars, vault], roles: [app] }'
 
@@ -74,3 +75,20 @@ test('names each role with tasks that lack become', async (t) => {
   })
   t.regex(report, /^Login: tasks of app, web lack become/m)
 })
+
+test('keeps the other vars of a play that sets the connection', async (t) => {
+  const project = projectWith(t, { 'site.yml': '- { hosts: all, vars: { ansible_ssh_port: 2201, word: hi } }' })
+  await importIn(project, 'site.yml')
+  t.regex(readFileSync(join(project, 'playbooks/site.plays.ts'), 'utf8'), /vars: \{ word: 'hi' \}/)
+})
+
+for (const [task, isNoted] of Object.entries({
+  'shell: tar cf backup/a.tar /srv': true,
+  'shell: date >stamp': true,
+  'shell: tar cf backup/a.tar /srv chdir=/srv': false,
+  'shell: cd /srv; ./a': false,
+  'shell: sed s/a/b/ /a >/b 2>&1': false,
+}))
+  test(`${isNoted ? 'notes' : 'does not note'} the working directory of ${task}`, async (t) => {
+    t.is((await reportWith(t, `- ${task}`)).includes("and not in the login's home"), isNoted)
+  })
