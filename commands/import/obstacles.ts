@@ -101,7 +101,8 @@ const SIGNS: readonly Sign[] = [
   },
   {
     pattern: /\bvalidate *[:=](?!.*\b(visudo|sshd)\b)/,
-    line: (names) => `Modes: validate has the umask 077 in ${names}, so a log that it creates is private.`,
+    line: (names) =>
+      `Modes: validate has the umask 077 in ${names}, so a log that it creates is private. In a user's directory it runs as that user, and not as root.`,
   },
   {
     pattern: /\bchattr +-\w*i/,

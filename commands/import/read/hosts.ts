@@ -72,6 +72,26 @@ const refusalsWith = (vars: Vars, vault: Vault): readonly Refusal[] => {
   return [refused, ...(others.size < vars.size ? refusalsWith(others, vault) : [])]
 }
 
+/** The settings of ansible.cfg that a run does not read, and what replaces them. */
+const UNREAD: Readonly<Record<string, string>> = {
+  'ssh_connection.ssh_executable': 'put what it does into ~/.ssh/config or the inventory',
+  'defaults.ask_pass': 'log in with a key',
+  'defaults.connection_password_file': 'log in with a key',
+  'defaults.ask_vault_pass': 'give --ask-vault-pass',
+  'defaults.become_password_file': 'set caravan_sudo_password_file',
+  'privilege_escalation.become_ask_pass': 'give -K',
+  'privilege_escalation.become_user': 'name that user in each resource',
+  'privilege_escalation.become_exe': 'use sudo or doas',
+  'privilege_escalation.become_flags': 'check that sudo works without them',
+}
+
+const unreadIn = (config: Vars): readonly Refusal[] =>
+  Object.entries(UNREAD).flatMap(([key, hint]) => {
+    const setting = config.get(key)
+    const isUsual = setting === undefined || /^(false|no|off|0|root|ssh|sudo)$/i.test(String(setting.value))
+    return isUsual ? [] : { message: `${setting.at}: ${key.split('.')[1]} is left out`, hint }
+  })
+
 const NOT_OF_PLAYS = 'move that var to group_vars, because a connection does not read vars_files'
 
 /** The settings of a host's connection that need a var of `vars_files`. */
@@ -97,6 +117,7 @@ export const refusalsOf = (
 ): readonly string[] => {
   const all = hosts.map((host) => layered([configuredVars(config), host.vars]))
   const refusals = [
+    ...unreadIn(config),
     ...all.flatMap((vars) => [...refusalsWith(vars, vault), ...needsOfPlays(vars, ofPlays, vault)]),
     ...[...ofPlays].flatMap(([name, { at }]) =>
       isOfConnection(name) ? { message: `${at}: ${name} is left out`, hint: NOT_OF_PLAYS } : [],

@@ -71,7 +71,8 @@ const diff = (want: GitWant, have: GitHave): readonly Change[] => {
   const { target, head, origin } = have
   const to = ref === target ? ref.slice(0, 12) : `${ref} (${target.slice(0, 12)})`
   if (head === '') return [creation(to), ...discarded(want, have)]
-  const moved = origin === repo ? [] : [{ property: 'repo', from: origin, to: repo }]
+  // Ansible makes a URL of a local path
+  const moved = [repo, `file://${repo}`].includes(origin) ? [] : [{ property: 'repo', from: origin, to: repo }]
   if (isCheckedOut(have)) return moved
   const from = head === target ? 'incomplete' : head.slice(0, 12)
   return [...moved, { property: 'commit', from, to }, ...discarded(want, have)]

@@ -92,3 +92,12 @@ for (const [task, isNoted] of Object.entries({
   test(`${isNoted ? 'notes' : 'does not note'} the working directory of ${task}`, async (t) => {
     t.is((await reportWith(t, `- ${task}`)).includes("and not in the login's home"), isNoted)
   })
+
+for (const [setting, expected] of Object.entries({
+  '[ssh_connection]\nssh_executable = bin/ssh': /^Login: \S*ansible\.cfg:2: ssh_executable is left out\./m,
+  '[privilege_escalation]\nbecome_ask_pass = True': /^Login: \S*:2: become_ask_pass is left out\. Try: give -K/m,
+  '[privilege_escalation]\nbecome_ask_pass = False\nbecome_user = root': /^(?!.*Login)/s,
+}))
+  test(`reports on ${JSON.stringify(setting)}`, async (t) => {
+    t.regex(await reportWith(t, '- group: name=a', { 'ansible.cfg': setting }), expected)
+  })

@@ -218,6 +218,13 @@ test('keeps a token in the URL out of arguments, errors and files', async (t) =>
   t.is(await shell('cat srv/app/two/version; grep -rl sesame srv || :'), 'library')
 })
 
+test('accepts the URL that Ansible makes of a local path', async (t) => {
+  const { shell, converge, app } = await place(t)
+  await converge(app())
+  await shell("sed -i 's|url = |&file://|' srv/app/.git/config")
+  t.deepEqual(await converge(app()), [])
+})
+
 test('keeps local changes and commits, unless the plan lists them as discarded', async (t) => {
   const { shell, converge, errors, app, version } = await place(t)
   await converge(app({ ref: 'v1' }))
