@@ -85,10 +85,10 @@ export const runningWith = (label: (name: string) => string) => ({
   /** Like `directories`. Everything in it gets this owner, group and mode too, as with `recurse`. */
   wholeDirectory: (path: string, ownership: OwnershipOptions = {}): Task => [
     directories(path, ownership),
-    changesOfAll(path, ownership).map(({ what, run, test }) => {
+    changesOfAll(path, ownership).map(({ what, run, test }, index, all) => {
       const unless = sh`! find -H ${path} ! -type l ! ${test} 2>&1 | grep -q .`
       const changing = command(label(`${what} of all in ${path}`), asCommand({ run, unless }))
-      return amended(changing, { givesAll: { path, ownership } })
+      return amended(changing, { givesAll: { path, ownership, isLast: index === all.length - 1 } })
     }),
   ],
   /** A `command` in `sh`, with an hour. Without `user`, it starts in /root. With `on`, it has `alreadyDone`. */

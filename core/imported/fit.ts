@@ -9,9 +9,10 @@ import { displacedBy } from './accounts.ts'
 import type { Declaring } from './frame.ts'
 import { directories } from './paths.ts'
 import { type Fit, movedTo, type Places, placesAt } from './places.ts'
+import { regivenBy } from './regiven.ts'
 import { refuseSharedParent } from './shared-parent.ts'
 import { Unsupported } from './stop.ts'
-import { declaredAt, is, pathOf } from './trail.ts'
+import { declaredAt, pathOf } from './trail.ts'
 import { asInAnsible } from './variants.ts'
 
 /** The owner and the mode belong to the target of a link, unless a task replaces the link. */
@@ -70,13 +71,11 @@ const refuseClosedParent = (resource: Resource, declaring: Declaring): void => {
   }
 }
 
-/** Root enters a directory with any mode, and its owner does not. A path that exists there may need no work. */
+/** Root enters a directory with any mode, and its owner does not. A command may open it, so only the report has this. */
 const refuseUnenterable = (resource: Resource, declaring: Declaring): void => {
-  for (const { path } of writtenBy(resource)) {
-    const parent = dirname(path)
+  for (const parent of writtenBy(resource).map(({ path }) => dirname(path))) {
     const { owner = 'root', mode = '' } = declaredAt(declaring, parent)
-    if (/^(root|0)$/.test(owner) || !/[0246]\d\d$/.test(mode)) continue
-    if (placesAt(declaring).at(path).kind === 'missing' && !is(resource, 'absent'))
+    if (!/^(root|0)$/.test(owner) && /[0246]\d\d$/.test(mode))
       throw new Unsupported(`${owner} works in ${parent} in place of root, and cannot enter it with the mode ${mode}`, {
         at: resource.at,
         hint: 'give its owner the permission x',
@@ -86,14 +85,14 @@ const refuseUnenterable = (resource: Resource, declaring: Declaring): void => {
 
 export const requireOpenParent = (declaring: Declaring, resource: Resource): void => {
   if (resource.want.isPinned) return
-  refuseUnenterable(resource, declaring)
+  if (declaring.input.host.pass?.().isTrial) refuseUnenterable(resource, declaring)
   refuseClosedParent(resource, declaring)
   refuseSharedParent(resource, placesAt(declaring), declaring)
 }
 
 export const fitted = (declaring: Declaring, given: Resource & Readonly<{ fit?: Fit }>): readonly Resource[] => {
   const places = placesAt(declaring)
-  return (given.fit?.(places) ?? [given, ...displacedBy(given, declaring)])
+  return (given.fit?.(places) ?? [given, ...displacedBy(given, declaring), ...regivenBy(given, declaring)])
     .flatMap((resource) => withParents(resource, places))
     .flatMap((resource) => withOwnParents(resource, places))
     .flatMap((resource) => withRootsFile(following(asInAnsible(resource), places), places))

@@ -5,7 +5,7 @@ import { amended } from '../declare/amended.ts'
 import { identityOf, type Resource } from '../declare/resource.ts'
 import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
-import { is, isBelow, names, namesAround, namesOf, ownershipOf, pathOf, trailOf } from './trail.ts'
+import { is, isBelow, names, namesAround, namesOf, pathOf, trailOf } from './trail.ts'
 
 export const EDITS = ['line', 'block', 'ini', 'replace']
 
@@ -64,19 +64,6 @@ const earlierAround = (declaring: Declaring, resource: Resource) => {
 const checksBefore = ({ memory, resources }: Declaring, removal: Resource): readonly Resource[] =>
   [...memory.resources, ...resources].filter((earlier) => is(earlier, 'ready') && namesAround(earlier, removal.id))
 
-type Recursing = Resource &
-  Readonly<{ givesAll?: Readonly<{ path: string; ownership: Readonly<Record<string, unknown>> }> }>
-
-/** The directories to which a `recurse` gives another owner or mode than their own task. Files would lose the drift of their content. */
-const regivenBy = (declaring: Declaring, { givesAll }: Recursing): readonly Resource[] => {
-  if (givesAll === undefined) return []
-  const differs = (earlier: Resource) =>
-    Object.entries(ownershipOf(earlier)).some(([key, own]) => (givesAll.ownership[key] ?? own) !== own)
-  return [...trailOf(declaring).byPath]
-    .flatMap(([path, steps]) => (isBelow(path, givesAll.path) ? steps.map(({ resource }) => resource) : []))
-    .filter((earlier) => is(earlier, 'directory') && differs(earlier))
-}
-
 /** The resource, with the earlier ones that can outdate its observation, and those whose state it ends. */
 export const amongOverlaps = (declaring: Declaring, resource: Resource): Resource => {
   const { same, above, below } = earlierAround(declaring, resource)
@@ -87,7 +74,6 @@ export const amongOverlaps = (declaring: Declaring, resource: Resource): Resourc
     is(resource, 'absent')
       ? [...below.filter((earlier) => !is(earlier, 'absent')), ...checksBefore(declaring, resource)]
       : [
-          ...regivenBy(declaring, resource),
           ...[...above, ...below].filter((earlier) => is(earlier, 'absent')),
           ...same.filter((earlier) => isEdit(resource) && is(earlier, 'download') && earlier.want.algorithm !== ''),
         ],

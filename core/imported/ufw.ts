@@ -50,7 +50,9 @@ ufw.policy = (action: string, direction = 'incoming'): Resource =>
 ufw.logging = (given: string): Resource => {
   const level = given.replace('True', 'on').replace('False', 'off')
   const levels = level === 'on' ? 'low|medium|high|full' : level
-  return choosing('ufw logging', sh`ufw logging ${level}`, sh`grep -qE ${`^LOGLEVEL="?(${levels})`} /etc/ufw/ufw.conf`)
+  const [run, unless] = [sh`ufw logging ${level}`, sh`grep -qE ${`^LOGLEVEL="?(${levels})`} /etc/ufw/ufw.conf`]
+  // `on` keeps an earlier level
+  return level === 'on' ? guarded(run, unless) : choosing('ufw logging', run, unless)
 }
 
 ufw.enabled = (isOn: boolean): Resource =>

@@ -11,7 +11,7 @@ import { ansibleConfig, pathOf } from '../../../core/inventory/ansible-config.ts
 import { isVault } from '../../../core/secrets/encryption.ts'
 import { hostsIn, orNothing, refusalsOf } from './hosts.ts'
 import { ancestorsOf, SKIPPED } from './roles.ts'
-import { isDirectory, isFile, itemsOf, readYaml, textsOf, type Written } from './yaml.ts'
+import { isDirectory, isFile, itemsOf, readYaml, type Written } from './yaml.ts'
 
 export type KnownVars = Readonly<{
   /** All values of each name, of any host or group. */
@@ -83,7 +83,8 @@ const filesMatching = (root: string, patterns: readonly string[]) =>
 
 const varsFilesOf = (playbook: string): readonly string[] =>
   orNothing(() => itemsOf(readYaml(playbook).top))
-    .flatMap(({ entries }) => textsOf(entries?.get('vars_files')))
+    .flatMap(({ entries }) => itemsOf(entries?.get('vars_files')))
+    .flatMap(({ value }) => (typeof value === 'string' ? value : []))
     .map((name) => resolve(dirname(playbook), name.replace(/^\{\{ *playbook_dir *\}\}/, '.')))
 
 /** The files that plays name without a var. */
@@ -94,10 +95,18 @@ const varsFilesIn = (root: string): readonly string[] =>
 
 /** A role reads its own plain files. Its vaults count for all, as do those that a play may load. */
 const filesOfVars = (root: string, ofPlays: readonly string[]) => [
-  ...withTexts(ofPlays),
+  ...withTexts(ofPlays).filter(({ text }) => isVault(text)),
   ...filesMatching(root, ['{,*/,*/*/}{group,host}_vars/**', '{,playbooks/}vars/**']),
   ...filesMatching(root, ['{,*/}*.{yml,yaml}', '{,*/}roles/*/{vars,defaults}/**']).filter(({ text }) => isVault(text)),
 ]
+
+/** The plain values of `vars_files` may belong to another play. A var that only stands for another may lead to a vault. */
+const aliasesIn = (vars: Vars): Vars =>
+  new Map(
+    [...vars].filter(
+      ([, { value, isSecret }]) => !isSecret && typeof value === 'string' && /^\{\{ *\w+ *\}\}$/.test(value),
+    ),
+  )
 
 /** `path`: a playbook or a directory in the repository. */
 export const knownVarsAt = (path: string): KnownVars => {
@@ -110,8 +119,14 @@ export const knownVarsAt = (path: string): KnownVars => {
   const files = [...new Map(filesOfVars(root, varsFiles).map((own) => [own.file, own])).values()]
   const read = files.map(({ file, text }) => ({ file, text, layers: orNothing(() => [varsInText(text, file, vault)]) }))
   const { hosts, unreadable } = hostsIn(root, config ?? new Map(), vault)
-  const values = valuesByName([...hosts.map(({ vars }) => vars), ...read.flatMap(({ layers }) => layers)])
-  const ofPlays = layered(read.flatMap(({ file, layers }) => (varsFiles.includes(file) ? layers : [])))
+  const ofPlays = layered(
+    withTexts(varsFiles).flatMap(({ file, text }) => orNothing(() => [varsInText(text, file, vault)])),
+  )
+  const values = valuesByName([
+    ...hosts.map(({ vars }) => vars),
+    ...read.flatMap(({ layers }) => layers),
+    aliasesIn(ofPlays),
+  ])
   const logins = [config?.get('defaults.remote_user') ?? [], values.get('ansible_user') ?? []].flat()
   return {
     values,

@@ -53,7 +53,8 @@ const collectionsPaths = (from: string): readonly string[] =>
   ].map((path) => (basename(path) === 'ansible_collections' ? path : join(path, 'ansible_collections')))
 
 /** Ansible takes any directory. An empty one may be a submodule that is not checked out, so it does not count. */
-const isPlaceholder = (path: string): boolean => isDirectory(path) && /^\.(git)?keep$/.test(readdirSync(path).join())
+const isPlaceholder = (path: string): boolean =>
+  ['.gitkeep', '.keep'].some((name) => isFile(join(path, name))) && readdirSync(path).length === 1
 
 /** `from`: the directory of the playbook, or that which holds the calling role. */
 export const findRole = (name: string, from: string): string | undefined => {

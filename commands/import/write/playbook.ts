@@ -161,7 +161,8 @@ const withoutBecome = (play: Vars, { draft, logsInAsRoot }: Place): Code | undef
   const isRoot = draft.known.logsInAsRoot && loginOf(play) === undefined
   if (!isRoot && !(draft.known.becomes && !isOff(play))) {
     draft.needsRoot.push(task)
-    for (const origin of draft.withoutBecome) draft.ownersWithoutBecome.add(origin.replace(/[/:].*/, ''))
+    for (const origin of draft.withoutBecome)
+      draft.ownersWithoutBecome.add(origin.replace(/\/(tasks|handlers)\/.*|:\d+$/, ''))
   }
   return literal(defined({ task, login: loginOf(play), isOff: isOff(play) || undefined }))
 }

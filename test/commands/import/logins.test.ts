@@ -101,3 +101,18 @@ for (const [setting, expected] of Object.entries({
   test(`reports on ${JSON.stringify(setting)}`, async (t) => {
     t.regex(await reportWith(t, '- group: name=a', { 'ansible.cfg': setting }), expected)
   })
+
+test("does not take the values of another playbook's vars_files", async (t) => {
+  const report = await reportWith(t, '- copy: dest={{ conf }} content=a', {
+    'site.yml': '- { hosts: all, roles: [app] }',
+    'roles/app/defaults/main.yml': 'conf: /etc/a.conf',
+    'other.yml': '- { hosts: other, vars_files: [own.yml, { toString: 1 }] }',
+    'own.yml': 'conf: a.conf\nansible_user: root',
+  })
+  t.regex(report, /it lacks become.*Whole: 1 of 1 playbook/s)
+})
+
+test('names the file of a play whose tasks lack become', async (t) => {
+  const files = { 'site.yml': '- { hosts: all, tasks: [import_tasks: tasks/a.yml] }', 'tasks/a.yml': '- group: name=a' }
+  t.regex(await reportWith(t, '', files), /^Login: tasks of tasks\/a\.yml lack become/m)
+})

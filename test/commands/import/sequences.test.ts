@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
-import { chmodSync, chownSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, mkdirSync, rmdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
 import { planned } from '../../converge/toy.ts'
 import { fileNeeds } from '../../programs/needs.ts'
@@ -435,4 +435,25 @@ for (const source of ['src=pages/sub/.', 'src=DIR/from/. remote_src=yes'])
 test("copies the content of a role's files for src=.", async (t) => {
   const { run, read } = await openSite(t, ['copy: src=. dest=DIR/site/'], { 'roles/r0/files/a': 'hello' })
   t.deepEqual([(await run()).errors, read('site/a')], [[], 'hello'])
+})
+
+test('counts the owner and the absence of a directory whose mode a later recurse replaces', async (t) => {
+  const { run, path } = await openSite(t, [
+    'file: path=DIR/w/a state=directory mode=0775 owner=daemon',
+    'file: path=DIR/w mode=0755 recurse=yes',
+  ])
+  t.deepEqual([(await run()).errors, (await run({ check: true })).exit], [[], 0])
+  chownSync(path('w/a'), WWW_DATA, 0)
+  t.is((await run({ check: true })).exit, 2)
+  rmdirSync(path('w/a'))
+  t.is((await run({ check: true })).exit, 2)
+})
+
+test('writes in a directory that a command has opened to its owner', async (t) => {
+  const { run, read } = await openSite(t, [
+    'file: path=DIR/d state=directory owner=daemon mode=0644',
+    'file: path=DIR/d mode=u+x',
+    'copy: dest=DIR/d/a content=x owner=daemon',
+  ])
+  t.deepEqual([(await run()).errors, read('d/a')], [[], 'x'])
 })
