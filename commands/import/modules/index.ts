@@ -45,7 +45,10 @@ export const SHOW_THEIR_TEXT = [
 
 const WAYS: readonly (readonly [RegExp, string])[] = [
   [/^docker_/, 'describe the containers in a Compose file, and declare compose()'],
-  [/^uri$/, 'declare ready() for a check, or http() for a thing behind an API'],
+  [
+    /^uri$/,
+    'declare ready() for a check, or http() for a thing behind an API. Call vars.flushHandlers() first if the check needs a restart',
+  ],
   [/^(iptables|firewalld|nftables)/, 'declare nftTable(), or use the role firewall'],
   [/^(slurp|fetch)$/, 'read public text with vars.ask(), and keep a secret in a vault or in secrets.age'],
   [/^(reboot|wait_for_connection)$/, 'run npx caravan reboot, or reboot in a playbook (docs/playbooks.md)'],

@@ -14,7 +14,7 @@ export const dynamic = (at: string, what: string) =>
   wrong(
     at,
     `this inventory ${what}, and Caravan executes nothing in an inventory`,
-    'let Ansible list it: -i <(ansible-inventory -i SOURCE --list)',
+    'let Ansible list it: -i <(ansible-inventory -i SOURCE --list). That opens its vault files, so plans may show their text',
   )
 
 const NOTHING: Value = { value: null, at: '' }

@@ -119,7 +119,8 @@ const addPath = (graph: Graph, path: string): void => {
   }
   const text = readText(path)
   if (text.startsWith('#!')) throw dynamic(`${path}:1`, 'is a script')
-  if (isVault(text) || extname(path) === '.toml') throw dynamic(`${path}:1`, 'requires Ansible to be read')
+  if (isVault(text)) throw dynamic(`${path}:1`, 'is encrypted, so it requires Ansible to be read')
+  if (extname(path) === '.toml') throw dynamic(`${path}:1`, 'requires Ansible to be read')
   // Ansible tries YAML, then INI. A line of INI never begins with a key of YAML.
   const isYaml = YAML.includes(extname(path)) && /^(---|\s*\{|[^\s#;[=][^\s=]*[ \t]*:(\s|$))/m.test(text)
   if (isYaml) addYaml(graph, text, path)
