@@ -94,6 +94,12 @@ const SIGNS: readonly Sign[] = [
       `Services: a run fails if a service of ${names} does not keep running, or if a unit that is part of it fails. Ansible checks neither. With undo in package.json, a failed run may put its files back.`,
   },
   {
+    pattern: /\bregister:/,
+    when: ({ origins }) => [...origins.values()].includes('reply'),
+    line: (names) =>
+      `Plans: ${names} may read the host, and a plan has what is there now. If the run changes that first, it makes further changes, and asks again unless it has --yes.`,
+  },
+  {
     // Source: sudoers(5), login.defs(5), pam_umask(8)
     pattern: /\bDefaults\b.*\bumask\b|\bUMASK\b|\bpam_umask\b/,
     line: (names) =>

@@ -116,3 +116,9 @@ test('names the file of a play whose tasks lack become', async (t) => {
   const files = { 'site.yml': '- { hosts: all, tasks: [import_tasks: tasks/a.yml] }', 'tasks/a.yml': '- group: name=a' }
   t.regex(await reportWith(t, '', files), /^Login: tasks of tasks\/a\.yml lack become/m)
 })
+
+test('names a role whose plan depends on what it reads from the host', async (t) => {
+  const tasks = '- { shell: cat /a, register: seen }\n- copy: dest=/b content={{ seen.stdout }}'
+  t.regex(await reportWith(t, tasks), /^Plans: app may read the host/m)
+  t.notRegex(await reportWith(t, '- { group: name=a, register: made }'), /^Plans:/m)
+})
