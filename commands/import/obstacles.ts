@@ -116,6 +116,11 @@ const SIGNS: readonly Sign[] = [
       `Files: ${names} may unlock an immutable file. A plan refuses to change such a file, so write it in the command that unlocks it.`,
   },
   {
+    pattern: /\bmode *[:=] *["']?0?[02]?77[0-5]\b/,
+    line: (names) =>
+      `Files: ${names} may have a directory that a group can change. If root owns it, a member works below it in place of root, and a run stops at a path that this member cannot write.`,
+  },
+  {
     pattern: CHOSEN,
     line: (names) =>
       `Facts: a var chooses a fact in ${names}. A plan stops if the host lacks it, also with default, as for an interface without an IPv4 address.`,
@@ -152,7 +157,7 @@ const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
   const plain = unionOf(drafts.map((draft) => new Set(plainSecretsIn(draft))))
   return [
     plain.length > 0 &&
-      `Secrets: a plan prints changed lines, also without --diff, and so may print the text of ${listed(plain, 'other var')}. It hides what comes from a vault, and the content of a task with no_log.`,
+      `Secrets: a plan prints changed lines, also without --diff, and so may print any var outside a vault, such as ${listed(plain, 'other var')}. It hides the content of a task with no_log.`,
     passwordScript !== undefined &&
       `Vaults: ${shown(passwordScript)} is a script, which Caravan does not run. Give each run --vault-password-file <(${passwordScript}).`,
     keys.length > 0 &&

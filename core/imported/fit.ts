@@ -24,6 +24,15 @@ const following = (resource: Resource, places: Places): Resource =>
 const createsByEdit = ({ type, want }: Resource): boolean =>
   ['line', 'ini'].includes(type.name) ? Boolean(want.create) : type.name === 'block' && want.content !== undefined
 
+/** An edit that creates its file also creates the target of a link, once an earlier task has removed that. */
+const pastBrokenLink = (resource: Resource, places: Places): Resource => {
+  const path = createsByEdit(resource) ? pathOf(resource) : undefined
+  if (path === undefined || !places.declared('symlink', path)) return resource
+  const target = places.real(path)
+  if (!places.declared('absent', target)) return resource
+  return amended(resource, { id: target + resource.id.slice(path.length), want: { ...resource.want, path: target } })
+}
+
 /** A user who edits in place of root would own the new file. That stays so for a secret, which only its owner reads. */
 const withRootsFile = (resource: Resource, places: Places): readonly Resource[] => {
   const path = createsByEdit(resource) ? writtenBy(resource)[0]?.path : undefined
@@ -93,7 +102,7 @@ export const requireOpenParent = (declaring: Declaring, resource: Resource): voi
 export const fitted = (declaring: Declaring, given: Resource & Readonly<{ fit?: Fit }>): readonly Resource[] => {
   const places = placesAt(declaring)
   return (given.fit?.(places) ?? [given, ...displacedBy(given, declaring), ...regivenBy(given, declaring)])
-    .flatMap((resource) => withParents(resource, places))
+    .flatMap((resource) => withParents(pastBrokenLink(resource, places), places))
     .flatMap((resource) => withOwnParents(resource, places))
     .flatMap((resource) => withRootsFile(following(asInAnsible(resource), places), places))
 }

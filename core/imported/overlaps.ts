@@ -3,6 +3,7 @@
 import { dirname } from 'node:path/posix'
 import { amended } from '../declare/amended.ts'
 import { identityOf, type Resource } from '../declare/resource.ts'
+import { removesLineOf } from '../resources/files/line.ts'
 import { upwards } from '../text/paths.ts'
 import type { Declaring } from './frame.ts'
 import { is, isBelow, names, namesAround, namesOf, pathOf, trailOf } from './trail.ts'
@@ -75,6 +76,7 @@ export const amongOverlaps = (declaring: Declaring, resource: Resource): Resourc
       ? [...below.filter((earlier) => !is(earlier, 'absent')), ...checksBefore(declaring, resource)]
       : [
           ...[...above, ...below].filter((earlier) => is(earlier, 'absent')),
+          ...same.filter((earlier) => removesLineOf(earlier, resource) || removesLineOf(resource, earlier)),
           ...same.filter((earlier) => isEdit(resource) && is(earlier, 'download') && earlier.want.algorithm !== ''),
         ],
   )

@@ -78,10 +78,13 @@ export const secretLineIn = (task: Task, draft: Draft): string | undefined => {
     : undefined
 }
 
+const maybeSecret = (name: string): boolean =>
+  isSecretName(name) || (/_key$/.test(name) && !/pub|ssh|gpg|apt/.test(name))
+
 /** The vars that are named like a secret, and that lead to no vault. */
 export const plainSecretsIn = (draft: Draft): readonly string[] => {
   const expressions = new Set(draft.text.match(/\{\{[^{}]*\}\}/g))
-  const names = new Set([...expressions].flatMap((expression) => usesOf(expression).names).filter(isSecretName))
+  const names = new Set([...expressions].flatMap((expression) => usesOf(expression).names).filter(maybeSecret))
   const isLocked = (name: string) => draft.known.locked.length > 0 && valuesOf(name, draft).length === 0
   const isHidden = (name: string) =>
     deepUses([`{{ ${name} }}`], draft, { withVaults: true }).names.some(

@@ -194,6 +194,7 @@ const asResource = (writing: Writing, options: Options, mapping: Mapping): Code 
     handlers === undefined &&
     !readsResult(options, '') &&
     ignoresFailure(options)
+  if (mayFail) options.note('with ignore_errors, its change is not drift, and a missing src still stops the plan')
   // a command without a guard often waits for something that way
   if (!(Object.hasOwn(COMMANDS, task.module) && recurs(code))) withoutRetries(options)
   for (const own of writing.items?.map((item) => atItem(writing, item)) ?? [writing]) refuseUnused(own, options)

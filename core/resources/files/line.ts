@@ -95,6 +95,14 @@ const otherMatches = ({ path, line, occurrence }: Want, have: LineHave): readonl
 // A path has no empty part, so it never holds this.
 const SEPARATOR = ' //'
 
+/** Whether the first removes the lines of a pattern, and the second adds such a line. */
+export const removesLineOf = (removal: Resource, addition: Resource): boolean => {
+  if ([removal, addition].some(({ type }) => type.name !== 'line')) return false
+  const { path, line, match } = removal.want
+  if (line !== undefined || match === undefined || typeof addition.want.line !== 'string') return false
+  return new RegExp(removal.id.slice(`${path}${SEPARATOR} `.length)).test(addition.want.line)
+}
+
 /** One line of a file that has other owners too. The rest of the file stays. @throws DeclarationError */
 export const line = factory((path: string, options: LineOptions): Resource<Want> => {
   const resource = `line ${path}`

@@ -457,3 +457,25 @@ test('writes in a directory that a command has opened to its owner', async (t) =
   ])
   t.deepEqual([(await run()).errors, read('d/a')], [[], 'x'])
 })
+
+const [REMOVE, ADD] = ['lineinfile: path=DIR/a regexp=^root state=absent', 'lineinfile: path=DIR/a line=root:ops']
+
+for (const [content, tasks] of Object.entries({ 'a\nroot:ops\n': [REMOVE, ADD], 'a\n': [ADD, REMOVE] }))
+  test(`counts only the last state of a line for ${tasks[1]}`, async (t) => {
+    const { run, read, path } = await openSite(t, tasks)
+    writeFileSync(path('a'), 'root:old\na\n')
+    for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('a')], [[], content])
+    t.is((await run({ check: true })).exit, 0)
+    writeFileSync(path('a'), content === 'a\n' ? 'root:other\n' : '')
+    t.is((await run({ check: true })).exit, 2)
+  })
+
+test('creates the target of a link again for an edit', async (t) => {
+  const { run, read, path } = await openSite(t, [
+    'file: path=DIR/b src=DIR/a state=link',
+    'file: path=DIR/a state=absent',
+    'lineinfile: path=DIR/b line=new create=yes',
+  ])
+  writeFileSync(path('a'), 'old\n')
+  for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('a')], [[], 'new\n'])
+})

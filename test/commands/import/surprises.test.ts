@@ -586,11 +586,12 @@ test('names the passwords outside a vault, which a plan may print', async (t) =>
   const report = await reportOn(
     withVault(t, {
       'roles/app/tasks/main.yml': '- template: src=a dest=/a',
-      'roles/app/templates/a': '{{ smtp_password }} {{ db_password }} {{ given_secret | upper }} {{ password_file }}',
+      'roles/app/templates/a':
+        '{{ smtp_password }} {{ db_password }} {{ given_secret | upper }} {{ password_file }} {{ app_key }} {{ ssh_key }}',
       'group_vars/all/plain.yml': 'smtp_password: hush\ndb_password: "{{ word }}"',
     }),
   )
-  t.regex(report, /^Secrets: a plan prints .* the text of given_secret, smtp_password\./m)
+  t.regex(report, /^Secrets: a plan prints .* such as app_key, given_secret, smtp_password\./m)
   t.notRegex(report, /hush/)
 })
 
@@ -608,4 +609,17 @@ test('names a validator that may create a private log', async (t) => {
   const taskWith = (validate: string) => `- copy: { dest: /a, content: a, validate: ${validate} %s }`
   t.regex(await reportWith(t, taskWith('nginx -t -c')), /^Modes: validate has the umask 077 in app,/m)
   t.notRegex(await reportWith(t, taskWith('visudo -cf')), /Modes/)
+})
+
+test('notes that a change with ignore_errors is not drift', async (t) => {
+  t.regex(
+    await reportWith(t, '- { group: name=a, ignore_errors: true }'),
+    /1 task +with ignore_errors, its change is not drift/,
+  )
+})
+
+test('names a directory that a group can change', async (t) => {
+  const taskWith = (mode: string) => `- file: path=/etc/a state=directory group=a mode=${mode}`
+  t.regex(await reportWith(t, taskWith('2770')), /^Files: app may have a directory that a group can change\./m)
+  t.notRegex(await reportWith(t, taskWith('0750')), /^Files:/m)
 })
