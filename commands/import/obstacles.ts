@@ -149,15 +149,16 @@ const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
 
 const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
   const keys = unionOf(drafts.map(({ shownKeys }) => shownKeys))
-  const { roles = [], tags = [] } = Object.groupBy(unionOf(drafts.map(({ partialTags }) => partialTags)), (tag) =>
-    drafts.some(({ listedRoles }) => listedRoles.has(tag)) ? 'roles' : 'tags',
-  )
+  const isListed = (name: string) => drafts.some(({ listedRoles }) => listedRoles.has(name))
+  // no play has judged the tags of a role that is included, or imported alone
+  const partial = drafts.map((draft) => (draft.isRole && !isListed(draft.name) ? draft.tags : draft.partialTags))
+  const { roles = [], tags = [] } = Object.groupBy(unionOf(partial), (tag) => (isListed(tag) ? 'roles' : 'tags'))
   const { locked = [], values, passwordScript } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
   const plain = unionOf(drafts.map((draft) => new Set(plainSecretsIn(draft))))
   return [
     plain.length > 0 &&
-      `Secrets: a plan prints changed lines, also without --diff, and so may print any var outside a vault, such as ${listed(plain, 'other var')}. It hides the content of a task with no_log.`,
+      `Secrets: a plan prints changed lines, also without --diff, and so may print any var outside a vault, such as ${listed(plain, 'other var')}. It hides the content of a task with no_log. Move such vars into a vault, and import again.`,
     passwordScript !== undefined &&
       `Vaults: ${shown(passwordScript)} is a script, which Caravan does not run. Give each run --vault-password-file <(${passwordScript}).`,
     keys.length > 0 &&

@@ -28,7 +28,7 @@ const text = (value: Value): string => {
   const sources = [...new Set(result.parts.map(({ name }) => name))].join(', ')
   return unsupported(
     SHOWN_SECRET,
-    `if they may, add ${sources || 'its var'} to caravan_shown_keys, or its key if that var has maps`,
+    `if they may, add ${sources || 'its var'} to caravan_shown_keys, or its key if that var has maps. If it must stay hidden and VARS calls it 'text', write 'secretText' there`,
   )
 }
 

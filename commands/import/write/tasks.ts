@@ -91,7 +91,11 @@ export const LISTED_ROLE = 'listed role'
 export const enterRole = (task: Task, place: Place) => {
   const { draft } = place
   const name = String((task.options.get('role') ?? task.options.get('name'))?.value)
-  if (hasJinja(name)) unsupported('a var decides which role is included', 'import the roles, and choose in TypeScript')
+  if (hasJinja(name))
+    unsupported(
+      'a var decides which role is included',
+      'import the roles, and yield* vars.include(role) for each that the var names',
+    )
   const directory =
     findRole(name, draft.isRole ? dirname(draft.directory) : draft.directory) ??
     unsupported(`the role ${name} was not found`, 'install it with ansible-galaxy, and import again')

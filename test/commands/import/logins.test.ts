@@ -122,3 +122,9 @@ test('names a role whose plan depends on what it reads from the host', async (t)
   t.regex(await reportWith(t, tasks), /^Plans: app may read the host/m)
   t.notRegex(await reportWith(t, '- { group: name=a, register: made }'), /^Plans:/m)
 })
+
+test('names the tags of a role that a play includes', async (t) => {
+  const site = '- { hosts: all, become: true, tasks: [include_role: { name: app }] }'
+  const report = await reportWith(t, '- { group: name=a, tags: check }\n- group: name=b', { 'site.yml': site })
+  t.regex(report, /^Tags: .* does not take check\./m)
+})
