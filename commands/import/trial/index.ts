@@ -53,7 +53,7 @@ const lineFor = ({ message, details: { at, resource = '', hint } }: DeclarationE
   lineOf([roleAt(at), message.startsWith(resource) ? '' : resource, message], hint)
 
 /** The errors of Jinja and of secrets that Ansible does not have. */
-const LACKING = /: .*( not supported|cannot be listed|has only a part of)|^the secret /
+const LACKING = /: .*( not supported|cannot be listed|has only a part of|is the result of a change)|^the secret /
 
 /** An undefined var or a failed `assert` is left out, because Ansible stops there too. */
 const stopsOn = (plays: readonly Play[], host: HostWithFacts, hosts: readonly HostWithFacts[]): readonly string[] => {

@@ -623,3 +623,9 @@ test('names a directory that a group can change', async (t) => {
   t.regex(await reportWith(t, taskWith('2770')), /^Files: app may have a directory that a group can change\./m)
   t.notRegex(await reportWith(t, taskWith('0750')), /^Files:/m)
 })
+
+test('names a template that reads the result of a change', async (t) => {
+  const tasks = '- { group: name=a, register: made }\n- template: src=a.j2 dest=/a'
+  const report = await reportWith(t, tasks, { 'roles/app/templates/a.j2': '{{ made.gid }}' })
+  t.regex(report, /a\.j2: made is the result of a change/)
+})
