@@ -8,6 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { CaravanError, throwAll, UsageError } from '../../core/errors.ts'
 import { inventoryFlagIn } from '../../core/inventory/source.ts'
 import { safeJson, safeLine } from '../../core/text/safe.ts'
+import { obstaclesOf } from './obstacles.ts'
 import { type KnownVars, knownVarsAt } from './read/inventory.ts'
 import { playbooksIn } from './read/playbooks.ts'
 import { rolesIn } from './read/roles.ts'
@@ -133,7 +134,14 @@ export const importAnsible = async (
     ...others.map(({ playbook }) => playbook),
   ]
   const { written, kept } = await save(check ? [] : drafts, project)
-  if (json) return void process.stdout.write(`${safeJson({ drafts: summaries, playbooks, written, kept })}\n`)
+  const all = [...drafts, ...others.flatMap((other) => other.drafts)]
+  const stops: string[] = []
+  for (const { tryPlan } of others) stops.push(...(await tryPlan()))
+  if (errors.length === 0) stops.push(...(await trialPlan(drafts, topsAmong(drafts, all), place, known)))
+  if (json) {
+    const findings = { obstacles: obstaclesOf(all), stops: [...new Set(stops)] }
+    return void process.stdout.write(`${safeJson({ drafts: summaries, playbooks, ...findings, written, kept })}\n`)
+  }
   const files = [
     ...written.map((path) => `wrote ${path}`),
     ...kept.map((path) => `kept ${path}: delete it to import it again`),
@@ -143,10 +151,6 @@ export const importAnsible = async (
   ]
   const after = check ? [] : ['', ...files, '', ...nextSteps(drafts, project)]
   const roles = summaries.filter(({ kind }) => kind === 'role')
-  const all = [...drafts, ...others.flatMap((other) => other.drafts)]
-  const stops: string[] = []
-  for (const { tryPlan } of others) stops.push(...(await tryPlan()))
-  if (errors.length === 0) stops.push(...(await trialPlan(drafts, topsAmong(drafts, all), place, known)))
   const report = reportOf(playbooks, roles, all, verbose)
   process.stdout.write(report + [...trialLines(stops), ...after].map((line) => `${safeLine(line)}\n`).join(''))
   throwAll(errors)

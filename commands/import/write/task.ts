@@ -144,6 +144,11 @@ const asInquiry = (writing: Writing, options: Options, mapping: Mapping): Code =
     isFalse(task.keywords.get('changed_when')) ||
     !(options.has('@changed_when') || Object.hasOwn(RESOURCES, task.module))
   if (neverChanges) options.ignore('@notify')
+  else if (options.has('@notify'))
+    unsupported(
+      'it notifies a handler, and a later task reads its result',
+      'read with vars.ask(), and change with vars.shell() and its notify',
+    )
   options.ignore('@ignore_errors', '@changed_when')
   refuseUnused(writing, options)
   if (checks.length > 0) unsupported('an option that is not supported may be set')

@@ -629,3 +629,22 @@ test('names a template that reads the result of a change', async (t) => {
   const report = await reportWith(t, tasks, { 'roles/app/templates/a.j2': '{{ made.gid }}' })
   t.regex(report, /a\.j2: made is the result of a change/)
 })
+
+test('gives the obstacles and the stops of the trial plan as JSON too', async (t) => {
+  const project = projectWith(t, {
+    'site.yml': SITE,
+    'roles/app/tasks/main.yml': '- { group: name=a, register: made }\n- template: src=a.j2 dest=/etc/ssh/sshd_config',
+    'roles/app/templates/a.j2': '{{ made.gid }}',
+  })
+  const { obstacles, stops } = JSON.parse(await reportOn(project, 'site.yml', '--json', '--check'))
+  t.regex(obstacles.join('\n'), /^Login: app may change sshd/m)
+  t.regex(stops.join('\n'), /^app: .*made is the result of a change/)
+})
+
+test('gives a way for a command that notifies, and whose output is read', async (t) => {
+  const tasks = `
+- { command: make, register: made, notify: again, changed_when: made.stdout != "" }
+- copy: { dest: /a, content: "{{ made.stdout }}" }`
+  const { code } = await importedApp(t, tasks, { 'handlers/main.yml': '- { name: again, command: sync }' })
+  t.regex(code, /TODO: read with vars\.ask\(\), and change with vars\.shell\(\)/)
+})
