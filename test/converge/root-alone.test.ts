@@ -151,3 +151,17 @@ needs('root')("observes a file beside one with onlyCreate in a user's directory"
   ]
   t.deepEqual((await toyRun([toyHost(t)], { app })).errors, [])
 })
+
+needs('root')('plans a private file in a new home below a directory that a group shares', async (t) => {
+  const at = sandbox(t)
+  await sh(`chmod 755 '${at}'; install -d -g nogroup -m 2775 '${at}/mail'`)
+  const errorsIn = async (name: string) => {
+    const app = () => [
+      user('postbox', { home: `${at}/mail/own`, createHome: true }),
+      file(`${at}/mail/${name}/x`, { content: 'x', owner: 'postbox', mode: '0600' }),
+    ]
+    return (await toyRun([toyHost(t)], { app }, { check: true })).errors
+  }
+  t.regex((await errorsIn('other')).join(), /can be changed by the group nogroup/)
+  t.deepEqual(await errorsIn('own'), [])
+})

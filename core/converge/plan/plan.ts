@@ -213,10 +213,10 @@ const planEntry = (
   if (Unknown.is(have)) {
     if (have instanceof Denied && !before.changes && !planned.some((change) => mayPermit(have, change)))
       throw cannotObserve(entry, have)
-    // An untrusted directory is fixed only by a change to that directory.
+    // An untrusted directory is fixed only by a change to that directory, or by a new owner below a shared one.
     const fixed =
       have.directory === undefined ? earlier : mayMakeTrusted(have, changed.get(pathIdentity(have.directory)))
-    if (!fixed) throw cannotObserve(entry, have)
+    if (!fixed && !planned.some((change) => givesShared(have, change, entry))) throw cannotObserve(entry, have)
     // A new program holds nothing of a role that is off. If an old one does, its play asks again.
     if (entry.off) return undefined
     return notYet(entry, { from: `(cannot be observed yet: ${have.why})`, was: 'unknown' }, have)
@@ -269,6 +269,13 @@ const mayMakeTrusted = ({ why }: Unknown, changes: readonly Change[] = []): bool
     ({ property, to }) =>
       !/ belongs to \S+$/.test(why) || (property === 'mode' ? /[2367].$/.test(to) : property !== 'group'),
   )
+
+/** Whether the change gives a user a directory between one that a group shares and the path of the entry. */
+const givesShared = ({ why, directory }: Unknown, { resource: { type, id, want } }: Planned, entry: Entry): boolean => {
+  const given = / by the group \S+$/.test(why) ? type.paths?.opens?.(id, want) : undefined
+  if (!given?.startsWith(`${directory}/`)) return false
+  return writtenBy(entry.resource).some(({ path }) => path.startsWith(`${given}/`))
+}
 
 /** Any change may, except one that leaves the user's own directory with that user and the same permissions. */
 const mayPermit = ({ cause }: Denied, { resource, changes }: Planned): boolean =>
