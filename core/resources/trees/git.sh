@@ -95,6 +95,8 @@ apply_git() {
   fi
   git_or_fail fetch -q --no-recurse-submodules --force --tags origin
   has_commit "$target" || git_or_fail fetch -q --no-recurse-submodules origin "$target"
+  # as after a clone, because Ansible fails in a detached checkout without it
+  git symbolic-ref -q refs/remotes/origin/HEAD >/dev/null || git_with_login remote set-head origin --auto &>/dev/null || :
   fetch_submodules "$target" "$former_url"
   local_files "$head" "$target" | except_in <("$print_listed") | refuse_unlisted overwritten
   force_checkout "$target"

@@ -252,3 +252,10 @@ wrongTable([
   [() => git('/srv/a', { repo: '--upload-pack=x' }), /not a repository/],
   [() => git('/srv/a', { repo: 'a', ref: '--force' }), /not a branch/],
 ])
+
+// Ansible reads it for a detached checkout, and crashes without it
+test('records the default branch of the repository, as a clone does', async (t) => {
+  const { shell, converge, app } = await place(t)
+  await converge(app())
+  t.is(await shell('git -C srv/app symbolic-ref refs/remotes/origin/HEAD'), 'refs/remotes/origin/main')
+})
