@@ -16,33 +16,24 @@ const listed = (names: readonly string[], kind: string): string =>
   names.slice(0, MOST_LISTED).join(', ') +
   (names.length > MOST_LISTED ? ` and ${count(names.length - MOST_LISTED, kind)}` : '')
 
-/** A line with the places of the tasks that have one of these notes, in the order of the notes. */
-const aboutNote = (
-  drafts: readonly Draft[],
-  own: readonly string[],
-  line: (places: string) => string,
-): readonly string[] => {
+/** The places of the tasks that have one of these notes, in the order of the notes. Without any, it is ''. */
+const placesOf = (drafts: readonly Draft[], own: readonly string[]): string => {
   const all = drafts.flatMap(({ outcomes }) => [...outcomes.values()])
-  const places = [
-    ...new Set(own.flatMap((note) => all.filter(({ notes }) => notes.includes(note)).map(({ at }) => at))),
-  ]
-  return places.length === 0 ? [] : [line(listed(places, 'other task'))]
+  const places = own.flatMap((note) => all.filter(({ notes }) => notes.includes(note)).map(({ at }) => at))
+  return listed([...new Set(places)], 'other task')
 }
 
-const stopsOf = (drafts: readonly Draft[]): readonly string[] => [
-  ...aboutNote(
-    drafts,
-    [UNKNOWN_AT_FIRST],
-    (places) =>
-      `First plan: it ends a role at ${places}, and --check exits 2, until a run has kept the output. Later plans assume that output, which the run's own changes may outdate. If a command only reads, replace vars.run(NAME, SCRIPT) with vars.ask(SCRIPT).`,
-  ),
-  ...aboutNote(
-    drafts,
-    [REPLACES, MAY_REMOVE],
-    (places) =>
-      `Packages: apt may remove another package at ${places}, as chrony does with systemd-timesyncd. The run then stops there. Declare those that it names first, with packages.absent(). Tasks in a row share one transaction, so their packages must not conflict.`,
-  ),
-]
+const stopsOf = (drafts: readonly Draft[]): readonly string[] => {
+  const unknown = placesOf(drafts, [UNKNOWN_AT_FIRST])
+  const removing = placesOf(drafts, [REPLACES, MAY_REMOVE])
+  const hasPackages = drafts.some(({ text }) => /^[ -]*(ansible\.builtin\.)?(apt|package):/m.test(text))
+  return [
+    unknown !== '' &&
+      `First plan: it ends a role at ${unknown}, and --check exits 2, until a run has kept the output. Later plans assume that output, which the run's own changes may outdate. If a command only reads, replace vars.run(NAME, SCRIPT) with vars.ask(SCRIPT).`,
+    (removing !== '' || hasPackages) &&
+      `Packages: apt may remove another package for any task, ${removing && `most likely at ${removing}, `}as chrony does with systemd-timesyncd. The run then stops there. Declare those that it names first, with packages.absent(). Tasks in a row share one transaction, so their packages must not conflict.`,
+  ].filter((line) => line !== false)
+}
 
 /** A line about the roles and playbooks whose text has the pattern. */
 type Sign = Readonly<{ pattern: RegExp; when?: (draft: Draft) => boolean; line: (names: string) => string }>

@@ -70,6 +70,39 @@ const update = (task: Options): Code => {
   return ''
 }
 
+const autoremove = (task: Options): Code => {
+  const verb = task.either(
+    'purge',
+    false,
+    () => literal('autopurge'),
+    () => literal('autoremove'),
+  )
+  return aptGet(task, verb, 'autoremove')
+}
+
+const cleans = (task: Options, verb: string) => (): Code => unguarded(task, { run: literal(`apt-get ${verb}`) })
+
+/** Beside packages or an upgrade, Ansible ignores `autoclean`. */
+const cleaningAfter = (task: Options): readonly Code[] => {
+  task.ignore('autoclean', 'purge')
+  if (task.has(NAMES) && task.flag('autoremove'))
+    task.note('autoremove runs whenever apt has unused packages, and under Ansible only if the task changes a package')
+  return [task.either('autoremove', false, () => autoremove(task)), task.either('clean', false, cleans(task, 'clean'))]
+}
+
+/** Ansible does only the first of these jobs that a task has: clean, refresh the lists, autoclean, autoremove. */
+const onlyCleaning = (task: Options): Code => {
+  const jobs = ['clean', 'update_cache|update-cache', 'autoclean', 'autoremove'].filter((name) => task.flag(name))
+  const refreshes = !/^0?$/.test(task.raw('cache_valid_time'))
+  if (jobs.length + Number(refreshes && !task.has('update_cache|update-cache')) > 1)
+    task.note('as in Ansible, only the first of clean, update_cache, autoclean and autoremove has an effect')
+  task.ignore('purge')
+  const removing = () => task.either('autoremove', false, () => autoremove(task))
+  const unused = () => task.either('autoclean', false, cleans(task, 'autoclean'), removing)
+  const afterLists = () => (refreshes ? '' : task.either('update_cache|update-cache', false, () => '', unused))
+  return task.either('clean', false, cleans(task, 'clean'), afterLists)
+}
+
 const apt: Mapping = (task) => {
   const refresh = update(task)
   task.ignore('force_apt_get', 'lock_timeout', 'allow_downgrade|allow_downgrades')
@@ -79,23 +112,14 @@ const apt: Mapping = (task) => {
     unsupported('it installs a .deb file', 'give packages() its name, and its url with sha256 or its path')
   for (const name of ['only_upgrade', 'allow_unauthenticated']) task.expect(name, 'false')
   if (task.flag('force')) task.note('force is left out, so apt still rejects a package without a signature')
-  const removal = task.either(
-    'purge',
-    false,
-    () => literal('autopurge'),
-    () => literal('autoremove'),
-  )
-  const autoremove = task.either('autoremove', false, () => aptGet(task, removal, 'autoremove'))
-  const cleaning = ['autoclean', 'clean'].map((verb) =>
-    task.either(verb, false, () => unguarded(task, { run: literal(`apt-get ${verb}`) })),
-  )
-  if (!task.has(NAMES) || isAll(task)) {
-    task.expect('state', 'present', 'latest', 'absent')
-    task.ignore(NAMES)
-    return several(refresh, upgrade(task), autoremove, ...cleaning)
+  if (task.has(NAMES) && !isAll(task)) {
+    task.expect('upgrade', 'false')
+    return several(named(task), ...cleaningAfter(task))
   }
-  task.expect('upgrade', 'false')
-  return several(named(task), autoremove, ...cleaning)
+  task.expect('state', 'present', 'latest', 'absent')
+  task.ignore(NAMES)
+  const upgrading = upgrade(task)
+  return upgrading === '' ? several(refresh, onlyCleaning(task)) : several(upgrading, ...cleaningAfter(task))
 }
 
 const named: Mapping = (task) => {

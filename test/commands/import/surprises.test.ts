@@ -369,7 +369,7 @@ test('names a secret line in a loop', async (t) => {
 for (const task of ['apt: name=chrony', 'package: { name: "{{ own }}" }', 'apt: name=perl state=absent'])
   test(`names ${task}, for which apt may remove another package`, async (t) => {
     const report = await reportWith(t, `- apt: name=curl\n- ${task}`, { 'group_vars/all.yml': 'own: [vim, postfix]' })
-    t.regex(report, /^Packages: apt may remove another package at \S*main\.yml:2,/m)
+    t.regex(report, /^Packages: .* most likely at \S*main\.yml:2,/m)
   })
 
 for (const [tasks, expected] of Object.entries({
@@ -406,7 +406,7 @@ test('names the services that a run checks', async (t) => {
 
 test('names a package that only the play chooses', async (t) => {
   const site = '- { hosts: all, become: true, roles: [{ role: app, wanted: [ntp] }] }'
-  t.regex(await reportWith(t, '- apt: name={{ wanted }}', { 'site.yml': site }), /^Packages: apt may remove/m)
+  t.regex(await reportWith(t, '- apt: name={{ wanted }}', { 'site.yml': site }), /^Packages: .* most likely at /m)
 })
 
 test('runs an imported playbook in a package of CommonJS', async (t) => {
@@ -647,4 +647,19 @@ test('gives a way for a command that notifies, and whose output is read', async 
 - copy: { dest: /a, content: "{{ made.stdout }}" }`
   const { code } = await importedApp(t, tasks, { 'handlers/main.yml': '- { name: again, command: sync }' })
   t.regex(code, /TODO: read with vars\.ask\(\), and change with vars\.shell\(\)/)
+})
+
+test('reloads systemd in every run if a generator reads the files of the role', async (t) => {
+  const reloadsOf = async (dest: string, task: string) => {
+    const { code } = await importedApp(t, `- copy: content=a dest=${dest}\n- systemd: ${task}`)
+    return code.match(/vars\.\w+(?=\([^)]*daemon-reload)/g)
+  }
+  t.deepEqual(await reloadsOf('/etc/containers/systemd/app.container', 'daemon_reload=yes'), ['vars.everyRun'])
+  t.deepEqual(await reloadsOf('/etc/init.d/app', 'name=app state=started daemon_reload=yes'), ['vars.everyRun'])
+  t.deepEqual(await reloadsOf('/etc/systemd/system/app.service', 'daemon_reload=yes'), ['vars.shell'])
+})
+
+test('names the removal of a package for any task that installs one', async (t) => {
+  t.regex(await reportWith(t, '- apt: name=nginx-extras'), /^Packages: apt may remove another package for any task,/m)
+  t.notRegex(await reportWith(t, GROUP), /^Packages:/m)
 })
