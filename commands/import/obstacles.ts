@@ -63,6 +63,11 @@ const SIGNS: readonly Sign[] = [
       `Login: ${names} may change sshd. A run fails if its own user can then no longer log in on its own port, and undo may take the change back. Keep the old way open until the inventory has the new one.`,
   },
   {
+    pattern: /^[^#\n]*\b(ufw:|ufw (--force )?enable|iptables|nftables)/m,
+    line: (names) =>
+      `Login: ${names} may turn on a firewall. If that closes the port of the login, the run stops after that role, also if a later one would move sshd. No undo opens it again, so allow the present port too.`,
+  },
+  {
     pattern: /\brule *[:=] *["']?limit\b/,
     line: (names) =>
       `Login: a limit of ufw in ${names} can stall runs in quick succession, because each tries a new login after its changes. Allow this computer's address before that rule.`,

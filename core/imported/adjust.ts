@@ -57,10 +57,13 @@ const asService = (resource: Resource, stopped: ReadonlySet<string>): readonly R
   return [...relays.map(({ declared }) => declared), withWant(resource, { ...AS_IN_ANSIBLE, ...inputs })]
 }
 
+/** Units, and the files from which generators make them. Source: systemd.unit(5), systemd.generator(7) */
+const READ_AT_RELOAD = /^\/(etc|lib|usr\/lib)\/systemd\/system(-generators)?\/|^\/etc\/(init\.d|containers\/systemd)\//
+
 /** A service whose loaded definition is older than its file counts as drift. */
 const withReload = (resource: Resource, label: (name: string) => string): readonly Resource[] => {
   if (!['file', 'line', 'ini', 'block', 'replace', 'absent'].includes(resource.type.name)) return [resource]
-  if (!/^\/(etc|lib|usr\/lib)\/systemd\/system\/|^\/etc\/init\.d\//.test(resource.id)) return [resource]
+  if (!READ_AT_RELOAD.test(resource.id)) return [resource]
   const name = label(`load ${resource.id}`)
   const { declared, input } = signalling(resource, name)
   return [declared, commandOn([input], name, 'systemctl daemon-reload', resource)]

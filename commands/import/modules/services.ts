@@ -5,12 +5,9 @@ import { fileOptions, guarded, isAbsent, unguarded } from './common.ts'
 
 const NAME = 'name|service|unit'
 
-/** No unit asks for a reload when these are new. Source: systemd.generator(7), systemd-system.conf(5) */
-const READ_AT_RELOAD = /containers\/systemd|\/etc\/(init\.d|fstab|crypttab)\b|system-generators|systemd\/system\.conf/
-
 const daemonReload = (task: Options): Code => {
   const [run, on] = [literal('systemctl daemon-reload'), task.changes()]
-  if (on !== undefined || READ_AT_RELOAD.test(task.roleText)) return unguarded(task, { run })
+  if (on !== undefined) return unguarded(task, { run })
   return guarded(task, run, literal("! systemctl show --all -p NeedDaemonReload '*' | grep -q =yes"))
 }
 
@@ -74,9 +71,7 @@ const service: Mapping = (task) => {
   // service() itself reloads a unit whose file has changed
   const reloads =
     task.flag('daemon_reload|daemon-reload') !== undefined &&
-    (!task.has('state|enabled') ||
-      READ_AT_RELOAD.test(task.roleText) ||
-      (!task.changes() && task.raw('state').startsWith('re')))
+    (!task.has('state|enabled') || (!task.changes() && task.raw('state').startsWith('re')))
   if (!task.has(NAME)) return several(reloads && daemonReload(task))
   const name = task.need('text', NAME)
   return several(reloads && daemonReload(task), withMask(task, name))

@@ -51,7 +51,8 @@ const recurs = (code: Code): boolean =>
   ['everyRun', 'aptUpgrade'].some((name) => namesIn(code).has(name)) ||
   /\.everyRun\(|\.run\(\S+\.label\(/.test(withoutStrings(code))
 
-const OTHER_STATE = 'gives the same thing another state, so each run makes both'
+const OTHER_STATE =
+  'gives the same thing another state, so each run makes both, and only the last state counts as drift'
 const CHANGES = 'the changes that it follows'
 
 const optionsFor = (writing: Writing): Options => {
@@ -200,6 +201,8 @@ const asResource = (writing: Writing, options: Options, mapping: Mapping): Code 
     !readsResult(options, '') &&
     ignoresFailure(options)
   if (mayFail) options.note('with ignore_errors, its change is not drift, and a missing src still stops the plan')
+  if (mayFail && /^(apt|package)$/.test(task.module))
+    options.note('with ignore_errors, each package is tried alone, and Ansible installs all of a list or none')
   // a command without a guard often waits for something that way
   if (!(Object.hasOwn(COMMANDS, task.module) && recurs(code))) withoutRetries(options)
   for (const own of writing.items?.map((item) => atItem(writing, item)) ?? [writing]) refuseUnused(own, options)

@@ -220,8 +220,12 @@ const whyLeftOut = (task: Task): string | undefined => {
   return hasTag(task.keywords, 'never') ? 'it has the tag never' : undefined
 }
 
+/** On a dynamic include, `ignore_errors` does not reach the included tasks. */
+const ownKeywords = ({ module, keywords }: Task): Vars =>
+  /^include_(tasks|role)$/.test(module) ? without(keywords, 'ignore_errors') : keywords
+
 const writeAny = (given: Task, outer: Place): Code => {
-  const task = { ...given, keywords: inheriting(outer.inherited, given.keywords) }
+  const task = { ...given, keywords: inheriting(outer.inherited, ownKeywords(given)) }
   const { name, keywords } = task
   const leftOut = whyLeftOut(task)
   if (leftOut !== undefined) return leaveOut(task, leftOut, outer)

@@ -649,17 +649,42 @@ test('gives a way for a command that notifies, and whose output is read', async 
   t.regex(code, /TODO: read with vars\.ask\(\), and change with vars\.shell\(\)/)
 })
 
-test('reloads systemd in every run if a generator reads the files of the role', async (t) => {
-  const reloadsOf = async (dest: string, task: string) => {
-    const { code } = await importedApp(t, `- copy: content=a dest=${dest}\n- systemd: ${task}`)
-    return code.match(/vars\.\w+(?=\([^)]*daemon-reload)/g)
-  }
-  t.deepEqual(await reloadsOf('/etc/containers/systemd/app.container', 'daemon_reload=yes'), ['vars.everyRun'])
-  t.deepEqual(await reloadsOf('/etc/init.d/app', 'name=app state=started daemon_reload=yes'), ['vars.everyRun'])
-  t.deepEqual(await reloadsOf('/etc/systemd/system/app.service', 'daemon_reload=yes'), ['vars.shell'])
-})
+for (const path of ['/etc/containers/systemd/app.container', '/etc/systemd/system-generators/own'])
+  test(`reloads systemd after ${path}, from which a generator makes units`, async (t) => {
+    const { role } = await importedApp(t, `- lineinfile: line=a path=${path}`)
+    t.is(resourcesOf(role).at(-1)?.want.run, 'systemctl daemon-reload')
+  })
 
 test('names the removal of a package for any task that installs one', async (t) => {
   t.regex(await reportWith(t, '- apt: name=nginx-extras'), /^Packages: apt may remove another package for any task,/m)
   t.notRegex(await reportWith(t, GROUP), /^Packages:/m)
+})
+
+// Seen with Ansible 2.15 and 2.19: a block passes the keyword on, and an include keeps it.
+test('ignores the errors of included tasks only for a block around the include', async (t) => {
+  const files = { 'tasks/more.yml': GROUP, '../other/tasks/main.yml': GROUP }
+  const ignores = async (task: string) => {
+    const { code, project } = await importedApp(t, `- ${task}`, files)
+    const other = join(project, 'roles/other/index.ts')
+    return (code + (existsSync(other) ? readFileSync(other, 'utf8') : '')).includes('attempt(')
+  }
+  for (const include of ['include_tasks: more.yml', 'include_role: name=other']) {
+    t.false(await ignores(`{ ${include}, ignore_errors: true }`), include)
+    t.true(await ignores(`{ block: [${include}], ignore_errors: true }`), include)
+  }
+  t.true(await ignores('{ import_tasks: more.yml, ignore_errors: true }'))
+})
+
+test('names a firewall that may close the login', async (t) => {
+  for (const task of ['ufw: state=enabled', 'iptables: chain=INPUT policy=DROP', 'copy: src=a dest=/etc/nftables.conf'])
+    t.regex(await reportWith(t, `- ${task}`, { 'roles/app/files/a': '' }), /^Login: app may turn on a firewall\./m)
+})
+
+test('says that the packages of a task with ignore_errors are tried one by one', async (t) => {
+  t.regex(await reportWith(t, '- { apt: { name: [a, b] }, ignore_errors: true }'), /each package is tried alone/)
+})
+
+test('names a thing with two states, whose drift a check may miss', async (t) => {
+  const tasks = '- copy: content=a dest=/a\n- lineinfile: path=/a line=b'
+  t.regex(await reportWith(t, tasks), /only the last state counts as drift/)
 })
