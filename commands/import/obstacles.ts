@@ -65,7 +65,7 @@ const SIGNS: readonly Sign[] = [
   {
     pattern: /^[^#\n]*\b(ufw:|ufw (--force )?enable|iptables|nftables)/m,
     line: (names) =>
-      `Login: ${names} may turn on a firewall. If that closes the port of the login, the run stops after that role, also if a later one would move sshd. No undo opens it again, so allow the present port too.`,
+      `Login: ${names} may turn on a firewall. If that closes the port of the login, no undo opens it again, and the run fails unless a later role does. So allow the present port too.`,
   },
   {
     pattern: /\brule *[:=] *["']?limit\b/,

@@ -139,3 +139,29 @@ slow('keeps the order of tasks for one user, directory, rule or unit, and the op
     if (vars === 'first=1') caravan('play-site', '--check', '-e', vars)
   }
 })
+
+const CLOSING: Files = {
+  'package.json': JSON.stringify({ type: 'module', caravan: { undo: true } }),
+  'site.yml': ['firewall', 'web', 'later'].map((role) => `- { hosts: all, roles: [${role}] }`).join('\n'),
+  'roles/firewall/tasks/main.yml':
+    '- service: name=ssh state=started\n- apt: name=ufw update_cache=yes\n- ufw: rule=allow port=2222\n- ufw: state=enabled policy=deny',
+  'roles/web/tasks/main.yml': '- copy: dest=/srv/between content=a',
+  'roles/later/handlers/main.yml': '- { name: restart, service: name=ssh state=restarted }',
+}
+
+slow('goes on to the role that opens the port which the firewall has closed', async (t) => {
+  const { caravan } = await begin(t, { ...CLOSING, 'roles/later/tasks/main.yml': '- ufw: rule=allow port=22' })
+  caravan('import', 'site.yml')
+  t.regex(caravan('play-site', '--yes', '-l', 'node-2'), /a new login failed after firewall/)
+  t.regex(await on('node-2', 'ufw status; cat /srv/between'), /^Status: active.*a$/s)
+})
+
+slow('goes on to the role that moves sshd to the port which the firewall leaves open', async (t) => {
+  const moving = '- lineinfile: path=/etc/ssh/sshd_config line="Port 2222"\n  notify: restart'
+  const { caravan, failing } = await begin(t, { ...CLOSING, 'roles/later/tasks/main.yml': moving })
+  caravan('import', 'site.yml')
+  const output = failing('play-site', '--yes', '-l', 'node-2')
+  t.log(output)
+  t.regex(output, /not undone/)
+  caravan('play-site', '--check', '-l', 'node-2', '-e', 'ansible_port=2222')
+})

@@ -10,6 +10,7 @@ import { isChange, type Planned } from '../plan/plan.ts'
 import { isWorking } from '../undo/effects.ts'
 import { isEmpty } from '../undo/journal.ts'
 import { notUndone, passPoint, TURN_ON } from '../undo/outcome.ts'
+import { playsToOpenLogin } from './closed-login.ts'
 import { afterFailedScript } from './failed-script.ts'
 import { goBack, undoIfLockedOut, withOutcome } from './going-back.ts'
 import { keepingOf } from './keeping.ts'
@@ -134,6 +135,20 @@ const judgeWithLaterPlays = async (turn: Turn, state: State, last: number): Prom
   return hostRun.failures.length > 0 ? seen : judgeWithLaterPlays(turn, state, seen.awaits)
 }
 
+/** If the change has closed the login for good, the host goes on to the plays that may open it. */
+const judgeWithLogin = async (turn: Turn, state: State): Promise<Judgement> => {
+  const { hostRun, policy, input } = turn
+  const seen = await judgeWithLaterPlays(turn, state, policy.turn.at(-1) as number)
+  const plays = hostRun.failures.length > 0 ? [] : await playsToOpenLogin(turn, seen, [...state.turns.keys()])
+  const last = plays.at(-1)
+  if (last === undefined) return seen
+  const message = `a new login failed after ${policy.play.role.name}, so the run went on to ${input.plays[last]?.role.name}`
+  const hint = 'open the login before the change that closes it, because a run that ends in between locks the host'
+  input.emit({ event: 'warning', host: hostRun.host.name, message, hint })
+  await state.runAhead(hostRun, plays, applying(state))
+  return hostRun.failures.length > 0 ? seen : judgeWithLaterPlays(turn, state, last)
+}
+
 const TOGETHER = 'if a later play completes this change, put their roles into one: ...play([first, second])'
 
 const failWorse = async (turn: Turn, seen: Judgement, inCluster?: InCluster): Promise<void> => {
@@ -167,7 +182,7 @@ const judge = async (hostRun: HostRun, state: State, inCluster?: InCluster): Pro
     if (error instanceof ConnectError || input.stop.aborted || isEmpty(hostRun)) throw error
     throw await withOutcome(asCaravanError(error), turn, goBack(turn, undefined, inCluster))
   })
-  const seen = await judgeWithLaterPlays(turn, state, policy.turn.at(-1) as number)
+  const seen = await judgeWithLogin(turn, state)
   if (hostRun.failures.length > 0) return
   await failWorse(turn, seen, inCluster)
   // what is still worse now waits for a later play

@@ -7,7 +7,7 @@ import type { Planned } from '../plan/plan.ts'
 import { effectOf } from '../undo/effects.ts'
 import type { Verdict } from './look.ts'
 
-const changesAfter = (last: number, { approved }: HostRun): readonly Planned[] =>
+export const changesAfter = (last: number, { approved }: HostRun): readonly Planned[] =>
   [...approved.values()].filter(({ play }) => play > last)
 
 /**

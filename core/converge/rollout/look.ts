@@ -94,6 +94,10 @@ export const tryLogin = ({ transport }: HostRun): Promise<CaravanError | undefin
 /** Seconds before the second try. A firewall may refuse new connections for 30 s. Source: ufw(8), "limit" */
 const LOGIN_PAUSE = { usual: 3, unconnected: 31 }
 
+const LOGIN = 'a new login'
+
+export const isLogin = ({ check }: Verdict): boolean => check.name === LOGIN
+
 /** Tries only twice, because more failures can get this computer banned. */
 export const askLogin = async (hostRun: HostRun, role: string): Promise<Verdict> => {
   let error = await tryLogin(hostRun)
@@ -104,6 +108,6 @@ export const askLogin = async (hostRun: HostRun, role: string): Promise<Verdict>
   }
   const well = error === undefined
   const problem = `a new login fails: ${error?.message}`
-  const check = { name: 'a new login', ask: '', expect: 'a login', problem, judge: () => well }
+  const check = { name: LOGIN, ask: '', expect: 'a login', problem, judge: () => well }
   return { host: hostRun.host.name, role, check, answer: '', well, status: well ? 0 : 1 }
 }

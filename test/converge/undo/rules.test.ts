@@ -223,16 +223,82 @@ test('stops when a changed host still fails a health check that the waiting host
   t.deepEqual(state(), [OLD, 'new old new old'])
 })
 
-test('undoes a change after which a new login fails', async (t) => {
-  const { toys, serial, state } = fleet(t)
+/** A run in which a new login fails while this script succeeds on the host. */
+const runWithLogin = (toys: ReturnType<typeof fleet>['toys'], closed: string, plays: readonly Play[]) => {
   const guarded = toys.map((toy) => {
-    const isLockedOut = () => inDirectory(toy.dir, 'cat app/loaded/conf') === 'closed'
+    const isLockedOut = () => inDirectory(toy.dir, `if ${closed}; then printf yes; fi`) === 'yes'
     const run: typeof toy.transport.run = (script, options) =>
       options?.fresh && isLockedOut() ? Promise.reject(new Error('denied')) : toy.transport.run(script, options)
     return { ...toy, transport: { ...toy.transport, run } }
   })
-  const plays = [serial('sshd', (dir) => setting(dir, 'app', 'closed'))]
-  const ran = await toyRun(guarded, {}, { plays, selected: new Set([0]), onBadChange: 'undo' })
+  return toyRun(guarded, {}, { plays, selected: new Set(plays.keys()), onBadChange: 'undo' })
+}
+
+const marking = (name: string, path: string) =>
+  c.command(name, { run: `touch ${path}`, unless: `test -e ${path}`, after: [] })
+
+test('undoes a change after which a new login fails', async (t) => {
+  const { toys, serial, state, onEach } = fleet(t)
+  const ran = await runWithLogin(toys, 'grep -q closed app/loaded/conf', [
+    serial('sshd', (dir) => setting(dir, 'app', 'closed')),
+    serial('firewall', (dir) => [marking('ufw allow 22', `${dir}/allowed`)]),
+  ])
+  t.regex(ran.errors[0] ?? '', /a new login fails/)
+  t.deepEqual(state(), [OLD, OLD])
+  t.deepEqual(onEach('find . -name allowed'), ['', ''])
+})
+
+const FIREWALL: Body = (dir) => [marking('ufw enable', `${dir}/closed`)]
+const CLOSED = 'test -e closed && ! test -e allowed'
+
+for (const serial of [true, false])
+  test(`goes on to a later play that opens a login which a command has closed, with serial: ${serial}`, async (t) => {
+    const { toys, role, state, onEach } = fleet(t)
+    const ran = await runWithLogin(toys, CLOSED, [
+      c.play(role('firewall', FIREWALL), { serial }),
+      c.play(
+        role('app', (dir) => setting(dir, 'app', 'new')),
+        { serial },
+      ),
+      c.play(
+        role('ports', (dir) => [marking('ufw allow 22', `${dir}/allowed`)]),
+        { serial },
+      ),
+    ])
+    t.deepEqual([ran.exit, ran.errors, state()], [0, [], ['new old new old', 'new old new old']])
+    t.deepEqual(onEach('ls allowed'), ['allowed\n', 'allowed\n'])
+  })
+
+test('moves sshd behind a closed login, and then stops before the next host', async (t) => {
+  const { toys, serial, state, onEach } = fleet(t)
+  const ran = await runWithLogin(toys, CLOSED, [
+    serial('firewall', FIREWALL),
+    serial('port', (dir) => [c.file(`${dir}/sshd_config`, { content: 'Port 2222' })]),
+    serial('app', (dir) => setting(dir, 'app', 'new')),
+  ])
+  t.regex(ran.errors[0] ?? '', /a new login fails/)
+  t.like(undosIn(ran), [{ end: 'not undone' }])
+  t.deepEqual(onEach('find . -name closed -o -name sshd_config | sort | xargs'), ['./closed ./sshd_config\n', '\n'])
+  t.deepEqual(state(), [OLD, OLD])
+})
+
+test('changes nothing more behind a closed login that no later play is about', async (t) => {
+  const { toys, serial, state } = fleet(t, 1)
+  const ran = await runWithLogin(toys, CLOSED, [
+    serial('firewall', FIREWALL),
+    serial('app', (dir) => setting(dir, 'app', 'new')),
+  ])
+  t.regex(ran.errors[0] ?? '', /a new login fails/)
+  t.deepEqual(state(), [OLD])
+})
+
+test('does not take all hosts through a serial play at once for a closed login', async (t) => {
+  const { toys, role, serial, state } = fleet(t)
+  const ran = await runWithLogin(toys, CLOSED, [
+    c.play(role('firewall', FIREWALL)),
+    serial('app', (dir) => setting(dir, 'app', 'new')),
+    serial('ports', (dir) => [marking('ufw allow 22', `${dir}/allowed`)]),
+  ])
   t.regex(ran.errors[0] ?? '', /a new login fails/)
   t.deepEqual(state(), [OLD, OLD])
 })
