@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Play } from '../../declare/play.ts'
 import type { HostRun } from '../host-run.ts'
+import { forbidsUndo } from '../undo/effects.ts'
 import { madeChanges } from '../undo/journal.ts'
 import { changesAfter, playsAhead } from './later-plays.ts'
 import { isLogin } from './look.ts'
@@ -17,8 +18,8 @@ export const playsToOpenLogin = async (
   { worse }: Judgement,
   peers: readonly HostRun[],
 ): Promise<readonly number[]> => {
-  const forbidsUndo = madeChanges(hostRun).some(({ effect }) => effect === 'code' || effect === 'data')
-  if (!forbidsUndo || worse.length === 0 || !worse.every(isLogin)) return []
+  const cannotGoBack = madeChanges(hostRun).some(({ effect }) => forbidsUndo(effect))
+  if (!cannotGoBack || worse.length === 0 || !worse.every(isLogin)) return []
   const last = policy.turn.at(-1) as number
   const opening = changesAfter(last, hostRun).filter(({ resource }) => ABOUT_LOGIN.test(resource.id))
   if (opening.length === 0 || (await isLockedOut(hostRun, spare))) return []

@@ -4,7 +4,7 @@ import type { Play } from '../../declare/play.ts'
 import { thingOf } from '../../declare/resource.ts'
 import { type HostRun, type RunInput, selectedPlays } from '../host-run.ts'
 import type { Planned } from '../plan/plan.ts'
-import { effectOf } from '../undo/effects.ts'
+import { effectOf, forbidsUndo } from '../undo/effects.ts'
 import type { Verdict } from './look.ts'
 
 export const changesAfter = (last: number, { approved }: HostRun): readonly Planned[] =>
@@ -45,7 +45,7 @@ export const playThatMayFix = (
 export const nextHarmlessPlay = (last: number, hostRun: HostRun, input: RunInput): number | undefined => {
   const changes = changesAfter(last, hostRun).filter(({ changes, isRecheck }) => changes.length > 0 && !isRecheck)
   const next = changes[0]?.play
-  const forbids = (work: Planned) => work.play === next && ['code', 'data'].includes(effectOf(work))
+  const forbids = (work: Planned) => work.play === next && forbidsUndo(effectOf(work))
   return next === undefined || isBuiltIn((input.plays[next] as Play).role) || changes.some(forbids) ? undefined : next
 }
 

@@ -23,6 +23,8 @@ export const effectOf = (work: Planned): Effect => {
   return changes.some(creates) ? 'data' : 'code'
 }
 
+export const forbidsUndo = (effect: Effect): boolean => effect === 'code' || effect === 'data'
+
 export const isAmong = (entries: readonly Entry[], { identity }: Entry): boolean =>
   entries.some((entry) => entry.identity === identity)
 
