@@ -104,8 +104,8 @@ const judged = (path: string, known: KnownVars) => {
   const draft = drafts.find(({ isRole }) => !isRole) ?? newDraft('', dirname(path), known, '')
   const mistakes = errors.map(({ message }) => ({ at: shown(path), reason: message }))
   const playbook = playbookOf(draft)
-  const tryPlan = () => trialPlan(drafts, errors.length === 0 ? [draft] : [], dirname(path), known)
-  return { drafts, tryPlan, playbook: { ...playbook, name: shown(path), needs: [...mistakes, ...playbook.needs] } }
+  const findStops = () => trialPlan(drafts, errors.length === 0 ? [draft] : [], dirname(path), known)
+  return { drafts, findStops, playbook: { ...playbook, name: shown(path), needs: [...mistakes, ...playbook.needs] } }
 }
 
 /** The playbooks, and the roles that none of `all` uses. Another role may need the vars of its caller. */
@@ -136,7 +136,7 @@ export const importAnsible = async (
   const { written, kept } = await save(check ? [] : drafts, project)
   const all = [...drafts, ...others.flatMap((other) => other.drafts)]
   const stops: string[] = []
-  for (const { tryPlan } of others) stops.push(...(await tryPlan()))
+  for (const other of others) stops.push(...(await other.findStops()))
   if (errors.length === 0) stops.push(...(await trialPlan(drafts, topsAmong(drafts, all), place, known)))
   if (json) {
     const findings = { obstacles: obstaclesOf(all), stops: [...new Set(stops)] }

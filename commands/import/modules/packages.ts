@@ -5,10 +5,11 @@ import type { Mapping, Mappings, Options } from '../write/options.ts'
 import { guarded, isAbsent, unguarded } from './common.ts'
 
 const NAMES = 'name|pkg|package'
+const UPDATE = 'update_cache|update-cache'
 
 const withoutUpdate = (task: Options): void => {
   task.ignore('cache_valid_time', 'update_cache_retries', 'update_cache_retry_max_delay')
-  if (task.flag('update_cache|update-cache')) task.note('update_cache is left to packages(), which refreshes old lists')
+  if (task.flag(UPDATE)) task.note('update_cache is left to packages(), which refreshes old lists')
 }
 
 export const MAY_REMOVE = 'apt may remove another package for it, and a run then stops'
@@ -62,7 +63,7 @@ const update = (task: Options): Code => {
   const isNeeded =
     !task.has(`${NAMES}|upgrade`) &&
     /\bapt(-get)? .*\b(install|upgrade|build-dep)\b/.test(task.roleText.replaceAll(/(name:|#).*/g, ''))
-  if (isNeeded && task.flag('update_cache|update-cache')) {
+  if (isNeeded && task.flag(UPDATE)) {
     task.ignore('cache_valid_time')
     return unguarded(task, { run: literal('apt-get update') })
   }
@@ -92,14 +93,15 @@ const cleaningAfter = (task: Options): readonly Code[] => {
 
 /** Ansible does only the first of these jobs that a task has: clean, refresh the lists, autoclean, autoremove. */
 const onlyCleaning = (task: Options): Code => {
-  const jobs = ['clean', 'update_cache|update-cache', 'autoclean', 'autoremove'].filter((name) => task.flag(name))
-  const refreshes = !/^0?$/.test(task.raw('cache_valid_time'))
-  if (jobs.length + Number(refreshes && !task.has('update_cache|update-cache')) > 1)
+  const jobs = ['clean', UPDATE, 'autoclean', 'autoremove'].filter((name) => task.flag(name))
+  const hasValidTime = !/^0?$/.test(task.raw('cache_valid_time'))
+  if (hasValidTime && !task.has(UPDATE)) jobs.push(UPDATE)
+  if (jobs.length > 1)
     task.note('as in Ansible, only the first of clean, update_cache, autoclean and autoremove has an effect')
   task.ignore('purge')
   const removing = () => task.either('autoremove', false, () => autoremove(task))
   const unused = () => task.either('autoclean', false, cleans(task, 'autoclean'), removing)
-  const afterLists = () => (refreshes ? '' : task.either('update_cache|update-cache', false, () => '', unused))
+  const afterLists = () => (hasValidTime ? '' : task.either(UPDATE, false, () => '', unused))
   return task.either('clean', false, cleans(task, 'clean'), afterLists)
 }
 
