@@ -23,10 +23,13 @@ const placesOf = (drafts: readonly Draft[], own: readonly string[]): string => {
   return listed([...new Set(places)], 'other task')
 }
 
+const mentions = ({ text, importedTexts }: Draft, pattern: RegExp): boolean =>
+  [text, ...importedTexts].some((own) => pattern.test(own))
+
 const stopsOf = (drafts: readonly Draft[]): readonly string[] => {
   const unknown = placesOf(drafts, [UNKNOWN_AT_FIRST])
   const removing = placesOf(drafts, [REPLACES, MAY_REMOVE])
-  const hasPackages = drafts.some(({ text }) => /^[ -]*(ansible\.builtin\.)?(apt|package):/m.test(text))
+  const hasPackages = drafts.some((draft) => mentions(draft, /^[ -]*(ansible\.builtin\.)?(apt|package):/m))
   return [
     unknown !== '' &&
       `First plan: it ends a role at ${unknown}, and --check exits 2, until a run has kept the output. Later plans assume that output, which the run's own changes may outdate. If a command only reads, replace vars.run(NAME, SCRIPT) with vars.ask(SCRIPT).`,
@@ -131,8 +134,7 @@ const settingsOf = (drafts: readonly Draft[]): readonly string[] => {
   const { refusals = [], unreadable = [] } = drafts[0]?.known ?? {}
   const withoutBecome = unionOf(drafts.map(({ ownersWithoutBecome }) => ownersWithoutBecome))
   const linesOf = ({ pattern, when = () => true, line }: Sign) => {
-    const hasIt = ({ text, importedTexts }: Draft) => [text, ...importedTexts].some((own) => pattern.test(own))
-    const names = new Set(drafts.filter((draft) => when(draft) && hasIt(draft)).map(({ name }) => name))
+    const names = new Set(drafts.filter((draft) => when(draft) && mentions(draft, pattern)).map(({ name }) => name))
     return names.size === 0 ? [] : line(listed([...names], 'other'))
   }
   return [

@@ -60,6 +60,7 @@ const mode = (value: Value): string => {
   const given = plain(value)
   const written = typeof given === 'bigint' ? given.toString(8) : str(given).trim()
   if (/^(0o)?0*[0-7]{1,4}$/.test(written)) return written.replace('o', '').padStart(4, '0').slice(-4)
+  if (written === 'preserve') unsupported('preserve is not supported', "write the source's mode, such as '0755'")
   const digits = new Map<string, number>()
   const relative = () => unsupported('the mode depends on the old one', "write it in octal digits, such as '0755'")
   for (const clause of written.split(',')) {

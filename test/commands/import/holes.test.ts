@@ -12,6 +12,7 @@ const HOLES: readonly (readonly [tasks: string, reason: RegExp])[] = [
   ['- file: src=/b dest=/a state=hard', /^state: hard is not/],
   ['- file: path=~ada/a state=directory', /^path: only the host/],
   ['- copy: dest=/a content=x mode=o-r', /^mode: the mode depends/],
+  ['- copy: src=/b dest=/a remote_src=true mode=preserve', /^mode: preserve is not/],
   ['- lineinfile: path=/a regexp=[[:space:]] line=x', /^regexp: .* another meaning/],
   ['- file: path=/srv/link/../a state=absent', /^path: only the host/],
   ['- command: reboot', /^it reboots the host in every run/],

@@ -660,6 +660,12 @@ test('names the removal of a package for any task that installs one', async (t) 
   t.notRegex(await reportWith(t, GROUP), /^Packages:/m)
 })
 
+test('names the removal of a package for a task of an imported playbook', async (t) => {
+  const more = '- hosts: all\n  become: true\n  tasks:\n    - apt: name=nginx-extras'
+  const project = projectWith(t, { 'site.yml': '- import_playbook: more.yml', 'more.yml': more })
+  t.regex(await reportOn(project), /^Packages: apt may remove another package for any task,/m)
+})
+
 // Seen with Ansible 2.15 and 2.19: a block passes the keyword on, and an include keeps it.
 test('ignores the errors of included tasks only for a block around the include', async (t) => {
   const files = { 'tasks/more.yml': GROUP, '../other/tasks/main.yml': GROUP }
