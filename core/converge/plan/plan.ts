@@ -15,11 +15,9 @@ import { basename } from 'node:path/posix'
 import {
   type Change,
   creates,
-  describe,
   identityOf,
   overruledBy,
   type PlanSoFar,
-  pathIdentity,
   type Resource,
   thingOf,
   Unknown,
@@ -27,11 +25,10 @@ import {
 } from '../../declare/resource.ts'
 import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../../errors.ts'
 import { type Entry, originOf } from '../observe/compile.ts'
-import { NEEDS_ROOT, NO_SYSTEMD } from '../observe/local-limits.ts'
+import { NEEDS_ROOT } from '../observe/local-limits.ts'
 import { type Haves, heldSecretIn, placesIn } from '../observe/probe.ts'
 import { refuseObstacles } from '../paths/obstacles.ts'
-import { WHY } from '../paths/path-users.ts'
-import { Denied, hintFor } from '../paths/root-alone.ts'
+import { cannotObserve, mayBecomeObservable } from './unobserved.ts'
 
 /** The plan for one resource. `provisional`: it depends on an earlier change, so the result may differ. */
 export type Planned = Entry &
@@ -211,12 +208,8 @@ const planEntry = (
   const { type, want } = entry.resource
   if (have === NEEDS_ROOT) return notYet(entry, { from: `(${NEEDS_ROOT.why})` }, NEEDS_ROOT)
   if (Unknown.is(have)) {
-    if (have instanceof Denied && !before.changes && !planned.some((change) => mayPermit(have, change)))
-      throw cannotObserve(entry, have)
-    // An untrusted directory is fixed only by a change to that directory, or by a new owner below a shared one.
-    const fixed =
-      have.directory === undefined ? earlier : mayMakeTrusted(have, changed.get(pathIdentity(have.directory)))
-    if (!fixed && !planned.some((change) => givesShared(have, change, entry))) throw cannotObserve(entry, have)
+    if (!mayBecomeObservable(entry.resource, have, { planned, changed, inEarlierPlay: before.changes }))
+      throw cannotObserve(entry.resource, have)
     // A new program holds nothing of a role that is off. If an old one does, its play asks again.
     if (entry.off) return undefined
     return notYet(entry, { from: `(cannot be observed yet: ${have.why})`, was: 'unknown' }, have)
@@ -263,26 +256,6 @@ const changeOfPath = ({ resource: { follows = [] } }: Entry, planned: readonly P
     ? 'another task changes the path'
     : undefined
 
-/** Another group or mode does not take a directory from its owner, unless it shares the directory. */
-const mayMakeTrusted = ({ why }: Unknown, changes: readonly Change[] = []): boolean =>
-  changes.some(
-    ({ property, to }) =>
-      !/ belongs to \S+$/.test(why) || (property === 'mode' ? /[2367].$/.test(to) : property !== 'group'),
-  )
-
-/** Whether the change gives a user a directory between one that a group shares and the path of the entry. */
-const givesShared = ({ why, directory }: Unknown, { resource: { type, id, want } }: Planned, entry: Entry): boolean => {
-  const given = / by the group \S+$/.test(why) ? type.paths?.opens?.(id, want) : undefined
-  if (!given?.startsWith(`${directory}/`)) return false
-  return writtenBy(entry.resource).some(({ path }) => path.startsWith(`${given}/`))
-}
-
-/** Any change may, except one that leaves the user's own directory with that user and the same permissions. */
-const mayPermit = ({ cause }: Denied, { resource, changes }: Planned): boolean =>
-  thingOf(resource) !== pathIdentity(cause.directory ?? '') ||
-  mayMakeTrusted(cause, changes) ||
-  changes.some(({ property, from, to }) => property === 'mode' && from.at(-3) !== to.at(-3))
-
 const wholeOf = ({ type, id }: Resource): string | undefined => type.owners?.partOf?.(id)
 
 /** Whether an earlier change creates the thing: another step of it, or another part of its file. */
@@ -319,20 +292,6 @@ const foreignTo = (
     all.some(({ resource }) => writtenBy(resource).some((own) => own.path === path && own.becomes === 'a file'))
   return found.filter(({ property }) => !isOurs(property))
 }
-
-const hintToObserve = (have: Unknown): string => {
-  if (have instanceof Denied) return 'give the path to that user'
-  if (have.why === NO_SYSTEMD.why) return 'run this role after the first boot, and leave it out here with --skip-tags'
-  return 'also select the role that provides it (leave out --roles), or check the host'
-}
-
-const cannotObserve = ({ resource }: Entry, have: Unknown): ProbeError =>
-  have.directory === undefined
-    ? new ProbeError(
-        `${describe(resource)} cannot be observed: ${have.why}; nothing before it in this run would change that`,
-        { hint: hintToObserve(have) },
-      )
-    : new ProbeError(`${have.why}: ${WHY}`, { hint: hintFor(resource) })
 
 export const isChange = ({ kind }: Planned): boolean => kind !== 'wait'
 
