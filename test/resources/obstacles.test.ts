@@ -154,6 +154,7 @@ for (const [name, script, words] of OBSTACLES)
     'systemctl',
     'git',
     'curl',
+    'crontab',
   )(`law: the plan fails when apply would refuse: ${name}`, async (t) => {
     const world = await privateHost(t)
     const { url } = await serve(t, new Map([['/x', DOWNLOAD]]))
