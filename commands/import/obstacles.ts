@@ -156,7 +156,7 @@ const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
   const plain = unionOf(drafts.map((draft) => new Set(plainSecretsIn(draft))))
   return [
     plain.length > 0 &&
-      `Secrets: a plan prints changed lines, also without --diff, and so may print any var outside a vault, such as ${listed(plain, 'other var')}. It hides the content of a task with no_log. Move such vars into a vault, and import again.`,
+      `Secrets: a plan prints the changed lines of edits and of files that every user can read, also without --diff. So it may print a var outside a vault, such as ${listed(plain, 'other var')}. It hides the content of a task with no_log. Move such vars into a vault before you import.`,
     passwordScript !== undefined &&
       `Vaults: ${shown(passwordScript)} is a script, which Caravan does not run. Give each run --vault-password-file <(${passwordScript}).`,
     keys.length > 0 &&

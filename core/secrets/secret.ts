@@ -2,6 +2,7 @@ import { createHmac, createSecretKey, randomBytes } from 'node:crypto'
 import { inspect } from 'node:util'
 import { DeclarationError } from '../errors.ts'
 import { callSite } from '../text/call-site.ts'
+import { HIDDEN_VALUE } from '../text/safe.ts'
 
 // New in each process, so marks can be compared within a run but reveal nothing about a value outside it.
 // A key object, because createHmac is much slower with plain bytes.
@@ -12,7 +13,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const markOf = (content: string | Uint8Array): string => createHmac('sha256', key).update(content).digest('hex')
 
 /** Shows only whether two secret contents are equal within one run. Even the size would reveal too much. */
-export const hidden = (content: string | Uint8Array): string => `secret, mark ${markOf(content).slice(0, 8)}`
+export const hidden = (content: string | Uint8Array): string => HIDDEN_VALUE + markOf(content).slice(0, 8)
 
 /** A value that cannot be printed by accident: conversion to text throws, and inspection shows its name. */
 export class Secret {

@@ -1,4 +1,5 @@
 import type { ChangeEvent, ForeignEvent, PlannedEvent, RunEvent } from '../events/schema.ts'
+import { HIDDEN_VALUE } from '../text/safe.ts'
 
 export type PlanEvent = Extract<RunEvent, { event: 'plan' }>
 type Reported = Pick<PlanEvent, 'hosts' | 'foreign'>
@@ -96,10 +97,12 @@ const shownPart = (change: ChangeEvent): unknown => changedLines(change) ?? { ..
 /** Properties whose values are checksums and line counts. The changed lines are more useful. */
 const TEXTS: ReadonlySet<string> = new Set(['content', 'block'])
 
-/** The changed lines of an existing text. Undefined if the text is new or has no line diff. */
+/** The changed lines of an existing text. Undefined if the text is new or private, or has no line diff. */
 export const changedLines = ({ property, from, diff }: ChangeEvent): readonly string[] | undefined => {
   if (!TEXTS.has(property) || diff === undefined || from === 'absent' || diff.startsWith('@@ ') === false)
     return undefined
+  // it may hold a secret that no role declares
+  if (from.startsWith(HIDDEN_VALUE)) return undefined
   const lines = diff.split('\n').filter((line) => /^[-+]/.test(line))
   return lines.length === 0 ? undefined : lines
 }

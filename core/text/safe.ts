@@ -32,3 +32,6 @@ export const safeJson = (value: unknown, replacer?: (key: string, value: unknown
   JSON.stringify(value, replacer).replace(unsafe, (char) =>
     Array.from({ length: char.length }, (_, i) => `\\u${char.charCodeAt(i).toString(16).padStart(4, '0')}`).join(''),
   )
+
+/** Starts the value that a plan prints in place of hidden content. */
+export const HIDDEN_VALUE = 'secret, mark '

@@ -1,16 +1,19 @@
 import test from 'ava'
 import type { PlannedEvent } from '../../core/events/schema.ts'
+import { hidden } from '../../core/secrets/secret.ts'
 import { planLines } from '../../core/terminal/plan-view.ts'
 import { createStyle } from '../../core/terminal/style.ts'
 
-const binding = (diff: string): PlannedEvent => ({
+type Values = Readonly<{ from: string; to: string }>
+
+const binding = (diff: string, values: Values): PlannedEvent => ({
   ...{ play: 'dns', role: 'dns', resource: 'file /etc/dns', at: '', kind: 'firm' },
-  changes: [{ property: 'content', from: 'a', to: 'b', diff: `@@ -1 +1 @@\n${diff}` }],
+  changes: [{ property: 'content', ...values, diff: `@@ -1 +1 @@\n${diff}` }],
 })
 
 /** The plan of hosts `node-1`, `node-2` … with one of these diffs each. */
-const shown = (diffs: readonly string[], diff = false): string => {
-  const hosts = Object.fromEntries(diffs.map((own, index) => [`node-${index + 1}`, [binding(own)]]))
+const shown = (diffs: readonly string[], diff = false, values: Values = { from: 'a', to: 'b' }): string => {
+  const hosts = Object.fromEntries(diffs.map((own, index) => [`node-${index + 1}`, [binding(own, values)]]))
   const names = Object.keys(hosts)
   const unchanged = Object.fromEntries(names.map((name) => [name, 0]))
   const view = { hosts: names, leftOut: new Set<string>(), diff, verbose: false, columns: 100 }
@@ -53,4 +56,10 @@ test('cuts a very long changed line, except with --diff', (t) => {
   const line = `+${'x'.repeat(2000)}`
   t.true(shown([line]).includes(`${line.slice(0, 1000)}… (2001 characters)`))
   t.true(shown([line], true).includes(line))
+})
+
+test('shows the lines of a private file only with --diff', (t) => {
+  const marks = { from: hidden('old'), to: hidden('new') }
+  t.notRegex(shown(['-(hidden)\n+password=new'], false, marks), /password/)
+  t.regex(shown(['-(hidden)\n+password=new'], true, marks), /\+password=new/)
 })

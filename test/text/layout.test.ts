@@ -153,6 +153,27 @@ test('prints a change as a diff instead of two texts', (t) => {
   t.deepEqual(changeEvent({ ...change, diff: { from: '', to: 'x\n' } }), { ...change, diff: '@@ -0,0 +1,1 @@\n+x' })
 })
 
+for (const [format, key] of Object.entries({
+  PEM: '-----BEGIN OPENSSH PRIVATE KEY-----\nhush',
+  OpenPGP: '-----BEGIN PGP PRIVATE KEY BLOCK-----\nhush',
+  OpenVPN: '-----BEGIN OpenVPN Static key V1-----\nhush',
+  PuTTY: 'PuTTY-User-Key-File-3: ssh-ed25519\nhush',
+  age: 'AGE-SECRET-KEY-1hush',
+  WireGuard: `PrivateKey = hush${'A'.repeat(39)}=`,
+}))
+  test(`hides a private key of ${format} in a change`, (t) => {
+    for (const texts of [
+      { from: 'a', to: key },
+      { from: key, to: 'b' },
+    ])
+      t.notRegex(JSON.stringify(changeEvent({ property: 'line', ...texts, diff: texts })), /hush/)
+  })
+
+test('prints a change that only names a private key', (t) => {
+  const to = '# the PRIVATE KEY\nPrivateKey = /etc/key\nPrivateKeyFile=/etc/key\n'
+  t.regex(changeEvent({ property: 'content', from: '', to: '', diff: { from: '', to } }).diff ?? '', /\+PrivateKey/)
+})
+
 test('prints the state of a cluster in one line', (t) => {
   const line = (leader: string | undefined, inside: string[], outside: string[]) =>
     clusterLine({ event: 'cluster', cluster: 'consul', ...(leader && { leader }), inside, outside }, createStyle(false))

@@ -196,12 +196,14 @@ const blockChanges = (
   const isMissing = have.lines.length === 0 || isOfAnsible(have.lines, marker)
   const from = isMissing ? undefined : plainIn(have.lines, bodyIn(have.lines, marker))
   if (from === to) return []
+  const isOpen = isPublic(have.mode, plan)
+  const isHidden = isSecret(content) || (!isOpen && from !== undefined)
   const show = (text: string | undefined) =>
-    text === undefined ? 'absent' : isSecret(content) ? hidden(text) : count(text.split('\n').length - 1, 'line')
+    text === undefined ? 'absent' : isHidden ? hidden(text) : count(text.split('\n').length - 1, 'line')
   const change = { property: propertyIn('block', have), from: show(from), to: show(to) }
   if (isSecret(content)) return [change]
   const [old = '', next = ''] = [from, to]
-  return [{ ...change, diff: { from: isPublic(have.mode, plan) ? old : masked(old, next), to: next } }]
+  return [{ ...change, diff: { from: isOpen ? old : masked(old, next), to: next } }]
 }
 
 /** @throws ProbeError unless the lines are one whole block */
