@@ -127,8 +127,17 @@ const packages = (declaring: Declaring): Data => {
   return Object.groupBy(all, ({ name }) => name)
 }
 
+/** Reads lines such as ` [ + ]  nginx`. */
+const initScriptsIn = (text: string) =>
+  [...text.matchAll(/^ *\[ ([+-]) \] +(.+)$/gm)].map(([, sign, name = '']) => ({
+    name,
+    state: sign === '+' ? 'running' : 'stopped',
+    source: 'sysv',
+  }))
+
 const services = (declaring: Declaring): Data => {
-  const [files = '', units = ''] = replyTo(declaring, 'services', inquiries.call('list_services')).stdout.split('\n\n')
+  const { stdout } = replyTo(declaring, 'services', inquiries.call('list_services'))
+  const [files = '', units = '', scripts = ''] = stdout.split(/^\n/m)
   const found = new Map(rowsIn(files, / +/).map(([name, status]) => [name, { state: 'inactive', status }]))
   for (const [name, load = '', active = '', sub] of rowsIn(units, / +/)) {
     const problem = [load, active].find((word) => ['not-found', 'masked', 'failed'].includes(word))
@@ -137,7 +146,8 @@ const services = (declaring: Declaring): Data => {
       status: problem ?? found.get(name)?.status ?? active,
     })
   }
-  return Object.fromEntries([...found].map(([name, unit]) => [name, { ...unit, name, source: 'systemd' }]))
+  const ofSystemd = [...found].map(([name, unit]) => ({ ...unit, name, source: 'systemd' }))
+  return Object.fromEntries([...initScriptsIn(scripts), ...ofSystemd].map((service) => [service.name, service]))
 }
 
 const getent = (declaring: Declaring, database: string, key: string | undefined): Data => {

@@ -48,11 +48,13 @@ describe_path() {
   if [ -f "$path" ] && [ ! -L "$path" ]; then sha1sum <"$path"; fi
 }
 
-# Source: systemctl(1)
+# Source: systemctl(1), service(8)
 list_services() {
   systemctl list-unit-files --type=service --no-legend --plain
   echo
   systemctl list-units --all --type=service --no-legend --plain
+  echo
+  service --status-all 2>/dev/null
 }
 
 # print_names [NAME]

@@ -24,6 +24,13 @@ const isOutdated = (resource: Resource, own: Planned | undefined, changing: Read
   return follows.some((earlier) => changing.has(earlier)) && !(own && !resource.overrules && looksAtApply(resource))
 }
 
+/** Whether one of these changes outdates an imported task. A script would notify before it finds the task needless. */
+const isCheckedAgain = (resource: Resource, earlier: () => readonly Entry[]): boolean => {
+  const { type, want, endsPart, stampsToRenew } = resource
+  const outdatedBy = type.name !== 'command' && (endsPart || stampsToRenew) ? type.order?.outdatedBy : undefined
+  return outdatedBy !== undefined && earlier().some((change) => outdatedBy(want, change.resource))
+}
+
 /** The rest of the play up to the first resource that begins a part after a change, or through the first change that ends a part. */
 export const nextPart = (hostRun: HostRun, play: number, planned: readonly Planned[]): readonly Entry[] => {
   const rest = restOfPlay(hostRun, play)
@@ -34,10 +41,14 @@ export const nextPart = (hostRun: HostRun, play: number, planned: readonly Plann
   const isBatched = ({ type }: Resource) => type === ending?.resource.type && type.batches?.applyAll !== undefined
   const byIdentity = new Map(planned.map((work) => [work.identity, work]))
   const things = new Set(planned.map(({ resource }) => thingOf(resource)))
-  const begins = ({ identity, resource }: Entry) =>
-    beginsPart(resource) || isOutdated(resource, byIdentity.get(identity), things)
+  const changesBefore = (index: number) => rest.slice(start, index).filter(({ identity }) => byIdentity.has(identity))
+  const begins = ({ identity, resource }: Entry, index: number) =>
+    beginsPart(resource) ||
+    isOutdated(resource, byIdentity.get(identity), things) ||
+    isCheckedAgain(resource, () => changesBefore(index))
   const end = rest.findIndex(
-    (entry, index) => start >= 0 && index > start && (begins(entry) || (index > last && !isBatched(entry.resource))),
+    (entry, index) =>
+      start >= 0 && index > start && (begins(entry, index) || (index > last && !isBatched(entry.resource))),
   )
   return end === -1 ? rest : rest.slice(0, end)
 }

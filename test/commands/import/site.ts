@@ -5,16 +5,26 @@ import type { RunInput } from '../../../core/converge/host-run.ts'
 import { factsCache } from '../../../core/converge/observe/facts-cache.ts'
 import type { Play } from '../../../core/declare/play.ts'
 import { toyHost, toyRun } from '../../converge/toy.ts'
-import { importIn, projectWith } from './project.ts'
+import { type Files, importIn, projectWith } from './project.ts'
+
+type SiteOptions = Readonly<{
+  names?: readonly string[]
+  login?: string
+  becomes?: boolean
+  play?: object
+  more?: Files
+  /** The command that starts the shell of each host. */
+  through?: readonly [string, ...string[]]
+}>
 
 /** Imports a play with a role for each list of tasks. `DIR` in them is the directory of a host, and `HANDLERS` starts these. */
 export const siteWith = async (
   t: ExecutionContext,
   roles: readonly string[],
-  { names = ['node-1'], login = 'root', becomes = false, play = {}, more = {} } = {},
+  { names = ['node-1'], login = 'root', becomes = false, play = {}, more = {}, through }: SiteOptions = {},
 ) => {
   const hosts = names
-    .map((name) => toyHost(t, name))
+    .map((name) => toyHost(t, name, through && { through }))
     .map((toy) => ({ ...toy, host: { ...toy.host, ssh: { ...toy.host.ssh, user: login, becomes } } }))
   const dirs = Object.fromEntries(hosts.map(({ host, dir }) => [host.name, dir]))
   const files = roles.flatMap((role, index) =>

@@ -101,7 +101,7 @@ export const SYSTEM: Generators = {
 
   getent: shown(({ maybe }) => ({ getent: { database: 'passwd', key: maybe('daemon') } }), '{{ getent_passwd.daemon }}'),
   package_facts: shown(() => ({ package_facts: {} }), '{{ ansible_facts.packages.dpkg[0].version }}', 1),
-  service_facts: shown(() => ({ service_facts: {} }), "{{ ansible_facts.services['cron.service'].state }}", 1),
+  service_facts: shown(() => ({ service_facts: {} }), "{{ ansible_facts.services['cron.service'].state }} {{ ansible_facts.services.cron | dictsort }}", 1),
   set_fact: shown(({ pick }) => ({ set_fact: { word: pick('a', 1.5, ['{{ 1 + 1 }}'], '{{ 1 > 2 }}') } }), '{{ word }}'),
   include_vars: shown(() => ({ include_vars: 'more.yml' }), '{{ more }}', 1),
   assert: shown(({ pick }) => ({ assert: { that: pick('1 < 2', ['true', '1 > 2']) } }), 'passed'),
