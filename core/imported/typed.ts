@@ -27,21 +27,27 @@ const scalarAt = (frame: Frame, name: string, type: string): unknown => {
   return CONVERSIONS[kind](value)
 }
 
-/** Gives the object a getter for each type. `varsAt` makes the vars inside a loop. */
+const itemOf = (map: string, key: string): string =>
+  /^\w+$/.test(key) ? `${map}.${key}` : `${map}[${JSON.stringify(key)}]`
+
+/** Gives the object a getter for each type. `varsAt` makes the vars inside a loop. `map`: the var that has these keys. */
 export const withTyped = <Target extends object>(
   target: Target,
   types: Types,
   frame: Frame,
   varsAt: (frame: Frame) => object,
-  prefix = '',
+  map?: string,
 ): Target => {
   const read = (name: string, type: Type): unknown => {
     if (typeof type === 'string') return about(name, () => scalarAt(frame, name, type))
-    if (!Array.isArray(type)) return withTyped({}, type as Types, frame, varsAt, `${name}.`)
+    if (!Array.isArray(type)) return withTyped({}, type as Types, frame, varsAt, name)
     const frames = about(name, () => loopFrames(frame, name, { with: 'items' }))
     return frames.map((inner) => withTyped(varsAt(inner), { item: type[0] }, inner, varsAt))
   }
   for (const [name, type] of Object.entries(types))
-    Object.defineProperty(target, name, { get: () => read(prefix + name, type), configurable: true })
+    Object.defineProperty(target, name, {
+      get: () => read(map === undefined ? name : itemOf(map, name), type),
+      configurable: true,
+    })
   return target
 }

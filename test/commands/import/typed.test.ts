@@ -123,3 +123,20 @@ test('gives each role its own copy of those tasks if their file exists', async (
   t.is(readFileSync(join(project, 'roles/account.tasks.ts'), 'utf8'), '// mine')
   t.deepEqual(await groupsOf(project, 'b'), ['b-own', 'b'])
 })
+
+test('reads a key with a dot or a hyphen as one key', async (t) => {
+  const project = projectWith(t, {
+    'roles/app/defaults/main.yml': 'units: { a.service: { own-group: staff } }',
+    'roles/app/index.ts': `import { group } from 'caravan'
+import { importedRole } from 'caravan/ansible'
+
+export default importedRole('app', {
+  directory: import.meta.dirname,
+  vars: { units: { 'a.service': { 'own-group': 'text' } } },
+  *tasks(vars) {
+    yield group(vars.units['a.service']['own-group'])
+  },
+})`,
+  })
+  t.deepEqual(await groupsOf(project, 'app'), ['staff'])
+})
