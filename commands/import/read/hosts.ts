@@ -110,7 +110,7 @@ const needsOfPlays = (vars: Vars, ofPlays: Vars, vault: Vault): readonly Refusal
 
 /** Why a run would not connect to some of the hosts, each reason once. `ofPlays`: the vars of all `vars_files`. */
 export const refusalsOf = (
-  hosts: readonly LoadedHost[],
+  hosts: readonly Pick<LoadedHost, 'vars'>[],
   config: Vars,
   vault: Vault,
   ofPlays: Vars,

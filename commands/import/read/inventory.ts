@@ -45,6 +45,10 @@ export const valuesByName = (layers: readonly Vars[]): KnownVars['values'] => {
   return new Map([...byName].map(([name, entries]) => [name, [...new Set(entries.map(([, value]) => value))]]))
 }
 
+/** The vars of a host that no known inventory has. */
+export const firstOfEach = (values: KnownVars['values']): Vars =>
+  new Map([...values].map(([name, [first]]) => [name, first as Written]))
+
 export const holdsVault = ({ value, isSecret }: Written): boolean => isSecret === true || hasMark(value)
 
 const hasMark = (value: unknown): boolean =>
@@ -133,7 +137,12 @@ export const knownVarsAt = (path: string): KnownVars => {
     hosts,
     logsInAsRoot: logins.length > 0 && logins.every(({ value }) => value === 'root'),
     becomes: (config !== undefined && becomesIn(config)) || (hosts.length > 0 && hosts.every(hasBecome)),
-    refusals: refusalsOf(hosts, config ?? new Map(), vault, ofPlays),
+    refusals: refusalsOf(
+      hosts.length > 0 ? hosts : [{ vars: firstOfEach(values) }],
+      config ?? new Map(),
+      vault,
+      ofPlays,
+    ),
     unreadable,
     passwordScript: [setting ?? []].flat().map(pathOf).find(isScript),
     lacksManaged:

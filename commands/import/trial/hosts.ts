@@ -2,8 +2,7 @@
 import type { Facts, HostWithFacts } from '../../../core/declare/host.ts'
 import type { LoadedHost } from '../../../core/inventory/ansible/load.ts'
 import { noteSite } from '../../../core/inventory/ansible/scope.ts'
-import type { KnownVars } from '../read/inventory.ts'
-import type { Written } from '../read/yaml.ts'
+import { firstOfEach, type KnownVars } from '../read/inventory.ts'
 
 const ADDRESS = { interface: 'eth0', address: '10.0.0.2', prefix: 24, gateway: '10.0.0.1' }
 
@@ -33,8 +32,7 @@ const SSH = { user: 'root', port: undefined, identityFile: undefined, hostKeys: 
 
 /** `spare`: for a play that selects none of the others. It has the first value of each var. */
 export const trialHosts = ({ hosts: listed = [], values, vault }: KnownVars, directory: string) => {
-  const vars = new Map([...values].map(([name, [first]]) => [name, first as Written]))
-  const loaded = [...listed, { name: 'server', at: '', groups: [], vars }]
+  const loaded = [...listed, { name: 'server', at: '', groups: [], vars: firstOfEach(values) }]
   const memberships = listed.flatMap(({ name, groups }) => groups.map((group) => ({ name, group })))
   const members = Map.groupBy(memberships, ({ group }) => group)
   const site = {

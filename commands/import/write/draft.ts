@@ -176,8 +176,11 @@ export const record = (
   recurs = false,
 ): void => {
   const known = draft.outcomes.get(at)
-  if (known?.isForDebian && (!isForDebian || known.need !== undefined)) return
-  draft.outcomes.set(at, { at, need, notes, recurs, isForDebian })
+  if (known?.isForDebian && !isForDebian) return
+  const outcome = known?.isForDebian && known.need !== undefined ? known : { at, need, notes, recurs, isForDebian }
+  // a task that waits for a hole has both a need and code
+  const ofCode = known?.isForDebian === isForDebian ? known.notes : []
+  draft.outcomes.set(at, { ...outcome, notes: [...new Set([...ofCode, ...notes])] })
 }
 
 /** The origins as another role sees them. */

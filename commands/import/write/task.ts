@@ -21,7 +21,18 @@ import { filesOf } from '../read/roles.ts'
 import type { Task } from '../read/tasks.ts'
 import { isFalse, isFile, textsIn, textsOf, type Written } from '../read/yaml.ts'
 import { claim } from './claims.ts'
-import { argumentsOf, type Code, call, comment, literal, named, namesIn, several, withoutStrings } from './code.ts'
+import {
+  argumentsOf,
+  type Code,
+  call,
+  comment,
+  literal,
+  named,
+  namesIn,
+  several,
+  withoutMarks,
+  withoutStrings,
+} from './code.ts'
 import { asJinja, conditionCode, conditionsOf } from './conditions.ts'
 import { plainTextOf, record } from './draft.ts'
 import { checkHandlers } from './handlers.ts'
@@ -100,14 +111,20 @@ const optionsFor = (writing: Writing): Options => {
   }
 }
 
-/** An option that is usually omitted is checked in each run. */
-const refuseUnused = ({ written, used, task }: Writing, options: Options): void => {
+/** The most characters of code in the way of a hole. */
+const LONGEST_WAY = 200
+
+const wayWithout = (code: Code): string | undefined =>
+  code === '' || code.length > LONGEST_WAY ? undefined : `without that option, it is ${withoutMarks(code)}`
+
+/** An option that is usually omitted is checked in each run. `code`: that for the other options. */
+const refuseUnused = ({ written, used, task }: Writing, options: Options, code: Code = ''): void => {
   for (const [name, { value }] of written) {
     if (used.has(name) || value === null) continue
     if (name === '@environment' && typeof value === 'string') options.expect(name, '{}')
     else if (name.startsWith('@')) refuseKeyword(name.slice(1))
     else if (isComputed(value) && /\(omit\b/.test(String(value))) options.expect(name)
-    else unsupported(`the option ${name} of ${task.module} is not supported`)
+    else unsupported(`the option ${name} of ${task.module} is not supported`, wayWithout(code))
   }
 }
 
@@ -205,7 +222,7 @@ const asResource = (writing: Writing, options: Options, mapping: Mapping): Code 
     options.note('with ignore_errors, each package is tried alone, and Ansible installs all of a list or none')
   // a command without a guard often waits for something that way
   if (!(Object.hasOwn(COMMANDS, task.module) && recurs(code))) withoutRetries(options)
-  for (const own of writing.items?.map((item) => atItem(writing, item)) ?? [writing]) refuseUnused(own, options)
+  for (const own of writing.items?.map((item) => atItem(writing, item)) ?? [writing]) refuseUnused(own, options, code)
   const waits = code !== '' && place.followsChange && !used.has(CHANGES)
   if (waits && readsResult(options, 'changed')) refuseAfterChange()
   const rival = claim(task, options, place)

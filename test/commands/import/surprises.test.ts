@@ -694,3 +694,25 @@ test('names a thing with two states, whose drift a check may miss', async (t) =>
   const tasks = '- copy: content=a dest=/a\n- lineinfile: path=/a line=b'
   t.regex(await reportWith(t, tasks), /only the last state counts as drift/)
 })
+
+test('names the settings of a login also if it cannot read the hosts', async (t) => {
+  const report = await reportWith(t, GROUP, {
+    'ansible.cfg': '[defaults]\ninventory = list\n[ssh_connection]\nssh_common_args = -o UserKnownHostsFile=/a',
+    list: '#!/bin/sh\necho {}',
+    'group_vars/all.yml': 'ansible_become_method: su',
+  })
+  t.regex(report, /^Login: \S*ansible\.cfg:4: .*UserKnownHostsFile is not supported/m)
+  t.regex(report, /^Login: \S*all\.yml:1: ansible_become_method/m)
+})
+
+test('names a command that ends the first plan, also if it waits for a hole', async (t) => {
+  const tasks = `- { slurp: src=/a, register: read }
+- { command: "commit {{ read.content }}", register: made, failed_when: made.rc > 1 }`
+  t.regex(await reportWith(t, tasks), /^First plan: it ends a role at \S*main\.yml:2,/m)
+})
+
+test('shows the code of a task without its unsupported option', async (t) => {
+  const tasks = `- authorized_key: { user: ada, key: "{{ lookup('file', 'keys') }}", comment: own }`
+  const { code } = await importedApp(t, tasks)
+  t.regex(code, /TODO: without that option, it is authorizedKey\("ada", vars\.keys\("lookup\('file', 'keys'\)"\)\)\./)
+})
