@@ -105,6 +105,12 @@ const SIGNS: readonly Sign[] = [
       `Modes: ${names} may set the umask of logins, which Ansible follows. Caravan has 022, so give each private file a mode.`,
   },
   {
+    // Source: pam_umask(8), usergroups
+    pattern: /^[ -]*become_user:/m,
+    line: (names) =>
+      `Modes: with become_user in ${names}, Ansible may have the umask 002, as on Debian 13. Caravan has 022, so give a mode to each file that its group must change.`,
+  },
+  {
     pattern: /\bvalidate *[:=](?!.*\b(visudo|sshd)\b)/,
     line: (names) =>
       `Modes: validate has the umask 077 in ${names}, so a log that it creates is private. In a user's directory it runs as that user, and not as root.`,

@@ -716,3 +716,7 @@ test('shows the code of a task without its unsupported option', async (t) => {
   const { code } = await importedApp(t, tasks)
   t.regex(code, /TODO: without that option, it is authorizedKey\("ada", vars\.keys\("lookup\('file', 'keys'\)"\)\)\./)
 })
+
+test('names the umask of another user', async (t) => {
+  t.regex(await reportWith(t, '- command: touch a\n  become_user: ada'), /^Modes: with become_user in app,/m)
+})
