@@ -19,7 +19,7 @@ upgrade_packages() {
   wait_for_cloud_init
   repair_dpkg
   try_to_refresh_lists
-  apt_get -o Dpkg::Options::=--force-confdef "$@"
+  apt_get "$@"
 }
 
 # filter_source SOURCE find|enable|remove FILE…

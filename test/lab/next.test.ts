@@ -134,3 +134,19 @@ slow("saves MariaDB from its package's directory, and loads the dump", async (t)
   await caravan('backup', 'now')
   t.regex(await caravan('backup', 'verify'), /can be restored/)
 })
+
+/** Builds a package whose files `edited` and `untouched` belong to ucf, as sshd_config does. */
+const ucfPackage = (version: number): string => `set -e
+mkdir -p /srv/own/DEBIAN /srv/own/usr/share/own && cd /srv/own
+echo ${version} >usr/share/own/settings
+printf 'Package: own\\nVersion: ${version}\\nArchitecture: all\\nMaintainer: x <x@example.com>\\nDescription: x\\n' >DEBIAN/control
+printf '#!/bin/sh\\nfor name in edited untouched; do ucf /usr/share/own/settings /etc/$name; done\\n' >DEBIAN/postinst
+chmod 755 DEBIAN/postinst
+dpkg-deb -b . /srv/own_${version}.deb`
+
+slow("updates a package's file of ucf, unless it was edited", async (t) => {
+  await install('ucf')
+  await host([ucfPackage(1), ucfPackage(2), 'dpkg -i /srv/own_1.deb', 'echo mine >/etc/edited'].join('\n'))
+  t.is(await errorsOf(...packages([{ name: 'own', path: '/srv/own_2.deb' }])), '')
+  t.is(await host('cat /etc/edited /etc/untouched'), 'mine\n2')
+})

@@ -34,7 +34,7 @@ const packagesOf = (task: Options, options: Entries): Code => {
 const aptGet = (task: Options, words: Code, part?: string): Code =>
   guarded(
     task,
-    script`DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confold ${words}`,
+    script`DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold ${words}`,
     script`! LC_ALL=C apt-get -s ${words} | grep -qE '^(Inst|Remv|Purg) '`,
     part,
   )

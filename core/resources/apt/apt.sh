@@ -10,9 +10,10 @@ set_apt_environment() { export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l
 
 # apt_get ARGUMENT…
 # Without Pattern-Only, apt reads an unknown name as a regular expression.
+# Without confdef, the ucf of Debian 13 also keeps an old file that nobody has edited.
 apt_get() {
   apt-get -y -q -o APT::Cmd::Pattern-Only=true -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 \
-    -o Dpkg::Options::=--force-confold "$@"
+    -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
 }
 
 # retry_while_locked COMMAND…
@@ -65,7 +66,7 @@ wait_for_cloud_init() {
 repair_dpkg() {
   local is_configured=true
   [ -n "$(dpkg --audit 2>&1)" ] || return 0
-  retry_while_locked dpkg --force-confold --configure -a || is_configured=false
+  retry_while_locked dpkg --force-confdef --force-confold --configure -a || is_configured=false
   reinstall_interrupted || :
   $is_configured || apt_get --no-remove --fix-broken install
 }

@@ -111,7 +111,7 @@ const CASES: readonly (readonly [task: string, ...expected: Expected[]])[] = [
   ['pause: minutes=2', 'sleep 2m'],
   ['pip: name=flask state=latest', 'pip3 install -U flask'],
   ['apt: upgrade=dist autoclean=yes', aptUpgrade('app: apt', { dist: true })],
-  ['apt: autoremove=yes', 'DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confold autoremove'],
+  ['apt: autoremove=yes', 'DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold autoremove'],
   ['apt: autoremove=yes autoclean=yes', 'apt-get autoclean'],
   ['apt: autoremove=yes autoclean=yes clean=yes', 'apt-get clean'],
   ['apt: autoremove=yes update_cache=yes'],
