@@ -21,6 +21,8 @@ export type Program<Want, Have, Resource, Change> = Readonly<{
 export type Undo = Readonly<{
   /** Saves what is not in a file, before the program or its files change. With `hasOwnState`, it creates `$undo/saved`. */
   save?: string
+  /** Saves the state that the run's earlier changes have given it, just before its own change. */
+  begin?: string
   /** Gives up what `save` has kept outside `$undo`, once no undo can follow. */
   release?: string
   /** Prints the reason, if the change must not be undone. */

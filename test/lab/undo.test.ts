@@ -229,6 +229,30 @@ slow('stops an installed unit that has taken the port of the former one', async 
   t.deepEqual([await pageAt(PORTS.unit), await shell('systemctl show -P UnitFileState rival')], ['old', 'disabled'])
 })
 
+/** Builds a package that enables and starts its unit, as Debian's do. */
+const BROUGHT = `mkdir -p /srv/brought/DEBIAN /srv/brought/lib/systemd/system && cd /srv/brought
+printf '[Service]\\nExecStart=/bin/sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n' >lib/systemd/system/brought.service
+printf 'Package: brought\\nVersion: 1\\nArchitecture: all\\nMaintainer: x <x@example.com>\\nDescription: x\\n' >DEBIAN/control
+printf '#!/bin/sh\\nsystemctl enable --now brought\\n' >DEBIAN/postinst && chmod 755 DEBIAN/postinst
+dpkg-deb -b . /srv/brought.deb`
+
+const install: Call = ['package', 'brought', { path: '/srv/brought.deb' }]
+const settings = file('/etc/brought.conf', 'new')
+const brought: Call = ['service', 'brought', { running: true, restartOn: true }]
+
+for (const [when, role] of [
+  ['after its own change', [install, settings, brought, ...unit(DIES)]],
+  ['before its own change', [install, settings, ...unit(DIES), brought]],
+  ['after its file and its own change', [settings, install, brought, ...unit(DIES)]],
+] as const)
+  slow(`keeps the unit of a new package enabled and running in an undo ${when}`, async (t) => {
+    t.teardown(() => shell('systemctl disable --now brought; dpkg -P brought; rm -rf /srv/brought* /etc/brought.conf'))
+    await shell(BROUGHT)
+    t.regex(await siteWithUndo(t, [role], PORTS.unit, 1), /undone: /)
+    const states = await shell('systemctl show -P ActiveState brought; systemctl show -P UnitFileState brought')
+    t.deepEqual([await pageAt(PORTS.unit), states], ['old', 'active\nenabled'])
+  })
+
 slow('restarts a unit without data if the reload of the undo does not help', async (t) => {
   const deaf = (content: string): readonly Call[] => [
     file('/etc/toy.conf', content),

@@ -60,8 +60,8 @@ export const notingProgram = (run: string, { name, entry, scripts }: NotedProgra
   return orRefusing(run, name, entry, words(['note_program', `${directoryOf(run)}/${name}.d`, ...stored]))
 }
 
-export const notingStart = (run: string, { name }: NotedProgram): string =>
-  `${words(['note_start', `${directoryOf(run)}/${name}.d`])} 2>/dev/null`
+export const notingStart = (run: string, { name, scripts }: NotedProgram): string =>
+  `${words(['note_start', `${directoryOf(run)}/${name}.d`, scripts?.begin ?? ':'])} 2>/dev/null`
 
 /** The secrets themselves and their hashes, but not the templates that hold them. */
 const valuesIn = (secret: Secret): readonly string[] => {

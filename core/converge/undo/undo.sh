@@ -46,9 +46,13 @@ release_programs() {
   for program; do [ ! -e "$program/release.sh" ] || undo=$program sh -e "$program/release.sh" >/dev/null 2>&1 || :; done
 }
 
-# note_start DIRECTORY
+# note_start DIRECTORY BEGIN
 # The run is about to change the program for the first time.
-note_start() { [ -e "$1/start" ] || date +%s.%N >"$1/start"; }
+note_start() {
+  [ ! -e "$1/start" ] || return 0
+  date +%s.%N >"$1/start"
+  undo=$1 sh -ec "$2" </dev/null >/dev/null 9>&-
+}
 
 # note_pass DIRECTORY PREFIX NAME UNDO
 # Replaces the record of a wait's former check. UNDO is '' unless that goes back with the files.

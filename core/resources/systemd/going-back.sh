@@ -115,9 +115,20 @@ print_why_unit_stays() {
   done
 }
 
+# note_activation UNIT
+# Keeps the state of a unit before its own change. A package or a command of the run may have started and enabled it.
+note_activation() {
+  [ -e "$undo/activation" ] || systemctl show --value -p ActiveState,UnitFileState -- "$1" >"$undo/activation"
+}
+
+# unit_was UNIT STATE
+# Whether a unit that is still there had this state before it was withdrawn.
+unit_was() { ! unit_is_missing "$1" && grep -qsx -- "$2" "$undo/activation"; }
+
 # withdraw_unit UNIT
 withdraw_unit() {
   if unit_is_missing "$1"; then return 0; fi
+  note_activation "$1" || :
   control_unit "$1" 600 stop
   systemctl disable -- "$1" || :
   systemctl reset-failed -- "$1" 2>/dev/null || :

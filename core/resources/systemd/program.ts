@@ -37,12 +37,11 @@ export const serviceProgram = (activation: Activation): NonNullable<Type['progra
       save: sequence(undo.call('note_unit', id), stops(want, have) ? ': >"$undo/saved"' : ''),
       ...(!isRobust && { refusal: undo.call('print_why_unit_stays', id) }),
     }
-    // it may have taken the port of a unit that starts again
-    const wasOff = want.running === true && have.active === 'inactive' && have.unitFile === 'disabled'
-    if (have.loaded === 'not-found' || wasOff)
-      return { ...guarded, withdraw: undo.call('withdraw_unit', id), recover: RELOAD_UNITS }
     const { validate: _, masked, reloadBeforeRestart, ...plain } = { ...want, running: true }
     const restart = activation(id, plain, have, 'restart')
+    // it may have taken the port of a unit that starts again
+    const wasOff = want.running === true && have.active === 'inactive' && have.unitFile === 'disabled'
+    if (have.loaded === 'not-found' || wasOff) return { ...guarded, ...withdrawing(id, restart) }
     const mayHaveReloaded = Boolean(want.reloadOn?.length) || reloadBeforeRestart !== undefined
     const reload = mayHaveReloaded ? tryingReload(id, activation(id, plain, have, 'reload'), isRobust) : 'exit 0'
     // A unit that has not started since has read only the files that it reloads. One that did not run may be a job.
@@ -53,6 +52,18 @@ export const serviceProgram = (activation: Activation): NonNullable<Type['progra
     const unmask = masked && stops(want, have) && have.loaded !== 'masked' ? undo.call('unmask_unit', id) : ''
     return { ...guarded, restart, recover: sequence(RELOAD_UNITS, unmask, enable, unlessStarted, restart) }
   },
+})
+
+/** A package stays, so its unit gets the state back that the package gave it. No later run would enable it. */
+const withdrawing = (id: string, restart: string) => ({
+  begin: undo.call('note_activation', id),
+  withdraw: undo.call('withdraw_unit', id),
+  recover: sequence(
+    RELOAD_UNITS,
+    compose`if ${undo.call('unit_was', id, 'enabled')}; then ${undo.call('enable_unit', id)}; fi`,
+    compose`${undo.call('unit_was', id, 'active')} || exit 0`,
+    restart,
+  ),
 })
 
 /** Ends the script if the reload succeeds. A program with data may hold some in memory, so no restart follows on a guess. */

@@ -5,6 +5,7 @@ import {
   defineRole,
   directory,
   file,
+  packages,
   play,
   type Resource,
   ready,
@@ -16,7 +17,11 @@ import {
 } from '../../../index.ts'
 import type { Roles } from './commands.ts'
 
-const TYPES = { command, compose, directory, file, ready, service, user }
+const onePackage = (name: string, options: object) => packages([{ name, ...options }])[0] as Resource
+
+const TYPES = { command, compose, directory, file, package: onePackage, ready, service, user }
+
+const NO_INPUTS = ['service', 'package']
 
 /** `true` for `reloadOn`, `restartOn` or `buildOn` stands for the role's earlier resources. */
 const resourcesOf = (calls: Roles[number]) => {
@@ -26,7 +31,7 @@ const resourcesOf = (calls: Roles[number]) => {
       .filter((key) => key in options)
       .map((key) => [
         key,
-        resources.filter(({ type }) => type.name !== 'service' && (key !== 'buildOn' || type.name === 'file')),
+        resources.filter(({ type }) => (key === 'buildOn' ? type.name === 'file' : !NO_INPUTS.includes(type.name))),
       ])
     resources.push(TYPES[type](id, { ...options, ...Object.fromEntries(inputs) } as never))
   }
