@@ -159,6 +159,9 @@ const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
   const { roles = [], tags = [] } = Object.groupBy(unionOf(partial), (tag) => (isListed(tag) ? 'roles' : 'tags'))
   const { locked = [], values, passwordScript } = drafts[0]?.known ?? {}
   const all = [...new Set([...(values?.get('caravan_shown_keys') ?? []).flatMap(textsOf), ...keys])]
+  const always = [
+    ...new Set(drafts.flatMap(({ name, isRole, definition }) => (isRole && definition.always ? name : []))),
+  ]
   const plain = unionOf(drafts.map((draft) => new Set(plainSecretsIn(draft))))
   return [
     plain.length > 0 &&
@@ -170,6 +173,8 @@ const vaultsAndTagsOf = (drafts: readonly Draft[]): readonly string[] => {
     locked.length > 0 &&
       `Not opened: ${locked.map(shown).join(', ')}. A plan stops if it would show their text. To check that, set ANSIBLE_VAULT_PASSWORD_FILE.`,
     tags.length > 0 && `Tags: --tags selects whole roles, so it does not take ${tags.join(', ')}.`,
+    always.length > 0 &&
+      `Tags: a play does not run without ${listed(always, 'other role')}, which has the tag always, also with --skip-tags. To allow that, delete always: true in its code.`,
     roles.length > 0 &&
       `Tags: --tags and --skip-tags miss single tasks of other roles that have the tag ${roles.join(', ')}. Name these roles too.`,
   ].filter((line) => line !== false)

@@ -160,6 +160,10 @@ export const askingAt = ({ declaring, loop }: Frame) => {
     const dict = fromData({ changed: false, failed: false, ...data }, 'the result') as Dict
     return loop === undefined ? dict : dict.set(loop.name, loop.item)
   }
+  const asOneResult = (given: Dict | Dict[] | Data): Dict => {
+    if (Array.isArray(given)) return result({ failed: given.some((own) => own.get('failed')) }).set('results', given)
+    return given instanceof Map ? given : result(given as Data)
+  }
   const keep = (name: string, data: Data): void => void declaring.memory.facts.set(name, final(fromData(data, name)))
   return {
     /** Runs a read-only script in `sh`, also under `--check`. Its output is cached, so it must not be a secret. */
@@ -173,12 +177,10 @@ export const askingAt = ({ declaring, loop }: Frame) => {
     find: (paths: readonly string[], options: FindOptions = {}) => result(find(declaring, paths, options)),
     /** The result of a task whose `when` is false. */
     skipped: () => result({ skipped: true, failed: undefined }),
-    /** Makes a var of a result, or of the results of a loop. */
-    register: (name: string, given: Dict | Dict[]): void => {
-      const failed = [given].flat().some((own) => own.get('failed'))
-      const whole = Array.isArray(given) ? result({ failed }).set('results', given) : given
+    /** Makes a var of a result, of the results of a loop, or of your own data such as `{ stdout: 'text' }`. */
+    register: (name: string, given: Dict | Dict[] | Data): void => {
       declaring.memory.results.delete(name)
-      declaring.memory.facts.set(name, final(whole))
+      declaring.memory.facts.set(name, final(asOneResult(given)))
     },
     /** The module `setup`. Later tasks get the host's name as the earlier ones leave it. */
     gatherFacts: () => gatherNames(declaring),

@@ -90,7 +90,7 @@ const requireAlways = ({ members }: WholePlay, { host }: RoleInput<unknown>): vo
   )
   if (missing.length > 0 && members.length > 1)
     throw new UnavailableError('its play has tasks with the tag always, which are not selected', {
-      hint: `add ${missing.map(({ name }) => name)} to --tags`,
+      hint: `select ${missing.map(({ name }) => name)} too. If the other roles do not need its vars, delete always: true in its code`,
     })
 }
 

@@ -720,3 +720,7 @@ test('shows the code of a task without its unsupported option', async (t) => {
 test('names the umask of another user', async (t) => {
   t.regex(await reportWith(t, '- command: touch a\n  become_user: ada'), /^Modes: with become_user in app,/m)
 })
+
+test('names a role that --skip-tags cannot leave out', async (t) => {
+  t.regex(await reportWith(t, '- { group: name=a, tags: always }'), /^Tags: a play does not run without app,/m)
+})

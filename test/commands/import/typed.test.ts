@@ -140,3 +140,19 @@ export default importedRole('app', {
   })
   t.deepEqual(await groupsOf(project, 'app'), ['staff'])
 })
+
+test('registers plain data as a result', async (t) => {
+  const project = projectWith(t, {
+    'roles/app/index.ts': `import { group } from 'caravan'
+import { importedRole } from 'caravan/ansible'
+
+export default importedRole('app', {
+  directory: import.meta.dirname,
+  *tasks(vars) {
+    vars.register('read', { stdout: 'staff' })
+    if (vars.is('read is succeeded')) yield group(vars.text('read.stdout'))
+  },
+})`,
+  })
+  t.deepEqual([await groupsOf(project, 'app'), typeErrorsIn(project)], [['staff'], ''])
+})
