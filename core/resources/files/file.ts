@@ -227,7 +227,7 @@ const contentChange = (want: FileWant, have: Present, plan: PlanSoFar): readonly
   const change = { property: 'content', from: hidden(have.sha256 ?? ''), to: hidden(sha256) }
   if (isSecret(want.content)) return [change]
   const { diff } = diffOf(want, have)
-  if (!isPublic(have.mode, plan))
+  if (![have.mode, withKept(want, have).mode].every((mode) => isPublic(mode, plan)))
     return [{ ...change, ...(diff && { diff: { ...diff, from: masked(diff.from, diff.to) } }) }]
   const from = summary(have.size, have.sha256 ?? '')
   return [{ property: 'content', from, to: summary(want.content.length, sha256), ...(diff && { diff }) }]

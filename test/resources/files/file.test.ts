@@ -73,6 +73,12 @@ const DIFFS: readonly [title: string, FileOptions, PathState, readonly string[]]
     [`${SECRETLY} {"from":"(hidden)","to":"hello"}`, 'mode: 0640 → 0644'],
   ],
   [
+    'becomes private',
+    { content: 'hello', mode: '0600', ...own },
+    other,
+    [`${SECRETLY} {"from":"(hidden)","to":"hello"}`, 'mode: 0644 → 0600'],
+  ],
+  [
     'from binary',
     { content: 'hello', ...own },
     binary,
