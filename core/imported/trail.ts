@@ -46,13 +46,17 @@ export const namesOf = (declaring: Declaring, resource: Resource): readonly stri
   return names
 }
 
+/** Such a task leaves a link at its path. */
+const onlyCreates = (resource: Resource): boolean =>
+  is(resource, 'download') ? resource.want.algorithm === '' : writtenBy(resource).some(({ isInitial }) => isInitial)
+
 export const addToTrail = (declaring: Declaring, resource: Resource): void => {
   const trail = trailOf(declaring)
   const { byPath, links, commands } = trail
   const step = { resource, position: trail.length++ }
   for (const name of namesOf(declaring, resource)) byPath.set(name, [...(byPath.get(name) ?? []), step])
   if (is(resource, 'command')) commands.push(step)
-  if (is(resource, 'absent', 'file', 'download')) links.delete(resource.id)
+  if (is(resource, 'absent', 'file', 'download') && !onlyCreates(resource)) links.delete(resource.id)
   if (is(resource, 'symlink')) links.set(resource.id, resolve(resource.id, '..', resource.want.target))
 }
 

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { chmodSync, chownSync, mkdirSync, rmdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
+import { serve } from '../../artifacts/server.ts'
 import { planned } from '../../converge/toy.ts'
-import { fileNeeds } from '../../programs/needs.ts'
+import { fileNeeds, needs } from '../../programs/needs.ts'
 import { projectWith } from './project.ts'
 import { siteWith } from './site.ts'
 
@@ -479,3 +480,16 @@ test('creates the target of a link again for an edit', async (t) => {
   writeFileSync(path('a'), 'old\n')
   for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('a')], [[], 'new\n'])
 })
+
+for (const task of ['copy: dest=DIR/l content=other force=no', 'get_url: url=http://127.0.0.1:1/l dest=DIR/l'])
+  needs('root', 'curl')(`edits a download through a link that stays after ${task}`, async (t) => {
+    const { url } = await serve(t, new Map([['/a', Buffer.from('a\n')]]))
+    const { run, read, path } = await openSite(t, [
+      'file: path=DIR/l src=DIR/a state=link',
+      task,
+      `get_url: url=${url}/a dest=DIR/a checksum=sha256:${hash('sha256', 'a\n')}`,
+      'lineinfile: path=DIR/l line=b',
+    ])
+    writeFileSync(path('a'), 'old\n')
+    for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('a')], [[], 'a\nb\n'])
+  })
