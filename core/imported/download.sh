@@ -76,10 +76,21 @@ copy_present_modes() {
 # A top directory that --strip-components removes is listed as `/`. Ansible gives its owner and mode to the destination.
 strips_top() { tar -tf archive --show-transformed-names "$@" 2>/dev/null | grep -qx /; }
 
+# print_directory_owners DIRECTORY FORMAT
+# For the directories that were unpacked into `files`. tar compares the owner only of a file.
+print_directory_owners() {
+  find files -mindepth 1 -type d -printf '%P\0' | (cd -- "$1" && xargs -0r stat -c "$2" --)
+}
+
+# is_unpacked DIRECTORY FORMAT
+is_unpacked() {
+  tar -df archive -C "$1" && [ "$(print_directory_owners files "$2")" = "$(print_directory_owners "$1" "$2")" ]
+} >/dev/null 2>&1
+
 # unpack_into URL_OR_PATH DIRECTORY OWNER GROUP MODE WORD…
 # The files get their owner in a private directory. Unlike unzip, tar then replaces a link and does not follow it.
 unpack_into() {
-  local url="$1" directory="$2" owner="$3${4:+:$4}" mode="$5" has_top=false
+  local url="$1" directory="$2" owner="$3${4:+:$4}" compared="${3:+%u}:${4:+%g}" mode="$5" has_top=false
   shift 5
   download_directory=$(mktemp -d /var/tmp/caravan.XXXXXX)
   trap 'rm -rf -- "$download_directory"' EXIT
@@ -98,7 +109,7 @@ unpack_into() {
   [ -z "$owner" ] || chown -hR -- "$owner" files
   [ -z "$mode" ] || chmod -R "0$mode" files
   find files -mindepth 1 -maxdepth 1 -printf '%P\0' | tar -cf archive -C files --null -T -
-  tar -df archive -C "$directory" >/dev/null 2>&1 || tar -xf archive -C "$directory"
+  is_unpacked "$directory" "$compared" || tar -xf archive -C "$directory"
   "$has_top" || return 0
   [ -z "$owner" ] || chown -h -- "$owner" "$directory"
   [ -z "$mode" ] || chmod "0$mode" -- "$directory"

@@ -493,3 +493,11 @@ for (const task of ['copy: dest=DIR/l content=other force=no', 'get_url: url=htt
     writeFileSync(path('a'), 'old\n')
     for (const _ of [1, 2]) t.deepEqual([(await run()).errors, read('a')], [[], 'a\nb\n'])
   })
+
+test('gives an unpacked directory its group again, although its files are right', async (t) => {
+  const tasks = ['unarchive: src=a.tar dest=DIR owner=root group=root']
+  const { run, path } = await openSite(t, tasks, { 'files/a.tar': archiveOf(t) })
+  await run()
+  chownSync(path('pages/sub'), 0, DAEMON)
+  t.deepEqual([(await run()).errors, statSync(path('pages/sub')).gid], [[], 0])
+})
