@@ -18,7 +18,7 @@ HANDLERS
 
 for (const [title, version, expected] of [
   ['does not notify for a package that is still the latest', 2, undefined],
-  ['notifies for a package that is no longer the latest', 1, 'ran\n'],
+  ['notifies for a package that has a newer version', 1, 'ran\n'],
 ] as const)
   needs('private-host', 'apt')(`${title} after a change of the sources`, async (t) => {
     const world = await repository(t)
