@@ -23,6 +23,7 @@ const probeOf = <Want, Have>({ name, pathOf, print, parse }: Editor<Want, Have>)
   const probeFile = (path: string, parts: Parts) =>
     sequence(
       sh.call('describe_shared', path),
+      sh.call('note_if_plain', path),
       ...parts.flatMap(({ id, want }) => [
         compose`print_member() {\n${print(id, want)}\n}`,
         sh.call('probe_member', 'print_member'),

@@ -6,6 +6,17 @@
 # Prints the lines as patterns see them, without a UTF-8 byte order mark and without CR.
 print_text() { LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r$//' -- "$1"; }
 
+# search_text FILE ARGUMENT_OF_GREP…
+# Searches the lines of `print_text`. The variable `plain_file` may name a file that has them as they are.
+search_text() {
+  local file="$1"
+  shift
+  if [ "$file" = "${plain_file-}" ]; then LC_ALL=C grep -aP "$@" <"$file"; else print_text "$file" | LC_ALL=C grep -aP "$@"; fi
+}
+
+# note_if_plain FILE
+note_if_plain() { LC_ALL=C grep -aqP '^\xef\xbb\xbf|\r$' -- "$1" || [ $? != 1 ] || plain_file=$1; }
+
 # is_utf16 FILE
 # Succeeds if it starts with such a byte order mark. Source: RFC 2781, 3.2
 is_utf16() { case $(od -An -N 2 -tx1 <"$1") in ' ff fe' | ' fe ff') ;; *) return 1 ;; esac }
@@ -60,14 +71,11 @@ begin_edit() {
 # find_lines PATTERN
 # Sets `found` to the numbers of the lines that match. Source: grep(1), -P
 find_lines() {
-  found=$(
-    {
-      { print_text "$edited" || echo failed >&3; } |
-        { LC_ALL=C grep -anP -e "$1" || [ $? = 1 ] || echo failed >&3; } |
-        cut -d : -f 1
-    } 3>&1
-  )
-  case $found in *failed*) fail_with 'the file cannot be searched' ;; esac
+  local nl='
+'
+  found=$(search_text "$edited" -n -e "$1" 2>&1) || [ $? = 1 ] || found=failed
+  case $found in *"$nl"*) found=$(printf '%s\n' "$found" | cut -d : -f 1) ;; *) found=${found%%:*} ;; esac
+  case $found in *[!0-9"$nl"]*) fail_with 'the file cannot be searched' ;; esac
 }
 
 # find_occurrence first|last|all PATTERN
@@ -95,27 +103,33 @@ print_insertion() {
 #   0 0           at the end
 #   FROM TO drop  nowhere: these lines are only removed
 splice_lines() {
-  local room="${tmp%/new}" ended
+  local room="${tmp%/*}" ended
   [ -f "$edited" ] || { "$1" >"$tmp"; return; }
   "$1" >"$room/lines"
   "$2" >"$room/ranges"
-  ended=$(wc -l <"$edited")
-  room=$room LC_ALL=C awk -v ended="$ended" -f splice.awk <"$edited" >"$tmp"
+  if [ "$edited" = "${plain_file-}" ]; then read -r ended <"$edited.plain"; else ended=$(wc -l <"$edited"); fi
+  room=$room plain=$tmp.plain LC_ALL=C awk -v ended="$ended" -f splice.awk <"$edited" >"$tmp"
 }
 
 # write_steps MODE STEP…
 # Each step is a function that reads the file `edited` and writes `tmp`, or exits with 0 if it has nothing to do.
 # The script ends if none has anything to do. MODE is that of a new file, or '' if the file must exist.
 write_steps() {
-  local mode="$1" file="$edited" step
+  local mode="$1" file="$edited" staged step number=0 plain_file=''
   shift
   stage_in_room
+  staged=$tmp
   for step; do
+    number=$((number + 1))
+    tmp=$staged.$number
     ("$step")
     [ -e "$tmp" ] || continue
-    edited=${tmp%/new}/last
-    mv -f -T -- "$tmp" "$edited"
+    # the result of the step before only takes space now
+    [ "$edited" = "$file" ] || : >|"$edited"
+    edited=$tmp
+    [ ! -e "$tmp.plain" ] || plain_file=$tmp
   done
+  tmp=$staged
   [ "$edited" != "$file" ] || exit 0
   mv -f -T -- "$edited" "$tmp"
   edited=$file

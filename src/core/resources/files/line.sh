@@ -4,18 +4,18 @@
 # print_matches PATH PATTERN [PREFERRED]
 # If lines match PREFERRED, it prints only these, and then a NUL if others match PATTERN.
 print_matches() {
-  if [ $# = 3 ] && print_text "$1" | LC_ALL=C grep -aP -e "$3"; then
-    if print_text "$1" | LC_ALL=C grep -aqP -e "^(?!.*$3)(?:$2)"; then printf '\0\n'; fi
+  if [ $# = 3 ] && search_text "$1" -e "$3"; then
+    if search_text "$1" -q -e "^(?!.*$3)(?:$2)"; then printf '\0\n'; fi
     return
   fi
-  print_text "$1" | LC_ALL=C grep -aP -e "$2" || [ $? = 1 ]
+  search_text "$1" -e "$2" || [ $? = 1 ]
 }
 
 # lacks_line PATH PATTERN
 lacks_line() {
   [ -e "$1" ] || return 0
   [ -f "$1" ] && [ -r "$1" ] || return 1
-  print_text "$1" | LC_ALL=C grep -aqP -e "$2" || { [ $? = 1 ] && return 0; }
+  search_text "$1" -q -e "$2" || { [ $? = 1 ] && return 0; }
   return 1
 }
 
