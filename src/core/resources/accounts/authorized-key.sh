@@ -4,11 +4,13 @@
 . ../common/actor.sh
 . ./key-files.sh
 
-# probe_keys USER BLOBS
+# probe_keys USER BLOBS REMOVES
 # Prints the lines of `key_files`. Those of a file are followed by its lines with these keys. `gone yes`: no such user.
-# `login yes`: Caravan's connection is this user's.
+# `login yes`: Caravan's connection is this user's. Only a key that it REMOVES is looked for without its user.
 probe_keys() {
-  local user="$1" blobs="$2" uid home settings key_files
+  local user="$1" blobs="$2" removes="$3" uid gid home settings key_files
+  find_account "$user"
+  [ -n "$uid" ] || "$removes" || { echo 'gone yes'; return; }
   find_key_files "$user"
   print_other_rules "$user" "$settings" "$uid"
   if [ -n "${SSH_CONNECTION-}" ] && is_login "$user"; then echo login yes; fi
@@ -21,21 +23,21 @@ probe_keys() {
 print_key_files() {
   local user="$1" blobs="$2" use path
   if [ -n "$uid" ]; then
-    printf '%s\n' "$key_files" | read_keys_as "$user" "$home" "$blobs"
+    printf '%s\n' "$key_files" | read_keys_as "$user" "$gid" "$home" "$blobs"
     return
   fi
   echo 'gone yes'
   printf '%s\n' "$key_files" | while read -r use path; do
-    [ ! -e "$path" ] || printf '%s %s\n' "$use" "$path" | read_keys_as "$(stand_in "$path")" "$home" "$blobs"
+    [ ! -e "$path" ] || printf '%s %s\n' "$use" "$path" | read_keys_as "$(stand_in "$path")" 65534 "$home" "$blobs"
   done
 }
 
 # has_key_lines USER BLOB LINES
-# Succeeds if exactly these lines of the user's files have the key. Each starts with `line `.
+# Succeeds if exactly these lines of the user's files have the key. Each starts with `line:`.
 has_key_lines() {
   local found
-  load_sshd_settings "$1" && found=$(find_key_files "$1" && { lacks_key_files || print_key_files "$1" "$2"; }) || return
-  [ "${found:+$(printf '%s\n' "$found" | tr -d '\r' | sed -n '/^line /p')}" = "$3" ]
+  load_sshd_settings "$1" && found=$(find_account "$1" && find_key_files "$1" && { lacks_key_files || print_key_files "$1" "$2"; }) || return
+  [ "${found:+$(printf '%s\n' "$found" | tr -d '\r' | sed -n '/^line:/p')}" = "$3" ]
 }
 
 # Follows `find_key_files`.
@@ -82,48 +84,49 @@ ask_keys_command() {
   printf 'listed %s\n' "$(printf '%s\n' "$listed" | grep -av '^#' | grep -aF -e "$5" | paste -sd ' ')"
 }
 
-# read_keys_as USER HOME BLOBS
-read_keys_as() { as_user "$1" sh -c "$(script_of read_key_files)" sh "$2" "$3"; }
+# read_keys_as USER GID HOME BLOBS
+read_keys_as() { as_user "$1" sh -c "$(script_of read_key_files)" sh "$2" "$3" "$4"; }
 
-# read_key_files HOME BLOBS
+# read_key_files GID HOME BLOBS
 read_key_files() {
-  local home="$1" blobs="$2" is_strict=false use path
+  local gid="$1" home="$2" blobs="$3" is_strict=false use path
   [ -d "$home" ] || echo "homeless $home"
   while read -r use path; do
     printf '%s %s\n' "$use" "$path"
     case $use in
       strict) is_strict=true; continue ;;
       command) continue ;;
-      target) ! "$is_strict" || print_unsafe "$path" "$home" ;;
+      target) ! "$is_strict" || print_unsafe "$path" "$home" "$gid" ;;
     esac
     if [ -f "$path" ] && [ -r "$path" ]; then
       echo file yes
-      LC_ALL=C grep -aF -e "$blobs" -- "$path" | LC_ALL=C sed 's/^/line /'
+      LC_ALL=C grep -aFH --label=line -e "$blobs" <"$path" || [ $? = 1 ]
     elif [ -e "$path" ] || [ -L "$path" ]; then
       echo unfit yes
     fi
   done
 }
 
-# print_unsafe PATH HOME
+# print_unsafe PATH HOME GID
 # sshd checks the file and each directory up to the home. Debian's accepts a group that has only this user.
 print_unsafe() {
-  local at="$1" home="$2"
+  local at="$1" home="$2" gid="$3"
   set --
   while [ -n "$at" ]; do
     set -- "$@" "$at"
     [ "$at" != "$home" ] || break
     at=${at%/*}
   done
-  find -L "$@" -maxdepth 0 \( -perm /002 -o -perm /020 ! -gid "$(id -g)" -o ! -uid 0 ! -user "$USER" \) \
+  find -L "$@" -maxdepth 0 \( -perm /002 -o -perm /020 ! -gid "$gid" -o ! -uid 0 ! -user "$USER" \) \
     -printf 'unsafe %p\n' -quit 2>/dev/null
 }
 
 # apply_key USER BLOB LINES UNCHANGED KEY_FILE…
 # Empty LINES remove the key. KEY_FILE is a further line of `key_files`. It prints UNCHANGED if no file was changed.
 apply_key() {
-  local user="$1" blob="$2" lines="$3" unchanged="$4" uid home settings key_files changed
+  local user="$1" blob="$2" lines="$3" unchanged="$4" uid gid home settings key_files changed
   shift 4
+  find_account "$user"
   find_key_files "$user"
   [ -z "$lines" ] || require_key_target "$user" "$uid" "$home" "$key_files"
   changed=$(printf '%s\n' "$key_files" "$@" | edit_key_files "$user" "$uid" "$blob" "$lines")
@@ -133,7 +136,8 @@ apply_key() {
 # keep_only_keys USER BLOBS IN_ONE_FILE
 # A file that other users share stays as it is.
 keep_only_keys() {
-  local user="$1" blobs="$2" in_one_file="$3" uid home settings key_files use path
+  local user="$1" blobs="$2" in_one_file="$3" uid gid home settings key_files use path
+  find_account "$user"
   find_key_files "$user"
   printf '%s\n' "$key_files" | while read -r use path; do
     case $use:$in_one_file in target:* | read:false) ;; *) continue ;; esac
@@ -144,7 +148,8 @@ keep_only_keys() {
 # save_key_files USER
 # Copies them to the working directory. The file `paths` has the name of each copy, and its path.
 save_key_files() {
-  local user="$1" uid home settings key_files use path copy=0
+  local user="$1" uid gid home settings key_files use path copy=0
+  find_account "$user"
   find_key_files "$user"
   printf '%s\n' "$key_files" | while read -r use path; do
     case $use in target | read) copy=$((copy + 1)) ;; *) continue ;; esac
@@ -222,13 +227,13 @@ rewrite_key_file() {
   if [ -e "$path" ]; then
     [ -f "$path" ] || fail_with "$path is not a file"
     old=$path
+    filter_key_lines <"$old" >/dev/null
+    [ "$status" = 3 ] || return 0
   fi
-  filter_key_lines <"$old" >/dev/null
-  [ "$status" = 3 ] || return 0
   umask "$mask"
-  mkdir -p -- "${path%/*}"
+  [ -d "${path%/*}/" ] || mkdir -p -- "${path%/*}"
   new=${path%/*}/.${path##*/}.caravan
-  rm -f -- "$new"
+  if [ -e "$new" ] || [ -L "$new" ]; then rm -f -- "$new"; fi
   trap 'rm -f -- "$new"' EXIT
   set -C
   filter_key_lines <"$old" >"$new"

@@ -19,6 +19,7 @@ import {
 import type { Thing } from '../../declare/thing.ts'
 import { type ThingKind, type ThingState, traceOf } from '../../declare/things.ts'
 import { ConflictError, ProbeError } from '../../errors.ts'
+import { cachedFor } from '../../local/cached.ts'
 import { compose, sequence } from '../../local/host-script.ts'
 import { quote } from '../../remote/shell.ts'
 import { declarationError } from '../common/declared.ts'
@@ -77,7 +78,7 @@ const isRemark = (word: string): word is (typeof REMARKS)[number] => REMARKS.som
 const parseHave = (output: string): Have => {
   const have: Have = { files: [] }
   for (const line of output.split(/\r?\n/).filter((text) => text !== '')) {
-    const [, word = '', text = ''] = /^(\w+) (.*)$/s.exec(line) ?? []
+    const [, word = '', text = ''] = /^(\w+)[ :](.*)$/s.exec(line) ?? []
     const file = have.files.at(-1)
     if (['target', 'read', 'other'].includes(word))
       have.files.push({ use: word, path: text, state: 'absent', lines: [] })
@@ -95,6 +96,7 @@ const probeUser = (user: string, keys: Keys): string =>
   readKeys(
     user,
     keys.map(({ want }) => (want.only ? '' : want.blob)),
+    keys.some(({ want }) => want.lines.length === 0),
   )
 
 const parseUser = (output: string, { want: keys }: Resource<Keys>): readonly (Have | Unknown)[] => {
@@ -195,10 +197,13 @@ const stillListed = ({ user, blob }: KeyWant, { command, listed }: Have): readon
     ? [`${command} still gives sshd this key of ${user}: remove it from that program's source too`]
     : []
 
+const expiringUsers = cachedFor(
+  (resources: readonly Resource[]) =>
+    new Set(resources.flatMap(({ type, id, want }) => (type.name === 'user' && want.expires !== undefined ? id : []))),
+)
+
 const withExpiry = (want: KeyWant, resources: readonly Resource[]): KeyWant =>
-  resources.some((other) => other.type.name === 'user' && other.id === want.user && other.want.expires !== undefined)
-    ? { ...want, mayExpire: true }
-    : want
+  expiringUsers(resources).has(want.user) ? { ...want, mayExpire: true } : want
 
 /** A key that is declared without options keeps those that it has. Ansible removes them. */
 const keepsOptions = ({ blob, lines }: KeyWant, { files }: Have, isImported = false): boolean => {

@@ -2,18 +2,25 @@
 import type { DeadMan } from '../../declare/dead-man.ts'
 import { readKey } from '../../declare/login-key.ts'
 import type { Change, Resource } from '../../declare/resource.ts'
-import { cached } from '../../local/cached.ts'
+import { cached, cachedFor } from '../../local/cached.ts'
 import { count } from '../../text/layout.ts'
 import { blobOf, type KeyWant, restoreKeys, saveKeys } from './key-script.ts'
 
 export const isKeyOf = (user: string, { type, want }: Resource): boolean =>
   type.name === 'authorizedKey' && want.user === user
 
+const keysByUser = cachedFor((resources: readonly Resource[]) =>
+  Map.groupBy(
+    resources.filter(({ type }) => type.name === 'authorizedKey'),
+    ({ want }) => want.user,
+  ),
+)
+
 /** Also keeps the keys of the host's other declarations. One that is `absent` is left to its own declaration. */
 export const withDeclaredKeys = ({ want }: Resource<KeyWant>, resources: readonly Resource[]): KeyWant =>
   want.only === undefined
     ? want
-    : { ...want, only: resources.flatMap((other) => (isKeyOf(want.user, other) ? other.want.blob : [])) }
+    : { ...want, only: (keysByUser(resources).get(want.user) ?? []).map((key) => key.want.blob) }
 
 /** The file is private, and options or other lines may hold a secret. */
 const shown = (line: string): string | undefined => {

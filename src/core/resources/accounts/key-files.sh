@@ -3,9 +3,19 @@
 . ./sshd.sh
 . ./user.sh
 
+# find_account USER
+# Sets `uid`, `gid` and `home`. For a user who does not exist, the numbers are '' and the home is the former one.
+find_account() {
+  local entry
+  entry=$(getent passwd -- "$1") || { [ $? = 2 ] || exit 1; entry=$1:x::::$(former_home "$1"):; }
+  IFS=: read -r _ _ uid gid _ home _ <<CARAVAN_ACCOUNT
+$entry
+CARAVAN_ACCOUNT
+}
+
 # find_key_files USER
-# Sets `uid`, `home`, `settings` and `key_files`. It exits if sshd rejects its configuration. For a user who does not exist, `uid` is
-# '' and the files are those that the account left. `key_files` has a line for each of these:
+# Follows `find_account`, and sets `settings` and `key_files`. It exits if sshd rejects its configuration. The files of a
+# user who does not exist are those that the account left. `key_files` has a line for each of these:
 #
 #   target PATH   the file for a new key
 #   read PATH     a further file of this user that sshd reads
@@ -13,14 +23,15 @@
 #   command PATH  sshd also asks this program for keys
 #   strict yes    sshd ignores files that others can change
 find_key_files() {
-  local user="$1" defaults='.ssh/authorized_keys .ssh/authorized_keys2' entry patterns
-  entry=$(getent passwd -- "$user") || { [ $? = 2 ] || exit 1; entry=$user:x::::$(former_home "$user"):; }
-  uid=${entry#*:*:} home=${entry#*:*:*:*:*:}
-  uid=${uid%%:*} home=${home%%:*}
+  local user="$1" defaults='.ssh/authorized_keys .ssh/authorized_keys2'
   load_sshd_settings "$user" || fail_with 'sshd -T fails, so the files with its keys are unknown'
   settings=${caravan_sshd:-authorizedkeysfile $defaults}
-  patterns=$(printf '%s\n' "$settings" "may $defaults" | user=$user uid=$uid home=${home%/} awk -f key-files.awk) || exit 1
-  key_files=$(printf '%s\n' "$patterns" | expand_wildcards)
+  key_files=$(user=$user uid=$uid home=${home%/} awk -f key-files.awk <<CARAVAN_SETTINGS
+$settings
+may $defaults
+CARAVAN_SETTINGS
+  ) || exit 1
+  case $key_files in *[[*?]*) key_files=$(printf '%s\n' "$key_files" | expand_wildcards) ;; esac
   [ -n "$uid" ] || key_files=$(printf '%s\n' "$key_files" | left_behind "${home%/}")
 }
 
@@ -28,10 +39,12 @@ find_key_files() {
 # Returns them in `caravan_sshd`, which is '' without sshd. This shell and its children do not ask again for that user, nor
 # for any other if the configuration treats all alike.
 load_sshd_settings() {
+  local line nl='
+'
   case ${caravan_sshd-} in *"for user $1" | *'for all users') return 0 ;; esac
   export caravan_sshd=''
   if [ -n "${caravan_memo-}" ] && [ -s "$caravan_memo.sshd" ]; then
-    caravan_sshd=$(cat "$caravan_memo.sshd")
+    while IFS= read -r line; do caravan_sshd=$caravan_sshd$nl$line; done <"$caravan_memo.sshd"
   elif [ -x /usr/sbin/sshd ]; then
     caravan_sshd=$(all_sshd_settings "$1") && remember_sshd_settings
   fi
@@ -45,14 +58,16 @@ remember_sshd_settings() {
 }
 
 # all_sshd_settings USER
+# Prints those about keys, each after a newline.
 # sshd answers for one connection only. So each block that depends on the connection is given to it again, with nothing
 # but its conditions on users and groups. The last line says for whom the settings hold.
 all_sshd_settings() {
-  local outline
+  local all outline
   SSHD_OPTS=''
   # shellcheck source=/dev/null
   [ ! -f /etc/default/ssh ] || . /etc/default/ssh
-  eval "print_sshd_settings -C \"user=\$1\" $SSHD_OPTS" || return
+  all=$(eval "print_sshd_settings -C \"user=\$1\" $SSHD_OPTS") || return
+  printf '\n%s\n' "$all" | sed -nE '/^(authorizedkeys|strictmodes|trustedusercakeys|usepam|$)/p'
   outline=$(print_sshd_outline /etc/ssh/sshd_config)
   case ${SSHD_OPTS:+unread}$outline in *match* | *unread*) ;; *) echo 'for all users'; return ;; esac
   printf '%s\n' "$outline" | awk -f match-blocks.awk | while IFS='|' read -r conditions files; do

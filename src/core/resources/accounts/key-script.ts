@@ -22,15 +22,15 @@ export type KeyWant = Readonly<{
 }>
 
 /** An empty blob matches every line. */
-export const readKeys = (user: string, blobs: readonly string[]): string =>
-  sh.call('probe_keys', user, blobs.join('\n'))
+export const readKeys = (user: string, blobs: readonly string[], removes: boolean): string =>
+  sh.call('probe_keys', user, blobs.join('\n'), removes)
 
 /** Precedes the probes of several users, so that they share sshd's answer if they can. */
 export const askSshd = (user: string): string => `${sh.call('load_sshd_settings', user)} 2>/dev/null || :`
 
 /** A condition for the shell. */
 export const hasKeyLines = (user: string, blob: string, lines: readonly string[]): string =>
-  sh.call('has_key_lines', user, blob, lines.map((line) => `line ${line}`).join('\n'))
+  sh.call('has_key_lines', user, blob, lines.map((line) => `line:${line}`).join('\n'))
 
 /** The key of a line. A quoted option or the comment may hold another key. It must agree with key-lines.awk. */
 export const blobOf = (line: string): string | undefined =>

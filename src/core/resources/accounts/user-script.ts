@@ -38,8 +38,8 @@ const sharedOptions = ({ uid, group, groups, comment, expires }: Account): reado
   ...option('--expiredate', expires && daysOf(expires)),
 ]
 
-/** Creates the user, or sets `changed` on the one that exists. */
-export const putUser = (name: string, account: Account, changed: Account): string => {
+/** Creates the user. For one that exists, it sets `changed` and runs `ifPresent`. */
+export const putUser = (name: string, account: Account, changed: Account, ifPresent: string): string => {
   const { system, home, createHome, shell, group } = account
   const modify = [...sharedOptions(changed), ...option('--home', changed.home), ...option('--shell', changed.shell)]
   const add = [
@@ -55,7 +55,7 @@ export const putUser = (name: string, account: Account, changed: Account): strin
     home !== undefined && hasHome(account) ? sh.call('refuse_redirected_home', home) : '',
     sh.call('add_user', name, group !== undefined, account.asInAnsible ? '--no-user-group' : `--gid=${name}`, ...add),
   )
-  return compose`if getent passwd ${name} >/dev/null; then ${change}; else ${create}; fi`
+  return compose`if getent passwd ${name} >/dev/null; then ${sequence(change, ifPresent)}; else ${create}; fi`
 }
 
 /** Lower uids are those of system accounts. Source: login.defs(5), UID_MIN */

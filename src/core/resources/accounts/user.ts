@@ -212,9 +212,9 @@ const applyUser = ({ id, want, have, changes }: ApplyInput<UserWant, UserHave>):
   const isNew = Unknown.is(have) || changes.some(({ property }) => property === 'state')
   const differs = (name: string) => isNew || changes.some(({ property }) => property === name)
   const changed = Object.fromEntries(PROPERTIES.filter(differs).map((property) => [property, want[property]]))
+  const home = hasHome(want) && differs(HOME) ? makeHome(id, needsHome(want)) : ''
   return sequence(
-    putUser(id, want, { ...changed, system: want.system, groups: want.groups }),
-    hasHome(want) && differs(HOME) ? makeHome(id, needsHome(want)) : '',
+    putUser(id, want, { ...changed, system: want.system, groups: want.groups }, home),
     want.password !== undefined && differs('password') ? setPassword(id, want.password, want) : '',
   )
 }
