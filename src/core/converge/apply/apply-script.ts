@@ -1,6 +1,6 @@
 import { describe, NOT_NEEDED, Unknown } from '../../declare/resource.ts'
 import { FIRST_CHANGE } from '../../declare/stamps.ts'
-import { hoistFunctions } from '../../local/host-script.ts'
+import { hoistFunctions, hostFunctions } from '../../local/host-script.ts'
 import { FLUSH } from '../../remote/flush.ts'
 import { checkLease } from '../../remote/lease.ts'
 import { quote } from '../../remote/shell.ts'
@@ -11,6 +11,8 @@ import { recordSecret } from '../script/held-secrets.ts'
 import { leftOut, mayHoldSecret } from '../script/left-out.ts'
 import { REJECTED } from '../script/undos.ts'
 import type { Around, Guarded } from '../undo/guarded.ts'
+
+const sh = hostFunctions('converge/apply/apply.sh')
 
 export type Fragment = Readonly<{ text: string; works: readonly Guarded[] }>
 
@@ -38,6 +40,7 @@ export const applyScript = (
     `base=/run/caravan/${quote(run)} log=$base.log out=$base.output made=$base.made`,
     '(umask 077; : >>"$log"; : >"$out"; : >"$made")',
     finishing(fragments.some(hasChange)),
+    sh.define('has_only_line'),
     functions,
     shared,
     approvedCheck(approved),
@@ -149,7 +152,7 @@ const framed = (index: number, text: string, works: readonly Guarded[], run: str
     'finish; fi',
     ...(works[0]?.isRecheck
       ? [
-          `if [ "$(cat "$out")" = '${NOT_NEEDED}' ]; then frame ${index} end ${UNCHANGED}; else`,
+          `if has_only_line "$out" ${quote(NOT_NEEDED)}; then frame ${index} end ${UNCHANGED}; else`,
           ...made(index, works, run),
           'fi',
         ]

@@ -1,6 +1,10 @@
+import { randomUUID } from 'node:crypto'
 import { stamped } from '../../declare/resource.ts'
 import { STAMPS, typedStampOf } from '../../declare/stamps.ts'
+import { hostFunctions } from '../../local/host-script.ts'
 import type { Planned } from '../plan/plan.ts'
+
+const sh = hostFunctions('converge/apply/apply.sh')
 
 const isIgnored = ({ resource, changes }: Planned): boolean =>
   changes.length > 0 && changes.every(({ property }) => resource.type.restarts?.ignores?.includes(property))
@@ -13,6 +17,5 @@ export const stampScript = (works: readonly Planned[]): string => {
   const resources = works.filter((work) => !isIgnored(work)).map(({ resource }) => resource)
   const own = resources.filter(({ type }) => type.restarts?.inputs === stamped).map(typedStampOf)
   const stamps = [...new Set([...own, ...resources.flatMap(({ stampsToRenew = [] }) => stampsToRenew)])]
-  if (stamps.length === 0) return ''
-  return `[ -d ${STAMPS} ] || mkdir -p ${STAMPS}; date +%s.%N | tee ${stamps.join(' ')} >/dev/null; sync -f ${STAMPS}\n`
+  return stamps.length === 0 ? '' : sh.call('renew_stamps', STAMPS, randomUUID(), ...stamps)
 }

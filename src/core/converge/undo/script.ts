@@ -94,7 +94,7 @@ const saving = (run: string, { name, work }: NotedChange, shares: Shares): Omit<
 export const notingChange = (run: string, change: NotedChange, shares: Shares): Omit<Around, 'failed'> => {
   if (change.effect === 'files') return saving(run, change, shares)
   const record = quote(`${directoryOf(run)}/${change.name}.refused`)
-  const after = change.work.isRecheck ? `[ "$(cat "$out")" != ${quote(NOT_NEEDED)} ] || rm -f ${record}` : ''
+  const after = change.work.isRecheck ? `! has_only_line "$out" ${quote(NOT_NEEDED)} || rm -f ${record}` : ''
   // before the change, because the power may fail during it
   return { before: refusing(run, change.name, changedToo(change.work)), after }
 }

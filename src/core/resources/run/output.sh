@@ -11,8 +11,8 @@ with_bounded_output() {
   # shellcheck disable=SC2094 # the directory is only the lock
   (flock 7 || :; keep_tail "$room" <"$room/pipe") 7<"$room" >/dev/null 2>&1 &
   "$@" >"$room/pipe" 2>&1 || status=$?
-  flock -w 1 "$room" true || :
-  cat "$room/kept" "$room/new" 2>/dev/null | tail -c 65536
+  flock -w 1 7 7<"$room" || :
+  if [ -s "$room/new" ] || [ -s "$room/kept" ]; then cat "$room/kept" "$room/new" 2>/dev/null | tail -c 65536; fi
   rm -rf "$room"
   return $status
 }

@@ -320,7 +320,7 @@ write_unit_marker() (
   done
   printf '%s %s %s %s%s\n' "$(unit_property "$1" InvocationID)" "$2" "$3" "$(date +%s.%N)" "$kept" >"$new"
   # mv cannot replace a directory
-  [ -f "$marker" ] || rm -rf -- "$marker"
+  [ ! -d "$marker" ] || rm -rf -- "$marker"
   mv -f -T -- "$new" "$marker"
 )
 
