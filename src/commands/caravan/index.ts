@@ -18,6 +18,7 @@ import { render } from './render.ts'
 import { report } from './report.ts'
 import { template } from './template.ts'
 import { vars } from './vars.ts'
+import { defineZxGlobals } from './zx-globals.ts'
 
 /** Commands that need no playbook. */
 const OWN: Readonly<Record<string, Readonly<{ summary: string; run: () => Promise<void> }>>> = {
@@ -47,8 +48,7 @@ export const caravan = async (): Promise<void> => {
   }
   if (known.includes(name)) {
     process.argv = [program, playbook, ...rest]
-    // zx reads the arguments while it loads
-    await import('zx/globals')
+    defineZxGlobals()
     return import(pathToFileURL(playbook).href).catch(reportUnloadable)
   }
   printError(unknown(name, known), { json: false, verbose: false })
