@@ -1,7 +1,5 @@
-import { absent, type Resource } from '../../src/core/index.ts'
+import { absent, amended, type Resource } from '../../src/core/index.ts'
 
 /** While this resource is declared, no run removes these files as dropped. It is `unmanaged` without a line of its own. */
-export const keeping = (paths: readonly string[], resource: Resource): Resource => ({
-  ...resource,
-  releases: [...(resource.releases ?? []), ...paths.map((path) => absent(path))],
-})
+export const keeping = (paths: readonly string[], resource: Resource): Resource =>
+  amended(resource, { releases: [...(resource.releases ?? []), ...paths.map((path) => absent(path))] })

@@ -2,6 +2,8 @@
 export { z } from 'zod'
 export { account } from './declare/account.ts'
 /** @internal */
+export { amended } from './declare/amended.ts'
+/** @internal */
 export { type Barrier, withBarrier } from './declare/barrier.ts'
 export { asBuiltIn, defineBuiltInRole } from './declare/built-in.ts'
 export type { ClusterRole, Member, ServerHealth } from './declare/cluster.ts'

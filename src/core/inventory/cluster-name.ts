@@ -1,5 +1,5 @@
-import { parseYaml } from '../text/yaml.ts'
 import { extendedValue } from './extends.ts'
+import { parsePlacedYaml } from './places.ts'
 import { clusterSchema } from './schema.ts'
 import { isAnsible, nameByDirectory, textOf } from './source.ts'
 
@@ -7,7 +7,7 @@ import { isAnsible, nameByDirectory, textOf } from './source.ts'
 export const clusterNameIn = (file: string): string | undefined => {
   try {
     if (isAnsible(file)) return nameByDirectory(file)
-    return clusterSchema.parse((parseYaml(textOf(file)) as { cluster?: unknown }).cluster ?? {}).name
+    return clusterSchema.parse((parsePlacedYaml(textOf(file), file).value as { cluster?: unknown }).cluster ?? {}).name
   } catch {
     return undefined
   }

@@ -1,4 +1,5 @@
 import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml'
+import { cached } from '../local/cached.ts'
 import { complaintsOf, limitComplaints } from '../text/yaml.ts'
 
 /** Keys and list indices from the root of a YAML file. */
@@ -18,12 +19,17 @@ export type PlacedYaml = Readonly<{
   problems: readonly string[]
 }>
 
-/** Parses YAML 1.2 with positions. Never throws: errors are in `problems`. */
-export const parsePlacedYaml = (text: string, file: string): PlacedYaml => {
+/** A run asks for the cluster's name before it reads the inventory. */
+const documentOf = cached((text) => {
   const lines = new LineCounter()
   // the parser's own search for equal keys compares each with all before it
   const options = { prettyErrors: false, version: '1.2', merge: true, uniqueKeys: false } as const
-  const document = parseDocument(text, { lineCounter: lines, ...options })
+  return { document: parseDocument(text, { lineCounter: lines, ...options }), lines }
+})
+
+/** Parses YAML 1.2 with positions. Never throws: errors are in `problems`. */
+export const parsePlacedYaml = (text: string, file: string): PlacedYaml => {
+  const { document, lines } = documentOf(text)
   const at = (offset: number): string => {
     const { line, col } = lines.linePos(offset)
     return `${file}:${Math.max(line, 1)}:${Math.max(col, 1)}`

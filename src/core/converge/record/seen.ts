@@ -11,12 +11,13 @@ export const unseenOf = async (theirs: Checkout, origin: Origin): Promise<Unseen
   const { git, checkout: ours } = origin
   if (ours === undefined) return undefined
   const isOwnClone = ours.clone === theirs.clone
-  if (!(await hasCommit(git, theirs.commit)) && (await isShallow(git))) {
+  const isKnown = await hasCommit(git, theirs.commit)
+  if (!isKnown && (await isShallow(git))) {
     await git('fetch', '--quiet', '--unshallow', '--no-tags')
     // without a history, only the times can tell which commit is the older one
     if (await isShallow(git)) return ours.committed < theirs.committed ? 'commit' : undefined
   }
-  if (await hasCommit(git, theirs.commit))
+  if (isKnown || (await hasCommit(git, theirs.commit)))
     return isOwnClone || (await hasMarks(origin, theirs.commit, theirs.edits)) ? undefined : 'edits'
   if (isOwnClone && (await wasRewritten(git, theirs.commit))) return undefined
   return (await hasSameContent(origin, theirs)) ? undefined : 'commit'
