@@ -127,14 +127,22 @@ export const inRunOrder = (plays: readonly Play[]): readonly Play[] => {
 
 /** A play's hosts, in inventory order. */
 export const hostsOfPlay = ({ on, except }: Play, inventory: Searched): readonly Host[] => {
-  const left = except === undefined ? [] : hostsNamed(except, inventory)
-  return hostsNamed(on, inventory).filter((host) => !left.includes(host) && !isUnnamedIn([on], host))
+  const left = new Set(except === undefined ? [] : hostsNamed(except, inventory))
+  return hostsNamed(on, inventory).filter((host) => !left.has(host) && !isUnnamedIn([on], host))
 }
 
-/** The plays that include a host. Searches the inventory once, not once per play. */
+const indexes = new WeakMap<readonly Host[], ReadonlyMap<string, readonly Host[]>>()
+
+const byName = (hosts: readonly Host[]) => {
+  const index = indexes.get(hosts) ?? Map.groupBy(hosts, ({ name }) => name)
+  indexes.set(hosts, index)
+  return index
+}
+
+/** The plays that include a host. */
 export const playsOfHost = (plays: readonly Play[], host: Host, inventory: Searched): readonly Play[] => {
   const isIt = (one: Host) => one.name === host.name && isController(one) === isController(host)
-  const alone = { hosts: inventory.hosts.filter(isIt) }
+  const alone = { hosts: byName(inventory.hosts).get(host.name)?.filter(isIt) ?? [] }
   // an index in a pattern counts among all hosts
   const isPlain = ({ on, except = on }: Play) => isName(on) && isName(except)
   return plays.filter((play) => hostsOfPlay(play, isPlain(play) ? alone : inventory).some(isIt))

@@ -34,17 +34,18 @@ const isSetUpTogether = (hostRun: HostRun, play: Play, works: readonly Planned[]
     : isFirstBoot(hostRun, play, works) || works.some(startsNewUnit)
 
 /** Ansible takes all hosts through a task before the next. A task for one host, or a wait for another, may rely on that. */
-const needsAllHosts = (work: PlayWork): boolean =>
-  [...work].some(([{ host }, works]) => {
-    const others = [...work.keys()].flatMap(({ host: other }) => (other === host ? [] : other))
-    const names = new Set(others.flatMap(({ name, address, privateIp }) => [name, address, privateIp]))
+const needsAllHosts = (work: PlayWork): boolean => {
+  const namesOf = ({ host }: HostRun) => [host.name, host.address, host.privateIp].map((name) => ({ name, host }))
+  const named = Map.groupBy([...work.keys()].flatMap(namesOf), ({ name }) => name)
+  return [...work].some(([{ host }, works]) => {
     const waitsForOther = ({ resource: { type, want } }: Planned) =>
       type.waits !== undefined &&
       JSON.stringify(want)
         .match(/[\w.-]+/g)
-        ?.some((word) => names.has(word))
+        ?.some((word) => named.get(word)?.some((other) => other.host !== host))
     return works.some((planned) => planned.resource.one || waitsForOther(planned))
   })
+}
 
 /**
  * First the hosts that nothing depends on yet, then the others in batches. Only a host with an unconfirmed change goes
@@ -65,7 +66,8 @@ export const batchesOf = (
     const serves = (entry: Entry) => plays.includes(entry.play) && ranAtStart(entry, hostRun)
     return play.serial !== undefined || hostRun.entries.some(serves) || works.some(({ resource }) => resource.removes)
   }
-  const total = hostsOfPlay(play, input.inventory).filter(({ name }) => input.hosts.some((host) => host.name === name))
+  const selected = new Set(input.hosts.map(({ name }) => name))
+  const total = hostsOfPlay(play, input.inventory).filter(({ name }) => selected.has(name))
   const [first = [], ...rest] = inBatches(hosts.filter(takesTurns), serial, total.length)
   const together = hosts.filter((hostRun) => !takesTurns(hostRun))
   return first[0]?.undo.left.length ? [first, together, ...rest] : [together, first, ...rest]
