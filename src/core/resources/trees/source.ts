@@ -47,25 +47,31 @@ const readOnce = <Result>(read: (source: string) => Result) => {
   }
 }
 
+/** The bytes that are enough to recognise a vault. */
+const VAULT_START = 32
+
 const piece = Buffer.allocUnsafe(64 * 1024)
 
-const hashFile = (path: string): string => {
+/** The sha256 of a file, and whether it is a vault. */
+const scanFile = (path: string) => {
   const hash = createHash('sha256')
+  let startsAsVault: boolean | undefined
   const descriptor = openSync(path, 'r')
   try {
-    for (let length = readSync(descriptor, piece); length > 0; length = readSync(descriptor, piece))
+    for (let length = readSync(descriptor, piece); length > 0; length = readSync(descriptor, piece)) {
+      startsAsVault ??= isVault(piece.subarray(0, Math.min(length, VAULT_START)))
       hash.update(piece.subarray(0, length))
+    }
   } finally {
     closeSync(descriptor)
   }
-  return hash.digest('hex')
+  return { sum: hash.digest('hex'), startsAsVault }
 }
 
-/** Enough of a file to recognise a vault. */
 const startOf = (path: string): Buffer => {
   const descriptor = openSync(path, 'r')
   try {
-    return piece.subarray(0, readSync(descriptor, piece, { length: 32 }))
+    return piece.subarray(0, readSync(descriptor, piece, { length: VAULT_START }))
   } finally {
     closeSync(descriptor)
   }
@@ -89,9 +95,9 @@ const listDirectory = (source: string, keepEncrypted: boolean | undefined): Entr
         throw new Error('it has over 50,000 files or 1 GiB')
       const kind = found.isFile() ? 'f' : found.isDirectory() ? 'd' : found.isSymbolicLink() ? 'l' : undefined
       if (kind === undefined) throw new Error(`${path} is not a file, a directory or a link`)
-      const content = kind === 'f' ? hashFile(path) : kind === 'l' ? readlinkSync(path) : ''
-      const decrypts = kind === 'f' && !keepEncrypted && isVault(startOf(path))
-      const plain = decrypts && decryptedEntry(path, found.name)
+      const file = kind === 'f' ? scanFile(path) : undefined
+      const content = file?.sum ?? (kind === 'l' ? readlinkSync(path) : '')
+      const plain = file?.startsAsVault && !keepEncrypted && decryptedEntry(path, found.name)
       entries.set(name, { kind, content, isExecutable: kind === 'd' || (mode & 0o111) !== 0, bytes, ...plain })
       if (kind === 'd') walk(name)
     }
@@ -101,7 +107,7 @@ const listDirectory = (source: string, keepEncrypted: boolean | undefined): Entr
 }
 
 /** The sha256 of a file of the controller. @throws DeclarationError */
-export const sumOf = readOnce(hashFile)
+export const sumOf = readOnce((path) => scanFile(path).sum)
 
 /** @throws DeclarationError if the file is a vault */
 export const refuseVaultAt = (resource: string, path: string): void => {
