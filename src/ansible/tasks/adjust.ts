@@ -9,6 +9,7 @@ import { pathsOf } from '../../core/resources/systemd/observe.ts'
 import { beforeRemovals } from './copy-on-host.ts'
 import { recursAlways } from './every-run.ts'
 import { disturbs, is } from './footprint.ts'
+import { positionsIn, withId } from './nearby.ts'
 import { ownershipOf } from './path-model.ts'
 import { openedLater } from './secret-files.ts'
 import { asOpaque, isAskedAgain, waitsFor } from './sequence.ts'
@@ -23,11 +24,14 @@ const isWhole = ({ type }: Resource): boolean =>
 export const joinedTo = (declared: Resource[], resource: Resource): Resource => {
   const { type, id, want } = resource
   if (type.name !== 'permissions' || want.recursive) return resource
+  const [positions = []] = positionsIn(declared, withId(id))
+  const owners = positions.filter((index) => isWhole(declared[index] as Resource))
+  if (owners.length === 0) return resource
   const given = ownershipOf(resource)
   let joined = resource
   const since = declared.findLastIndex((earlier) => disturbs(earlier, id) || waitsFor(resource, earlier))
-  for (const [index, owner] of declared.entries()) {
-    if (index < since || owner.id !== id || !isWhole(owner)) continue
+  for (const index of owners.filter((position) => position >= since)) {
+    const owner = declared[index] as Resource
     const kept = owner.want.kept?.filter((key: string) => want[key] === undefined)
     joined = withWant(owner, { ...given, ...(kept && { kept }) })
     declared[index] = joined

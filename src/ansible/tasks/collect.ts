@@ -12,6 +12,7 @@ import { type Declaring, final, labelIn } from './frame.ts'
 import { notified } from './handlers.ts'
 import { underUmask } from './login-session.ts'
 import { followHostname } from './name-facts.ts'
+import { forgetPositions } from './nearby.ts'
 import { pinnedIfNeeded } from './pinned.ts'
 import { inSequence, updateState } from './sequence.ts'
 import { holeType } from './stop.ts'
@@ -91,6 +92,7 @@ export const collect = (declaring: Declaring, tasks: Tasks): void => {
     } catch (error) {
       // a part of a task would change the host without its handlers
       resources.push(...resources.splice(start).filter(({ type }) => type.inquires))
+      forgetPositions(resources)
       throw error
     }
   }

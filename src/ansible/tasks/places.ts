@@ -5,6 +5,7 @@ import type { Resource } from '../../core/declare/resource.ts'
 import { hostFunctions } from '../../core/local/host-script.ts'
 import { is, mayRemove } from './footprint.ts'
 import type { Declaring } from './frame.ts'
+import { deciding, lastAmong, opening } from './nearby.ts'
 import { oneLineQuestion } from './one-line.ts'
 
 const sh = hostFunctions('tasks/places.sh', 'ansible')
@@ -48,6 +49,8 @@ export const placesAt = (declaring: Declaring) => {
   const { paths } = declaring.memory
   const last = (test: (resource: Resource) => boolean) =>
     declaring.resources.findLast(test) ?? declaring.memory.resources.findLast(test)
+  const lastWith = (keys: readonly string[], test: (resource: Resource) => boolean) =>
+    lastAmong(declaring.resources, keys, test) ?? lastAmong(declaring.memory.resources, keys, test)
   const declared = (name: string, path: string) => paths.lastAt(path, name)
   const lastAt = (path: string) => paths.lastAt(path, 'symlink', 'file', 'download', 'absent')
   const real = (path: string, links = 0): string => {
@@ -69,7 +72,9 @@ export const placesAt = (declaring: Declaring) => {
     },
     isDirectory: (given: string, ifMissing = false): boolean => {
       const path = lastAt(given)?.type.name === 'symlink' ? real(given) : given
-      const known = last((own) => (is(own, 'directory') ? `${own.id}/`.startsWith(`${path}/`) : mayRemove(own, path)))
+      const known = lastWith(deciding(path), (own) =>
+        is(own, 'directory') ? `${own.id}/`.startsWith(`${path}/`) : mayRemove(own, path),
+      )
       if (known?.type.name === 'directory') return true
       const kind = isAbsent(path, known) ? 'missing' : onHost(declaring, path, false).kind
       return kind === 'missing' ? ifMissing : kind === 'directory'
@@ -77,7 +82,9 @@ export const placesAt = (declaring: Declaring) => {
     /** The user who would create it in place of root. Undefined: root does, or it exists. */
     creatorOf: (path: string): Readonly<{ user: string; isShared: boolean }> | undefined => {
       const place = onHost(declaring, path, true)
-      const opener = last(({ type, id, want }) => path.startsWith(`${type.paths?.opens?.(id, want)}/`))
+      const opener = lastWith(opening(path), ({ type, id, want }) =>
+        path.startsWith(`${type.paths?.opens?.(id, want)}/`),
+      )
       const owner: string = (opener?.type.name === 'user' ? opener.id : opener?.want.owner) ?? 'root'
       const [user, mode = ''] = /^(root|0)$/.test(owner) ? (place.user?.split(':') ?? []) : [owner, opener?.want.mode]
       // its group can write there, and all users can pass

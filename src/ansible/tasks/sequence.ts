@@ -65,11 +65,13 @@ const dependsOnItsPlace = (resource: Resource): boolean =>
 /** Whether the resource cannot merge with the `earlier` tasks of its thing, because of the tasks since the last one. */
 const needsOwnTurn = (declaring: Declaring, resource: Resource, earlier: readonly Resource[]): boolean => {
   if (earlier.length === 0) return false
+  const repeats = earlier.some(({ want }) => (want.running && resource.want.running) || sameWant(want, resource.want))
+  const thing = thingOf(resource)
+  const same = earlier.findLast((given) => thingOf(given) === thing)
+  if (!repeats && same === undefined) return false
   const all = declaredSoFar(declaring)
   const between = all.slice(all.findLastIndex(({ id }) => id === resource.id) + 1)
-  const repeats = earlier.some(({ want }) => (want.running && resource.want.running) || sameWant(want, resource.want))
   if (repeats && between.some((other) => isEndedBy(resource, other))) return true
-  const same = earlier.findLast((given) => thingOf(given) === thingOf(resource))
   if (same === undefined) return false
   if (between.some((other) => isUndoneBy(resource, other))) return true
   if (sameWant(same.want, resource.want)) return false
