@@ -1,4 +1,4 @@
-/** npm run bench -- fleet: what the controller spends on 10, 100 and 1,000 hosts. */
+/** npm run bench -- fleet: what the controller spends on 30, 300 and 3,000 hosts. */
 import { spawnSync } from 'node:child_process'
 
 /** Runs a script of this directory in a new process. The last line of its stderr is the result. */
@@ -9,16 +9,19 @@ const costOf = (script: string, hosts: number) => {
   return JSON.parse(stderr.trim().split('\n').at(-1) ?? '')
 }
 
+/** Each host of the site lists all others, so a larger cluster takes too long. */
+const MOST_OF_SITE = 300
+
 const COLUMNS = ['hosts', 'no change', 'plan', 'apply', 'peak memory', "the site's roles"]
 console.log(`| ${COLUMNS.join(' | ')} |\n${'|---'.repeat(COLUMNS.length)}|`)
-for (const hosts of [10, 100, 1000]) {
+for (const hosts of [30, 300, 3000]) {
   const each = (seconds: number): string => `${((seconds / hosts) * 1000).toFixed()} ms`
-  const [toys, site] = [costOf('fleet.ts', hosts), costOf('site.ts', hosts)]
+  const [toys, site] = [costOf('fleet.ts', hosts), hosts <= MOST_OF_SITE && costOf('site.ts', hosts)]
   const cells = [
     hosts,
     ...Object.values<number>(toys.cpu).map(each),
     `${toys.mib.toFixed()} MiB`,
-    `${each(site.cpu)}, ${(site.mib / hosts).toFixed(2)} MiB`,
+    site ? `${each(site.cpu)}, ${(site.mib / hosts).toFixed(2)} MiB` : '',
   ]
   console.log(`| ${cells.join(' | ')} |`)
 }
