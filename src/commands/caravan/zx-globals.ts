@@ -21,7 +21,7 @@ const isLoadingZx = (): boolean => require.cache[require.resolve('zx')]?.loaded 
 
 /** zx loads at the first use of a global, because that takes 0.1 s and most playbooks use none. */
 export const defineZxGlobals = (): void => {
-  const [argv, ownFetch] = [process.argv, fetch]
+  const [argv, ownFetch] = [[...process.argv], fetch]
   for (const name of NAMES.split(/\s/)) {
     const set = <Value>(value: Value): Value => {
       Object.defineProperty(globalThis, name, { value, writable: true })

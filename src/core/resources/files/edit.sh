@@ -8,10 +8,15 @@ print_text() { LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r$//' -- "$1"; }
 
 # search_text FILE ARGUMENT_OF_GREP…
 # Searches the lines of `print_text`. The variable `plain_file` may name a file that has them as they are.
+# A failure to print them is reported on descriptor 3.
 search_text() {
   local file="$1"
   shift
-  if [ "$file" = "${plain_file-}" ]; then LC_ALL=C grep -aP "$@" <"$file"; else print_text "$file" | LC_ALL=C grep -aP "$@"; fi
+  if [ "$file" = "${plain_file-}" ]; then
+    LC_ALL=C grep -aP "$@" <"$file"
+  else
+    { print_text "$file" || printf '\nfailed\n' >&3; } | LC_ALL=C grep -aP "$@"
+  fi
 }
 
 # note_if_plain FILE
@@ -73,9 +78,9 @@ begin_edit() {
 find_lines() {
   local nl='
 '
-  found=$(search_text "$edited" -n -e "$1" 2>&1) || [ $? = 1 ] || found=failed
+  found=$(search_text "$edited" -n -e "$1" 3>&1) || [ $? = 1 ] || found=failed
   case $found in *"$nl"*) found=$(printf '%s\n' "$found" | cut -d : -f 1) ;; *) found=${found%%:*} ;; esac
-  case $found in *[!0-9"$nl"]*) fail_with 'the file cannot be searched' ;; esac
+  case $found in *failed*) fail_with 'the file cannot be searched' ;; esac
 }
 
 # find_occurrence first|last|all PATTERN
@@ -125,7 +130,7 @@ write_steps() {
     ("$step")
     [ -e "$tmp" ] || continue
     # the result of the step before only takes space now
-    [ "$edited" = "$file" ] || : >|"$edited"
+    [ "$edited" = "$file" ] || : >|"$edited" >|"$edited.plain"
     edited=$tmp
     [ ! -e "$tmp.plain" ] || plain_file=$tmp
   done

@@ -9,13 +9,13 @@ print_matches() {
     return
   fi
   search_text "$1" -e "$2" || [ $? = 1 ]
-}
+} 3>/dev/null
 
 # lacks_line PATH PATTERN
 lacks_line() {
   [ -e "$1" ] || return 0
   [ -f "$1" ] && [ -r "$1" ] || return 1
-  search_text "$1" -q -e "$2" || { [ $? = 1 ] && return 0; }
+  search_text "$1" -q -e "$2" 3>/dev/null || { [ $? = 1 ] && return 0; }
   return 1
 }
 

@@ -3,7 +3,8 @@ import test from 'ava'
 import { block, ini, line, type Resource } from '../../../../src/core/index.ts'
 import fc from '../../../property.ts'
 import { planned, toyHost, toyRun } from '../../converge/toy.ts'
-import { sandbox } from '../law.ts'
+import { applyOnce, sandbox } from '../law.ts'
+import { fragment } from '../sh.ts'
 
 const EDITS: Readonly<Record<string, (path: string, key: string) => Resource>> = {
   'a line': (path, key) => line(path, { match: new RegExp(`^${key} ?=`), line: `${key}=new`, occurrence: 'last' }),
@@ -60,4 +61,13 @@ test('blames only the line whose pattern the host rejects', async (t) => {
   const errors = events.flatMap((event) => (event.event === 'error' ? event.error : []))
   t.like(errors, [{ resource: `line ${at}/conf // (?<=a+)b` }])
   t.regex(errors.map(({ message }) => message).join('|'), /^[^|]*lookbehind[^|]*$/)
+})
+
+test('adds no line if the program that reads the file fails silently', async (t) => {
+  const path = `${sandbox(t)}/conf`
+  writeFileSync(path, 'a=1\n')
+  const { text } = await applyOnce(line(path, { match: /^a=/, line: 'a=2' }))
+  writeFileSync(path, 'a=1\n')
+  t.like(await fragment(`sed() { return 4; }\n${text}`), { code: 1, stderr: 'the file cannot be searched\n' })
+  t.is(readFileSync(path, 'utf8'), 'a=1\n')
 })
