@@ -16,8 +16,10 @@ renew_stamps() {
 # Empty lines may follow it.
 has_only_line() {
   local line
-  IFS= read -r line || :
-  [ "$line" = "$2" ] || return 1
-  while IFS= read -r line; do [ -z "$line" ] || return 1; done
+  {
+    IFS= read -r line || :
+    [ "$line" = "$2" ] || return 1
+    while IFS= read -r line; do [ -z "$line" ] || return 1; done
+  } <"$1"
   [ -z "$line" ]
-} <"$1"
+}

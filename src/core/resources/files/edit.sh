@@ -130,7 +130,7 @@ write_steps() {
     ("$step")
     [ -e "$tmp" ] || continue
     # the result of the step before only takes space now
-    [ "$edited" = "$file" ] || : >|"$edited" >|"$edited.plain"
+    [ "$edited" = "$file" ] || { : >|"$edited" && : >|"$edited.plain"; }
     edited=$tmp
     [ ! -e "$tmp.plain" ] || plain_file=$tmp
   done

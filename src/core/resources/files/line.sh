@@ -4,12 +4,12 @@
 # print_matches PATH PATTERN [PREFERRED]
 # If lines match PREFERRED, it prints only these, and then a NUL if others match PATTERN.
 print_matches() {
-  if [ $# = 3 ] && search_text "$1" -e "$3"; then
-    if search_text "$1" -q -e "^(?!.*$3)(?:$2)"; then printf '\0\n'; fi
+  if [ $# = 3 ] && search_text "$1" -e "$3" 3>/dev/null; then
+    if search_text "$1" -q -e "^(?!.*$3)(?:$2)" 3>/dev/null; then printf '\0\n'; fi
     return
   fi
-  search_text "$1" -e "$2" || [ $? = 1 ]
-} 3>/dev/null
+  search_text "$1" -e "$2" 3>/dev/null || [ $? = 1 ]
+}
 
 # lacks_line PATH PATTERN
 lacks_line() {
