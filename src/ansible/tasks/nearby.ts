@@ -22,10 +22,10 @@ const keysOf = (resource: Resource): readonly string[] => {
 /** The keys of the resources with this id. */
 export const withId = (path: string): readonly string[] => [`at ${path}`]
 
-/** Those of the resources that give a directory above the path to a user. */
+/** The keys of the resources that give a directory above the path to a user. */
 export const opening = (path: string): readonly string[] => beginningsOf(path).map((above) => `opens ${above}`)
 
-/** Those of the resources that may create or remove a directory there. */
+/** The keys of the resources that may create or remove a directory there. */
 export const deciding = (path: string): readonly string[] => [
   `fills ${path}`,
   'may remove',

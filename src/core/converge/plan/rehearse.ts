@@ -18,7 +18,7 @@ export const rehearsalsOf = async (plan: readonly Planned[], thorough: boolean):
   return validations
 }
 
-/** Undefined: the change has no validator. `onSuccess` runs only after the validator has accepted the change. */
+/** Returns undefined without a validator. `onSuccess` runs only after the validator has accepted the change. */
 export const rehearsalAt = async (index: number, changes: readonly Planned[], thorough: boolean, onSuccess = '') => {
   const { resource, kind, have, changes: own } = changes[index] as Planned
   const rehearse = kind === 'firm' ? resource.type.guards?.rehearse : undefined
