@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -5,6 +6,15 @@ import { sshSettings, sshVersion } from './ssh-settings.ts'
 
 /** The files that ssh reads by default. */
 export const OWN_CONFIG = ['~/.ssh/config', '/etc/ssh/ssh_config']
+
+/** The text of a configuration in any encoding, or ''. ssh itself reports an unreadable file. */
+export const textOf = (path: string): string => {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
+}
 
 type Blocks = readonly (readonly string[])[]
 

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Duplex } from 'node:stream'
 import type { Host } from '../declare/host.ts'
@@ -9,9 +8,10 @@ import { writeWholeSync } from '../local/write-whole.ts'
 import { type Connection, type Person, sshConnection } from './connection.ts'
 import { controlDirectory, privateDirectory, shortHash } from './control-path.ts'
 import { dial } from './dial.ts'
+import { configsOf } from './host-configs.ts'
 import { startFor } from './launcher.ts'
 import { type Route, sshArguments } from './over-ssh.ts'
-import { OWN_CONFIG } from './own-config.ts'
+import { OWN_CONFIG, textOf } from './own-config.ts'
 import { pinnedKeys, sshConfig } from './ssh-config.ts'
 import { sshVersion } from './ssh-settings.ts'
 import type { Transport } from './transport.ts'
@@ -58,14 +58,11 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
 
   const knownHosts = join(dir, 'known_hosts')
   const store = contentStore(configDirectory(join(dir, 'ssh'), sockets))
-  const pinned = store('pinned', pinnedKeys(hosts))
   const version = sshVersion()
-  const configs = withUniqueAddresses(hosts).map((some) =>
-    store('config', sshConfig(some, { knownHosts, pinned, own }, socket, version)),
-  )
-  const sharing = Map.groupBy(hosts, ({ address }) => address)
-  const configOf = ({ name, address }: Host) =>
-    configs[sharing.get(address)?.findIndex((one) => one.name === name) ?? 0] ?? ''
+  const write = (some: readonly Host[]) =>
+    store('config', sshConfig(some, { knownHosts, pinned: store('pinned', pinnedKeys(some)), own }, socket, version))
+  const configs = configsOf(hosts, write)
+  const configOf = ({ name }: Host) => configs.get(name) ?? ''
 
   // ssh does not treat a host as new if it has any key for it, even of another type.
   const hostKeys = ({ ssh }: Host) =>
@@ -90,22 +87,6 @@ export const sshFleet = (hosts: readonly Host[], options: FleetOptions): Fleet =
     close: async () => {
       await Promise.all([...connections.values()].map(({ transport }) => transport.close()))
     },
-  }
-}
-
-/** A configuration has one block for each address, so hosts that share an address go into different ones. */
-const withUniqueAddresses = (hosts: readonly Host[]): readonly (readonly Host[])[] => {
-  const sharing = [...Map.groupBy(hosts, ({ address }) => address).values()]
-  const length = Math.max(1, ...sharing.map((same) => same.length))
-  return Array.from({ length }, (_, index) => sharing.flatMap((same) => same[index] ?? []))
-}
-
-// ssh itself reports unreadable files.
-const textOf = (path: string): string => {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
   }
 }
 

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   appendFileSync,
@@ -388,6 +388,23 @@ test('a large fleet runs scripts through its launcher, and sends uploads without
   t.like(await transport.run('echo oops >&2; exit 3'), { code: 3, stderr: 'oops\n' })
   t.regex(ownChildren(), /launcher-main/)
 })
+
+for (const [name, jump] of Object.entries({ 'an included file': 'Hop', 'a token': '%n-hop' }))
+  test(`reaches a host of a large fleet through another of its hosts, which ${name} names`, async (t) => {
+    const home = mkdtempSync(join(room, 'h'))
+    writeFileSync(join(home, 'config'), `Include ${home}/included\n`)
+    const included = `# café\nHost box\nProxyJump ${jump}\nHost box *hop Hop\nHostName 127.0.0.1\n`
+    writeFileSync(join(home, 'included'), included, 'latin1')
+    const login = { user: sshd.user, port: sshd.port, identityFile: sshd.key, ...pinned() }
+    const [box, hop] = [host('box', 'box', login), host('hop', jump.replace('%n', 'box'), login)]
+    const unused = Array.from({ length: 500 }, (_, index) => host(`unused-${index}`, `unused-${index}.invalid`))
+    const dir = mkdtempSync(join(room, 'd'))
+    dirs.add(dir)
+    const fleet = sshFleet([box, ...unused, hop], { dir, acceptNewHostKeys: false, ownConfig: [join(home, 'config')] })
+    const words = fleet.login(box, ['-T', '-S', 'none'])
+    t.is(await text(spawn('ssh', [...words, 'echo through']).stdout), 'through\n')
+    t.is(readFileSync(words[1] ?? '', 'utf8').includes('unused-499'), jump.includes('%'))
+  })
 
 test('logs in anew after a login that could not become root', async (t) => {
   const expired = await start({
