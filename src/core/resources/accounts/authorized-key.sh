@@ -11,7 +11,7 @@ probe_keys() {
   local user="$1" blobs="$2" removes="$3" uid gid home settings key_files
   find_account "$user"
   [ -n "$uid" ] || "$removes" || { echo 'gone yes'; return; }
-  find_key_files "$user"
+  list_key_files "$user"
   print_other_rules "$user" "$settings" "$uid"
   if [ -n "${SSH_CONNECTION-}" ] && is_login "$user"; then echo login yes; fi
   [ -z "$uid" ] || ask_keys_command "$user" "$uid" "$home" "$settings" "$blobs"
@@ -36,7 +36,7 @@ print_key_files() {
 # Succeeds if exactly these lines of the user's files have the key. Each starts with `line:`.
 has_key_lines() {
   local found
-  load_sshd_settings "$1" && found=$(find_account "$1" && find_key_files "$1" && { lacks_key_files || print_key_files "$1" "$2"; }) || return
+  load_sshd_settings "$1" && found=$(find_key_files "$1" && { lacks_key_files || print_key_files "$1" "$2"; }) || return
   [ "${found:+$(printf '%s\n' "$found" | tr -d '\r' | sed -n '/^line:/p')}" = "$3" ]
 }
 
@@ -126,7 +126,6 @@ print_unsafe() {
 apply_key() {
   local user="$1" blob="$2" lines="$3" unchanged="$4" uid gid home settings key_files changed
   shift 4
-  find_account "$user"
   find_key_files "$user"
   [ -z "$lines" ] || require_key_target "$user" "$uid" "$home" "$key_files"
   changed=$(printf '%s\n' "$key_files" "$@" | edit_key_files "$user" "$uid" "$blob" "$lines")
@@ -137,7 +136,6 @@ apply_key() {
 # A file that other users share stays as it is.
 keep_only_keys() {
   local user="$1" blobs="$2" in_one_file="$3" uid gid home settings key_files use path
-  find_account "$user"
   find_key_files "$user"
   printf '%s\n' "$key_files" | while read -r use path; do
     case $use:$in_one_file in target:* | read:false) ;; *) continue ;; esac
@@ -149,7 +147,6 @@ keep_only_keys() {
 # Copies them to the working directory. The file `paths` has the name of each copy, and its path.
 save_key_files() {
   local user="$1" uid gid home settings key_files use path copy=0
-  find_account "$user"
   find_key_files "$user"
   printf '%s\n' "$key_files" | while read -r use path; do
     case $use in target | read) copy=$((copy + 1)) ;; *) continue ;; esac

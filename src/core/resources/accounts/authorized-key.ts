@@ -46,7 +46,7 @@ const AUTHORIZED_KEY_OPTIONS = {
 
 type AuthorizedKeyOptions = OptionsOf<typeof AUTHORIZED_KEY_OPTIONS>
 
-/** `use` is explained at `find_key_files`. `unfit`: it is not a file that the user can read. */
+/** `use` is explained at `list_key_files`. `unfit`: it is not a file that the user can read. */
 type KeyFile = { use: string; path: string; state: 'absent' | 'file' | 'unfit'; lines: string[] }
 
 type Have = {

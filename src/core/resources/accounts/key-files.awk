@@ -1,5 +1,5 @@
 # Reads the settings of `sshd -T`, and lines `may FILE…` for the files that sshd does not always read. Prints the lines
-# of `find_key_files`. The environment has `user`, `uid` and `home`. Source: sshd_config(5), TOKENS
+# of `list_key_files`. The environment has `user`, `uid` and `home`. Source: sshd_config(5), TOKENS
 function path_of(pattern,   path, token) {
   while (match(pattern, /%./)) {
     token = substr(pattern, RSTART + 1, 1)

@@ -14,6 +14,12 @@ CARAVAN_ACCOUNT
 }
 
 # find_key_files USER
+find_key_files() {
+  find_account "$1"
+  list_key_files "$1"
+}
+
+# list_key_files USER
 # Follows `find_account`, and sets `settings` and `key_files`. It exits if sshd rejects its configuration. The files of a
 # user who does not exist are those that the account left. `key_files` has a line for each of these:
 #
@@ -22,7 +28,7 @@ CARAVAN_ACCOUNT
 #   other PATH    a file that is shared, that sshd reads for some connections, or that it would read by default
 #   command PATH  sshd also asks this program for keys
 #   strict yes    sshd ignores files that others can change
-find_key_files() {
+list_key_files() {
   local user="$1" defaults='.ssh/authorized_keys .ssh/authorized_keys2'
   load_sshd_settings "$user" || fail_with 'sshd -T fails, so the files with its keys are unknown'
   settings=${caravan_sshd:-authorizedkeysfile $defaults}

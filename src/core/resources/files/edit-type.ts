@@ -11,6 +11,8 @@ const sh = hostFunctions('resources/files/edit.sh')
 type Editor<Want, Have> = Readonly<{
   name: string
   pathOf: (id: string, want: Want) => string
+  /** A script that runs once for a file, before those of `print`. */
+  prepare?: (path: string) => string
   /** A script that prints the part of a file that exists. */
   print: (id: string, want: Want) => string
   /** Gets the line of `describe_shared`, and the output of `print`. */
@@ -18,12 +20,12 @@ type Editor<Want, Have> = Readonly<{
   editOf: (id: string, want: Want) => Edit
 }>
 
-const probeOf = <Want, Have>({ name, pathOf, print, parse }: Editor<Want, Have>) => {
+const probeOf = <Want, Have>({ name, pathOf, prepare, print, parse }: Editor<Want, Have>) => {
   type Parts = readonly Resource<Want>[]
   const probeFile = (path: string, parts: Parts) =>
     sequence(
       sh.call('describe_shared', path),
-      sh.call('note_if_plain', path),
+      prepare?.(path) ?? '',
       ...parts.flatMap(({ id, want }) => [
         compose`print_member() {\n${print(id, want)}\n}`,
         sh.call('probe_member', 'print_member'),

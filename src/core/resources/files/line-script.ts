@@ -40,6 +40,8 @@ const patternOf = ({ match, exact }: LineWant): string => [match ?? [], exact ??
 const preferredOf = ({ match, line, asLineinfile }: LineWant): string | undefined =>
   asLineinfile && typeof line === 'string' ? match : undefined
 
+export const prepareSearch = (path: string): string => sh.call('note_if_plain', path)
+
 export const findLines = (path: string, want: LineWant): string =>
   sh.call('print_matches', path, patternOf(want), ...[preferredOf(want) ?? []].flat())
 

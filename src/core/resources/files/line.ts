@@ -10,7 +10,15 @@ import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { anchorOf, editedAt, forGrep, literally, parseShared, sharedPaths } from './edit.ts'
 import { editing } from './edit-type.ts'
-import { findLines, type LineHave, type LineWant, lineChanges, lineEdit, type Occurrence } from './line-script.ts'
+import {
+  findLines,
+  type LineHave,
+  type LineWant,
+  lineChanges,
+  lineEdit,
+  type Occurrence,
+  prepareSearch,
+} from './line-script.ts'
 import { lineThings } from './parts.ts'
 import {
   closesFile,
@@ -51,6 +59,7 @@ export const lineType: ResourceType<Want, LineHave> = {
   ...editing<Want, LineHave>({
     name: 'line',
     pathOf: (_, { path }) => path,
+    prepare: prepareSearch,
     print: (_, want) => findLines(want.path, want),
     parse: parseShared,
     editOf: (_, want) => lineEdit(want, closes(want)),
