@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { labPath } from '../../../src/lab/config.ts'
 import { REGISTRY } from '../../../src/lab/mirror/registry.ts'
 import { changedHosts, undosOf } from './bad-change.ts'
-import { patiently } from './cluster.ts'
+import { eventually, patiently } from './cluster.ts'
 import { FULL, saySkipped, slow } from './full.ts'
 import { purge, shownBy, wholeHost } from './jobs.ts'
 import { exitsWith, inventoryText, NODES, on, type Ran, site } from './machines.ts'
@@ -149,6 +149,8 @@ slow('stops at the first host that a system job no longer fits, and reports the 
   t.regex(shownBy(narrowed).join('\n'), /^stops: 2 of edge.g\[0\] on node-1, /m)
   await on('node-2', 'nomad node meta apply edge=no')
   t.teardown(() => on('node-2', 'nomad node meta apply -unset edge'))
+  // the client reports that some seconds later, and until then a stopped instance is placed there again
+  await eventually('node-2', `[ "$(nomad node status -self -t '{{.Meta.edge}}')" = no ]`, 60)
   await on(
     'node-1',
     `nomad job allocs -t '{{range .}}{{println .ID}}{{end}}' edge | xargs -n 1 nomad alloc stop -detach`,
