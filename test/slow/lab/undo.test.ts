@@ -163,6 +163,21 @@ slow('undoes a change after which a unit without running ends', async (t) => {
   t.regex(await siteWithUndo(t, [ending], PORTS.unit, 1), /toy ran before, and has ended.*undone: /s)
 })
 
+slow('undoes a reload that takes effect only after its command has returned', async (t) => {
+  const load = 'cp /etc/late.conf /run/late.conf'
+  const service = `[Service]\nExecStartPre=${load}\nExecStart=sleep infinity\nExecReload=sh -c '(sleep 0.7; ${load}) &'\n`
+  const late = (setting: string): readonly Call[] => [
+    file('/etc/systemd/system/late.service', service),
+    file('/etc/late.conf', setting),
+    ['service', 'late', { running: true, reloadOn: true }],
+    ['ready', 'late works', { check: 'grep -q good /run/late.conf', within: '3s' }],
+  ]
+  t.teardown(() => shell('systemctl stop late; rm /etc/late.conf /etc/systemd/system/late.service'))
+  await siteWithUndo(t, [late('good')], PORTS.nginx, 0)
+  t.regex(await siteWithUndo(t, [late('bad')], PORTS.nginx, 1), /undone: file \/etc\/late.conf/)
+  t.is(await shell('cat /run/late.conf'), 'good')
+})
+
 slow('undoes a reload that nginx rejects only in its log', async (t) => {
   const limited = (key: string) => [
     file('/etc/nginx/conf.d/zone.conf', `limit_req_zone ${key} zone=all:1m rate=9r/s;\n`),

@@ -52,21 +52,24 @@ export const checkLogin = async ({ hostRun, play, policy }: Checked): Promise<re
   ]
 }
 
-/** Seconds that the programs get to log an error. A reload is often only a signal. */
-const LOG_SECONDS = 1
+/** Seconds that the programs get to read their files, or to log an error. */
+const RELOAD_SECONDS = 1
+
+/** A reload is often only a signal, and until it takes effect the checks would pass with the former settings. */
+export const awaitReloads = async ({ hostRun: { undo }, policy }: Checked): Promise<void> => {
+  if (policy.readsLogs) await sleep(Math.max(0, undo.renewedAt + stretched(RELOAD_SECONDS) * 1000 - Date.now()))
+}
 
 const HINT = 'correct the change. If that line is harmless, add a part of it to ignoreLog of the service'
 
 /** Reads the logs of the programs that the turn, or an unconfirmed one, has reloaded or restarted. All share one wait. */
-export const checkLogs = async (
-  { hostRun, plays, policy, input }: Checked,
-  rejects = true,
-): Promise<readonly CheckResult[]> => {
+export const checkLogs = async (checked: Checked, rejects = true): Promise<readonly CheckResult[]> => {
+  const { hostRun, plays, policy, input } = checked
   const { entries, haves, made, undo, transport } = hostRun
   const candidates = (undo.left.length > 0 ? entries : made).filter((entry) => plays.includes(entry.play))
   const programs = [...new Map(candidates.filter(hasLog).map((entry) => [describe(entry.resource), entry])).values()]
   if (!policy.readsLogs || programs.length === 0) return []
-  await sleep(Math.max(0, undo.renewedAt + stretched(LOG_SECONDS) * 1000 - Date.now()))
+  await awaitReloads(checked)
   const changed = made.flatMap((work) => pathsToSave(work) ?? [])
   const readingOf = (program: Entry) => {
     const { type, id, want } = program.resource

@@ -8,7 +8,7 @@ import type { LeftUndo } from '../script/undos.ts'
 import { keyOf } from '../undo/keys.ts'
 import { type Checked, type Checks, checksOf, lastSeen, look } from './checks.ts'
 import { type Decision, decide, type Look } from './decide.ts'
-import { checkLogin, checkLogs, hadLogin } from './proofs.ts'
+import { awaitReloads, checkLogin, checkLogs, hadLogin } from './proofs.ts'
 import type { Proving } from './workload.ts'
 
 export type Turn = Checked &
@@ -97,6 +97,7 @@ export const runChecks = async (turn: Turn, demands: Demands): Promise<Checking>
     const others = { waitingHosts: waiting.map(({ passed }) => passed), laterPlays: new Map(plays) }
     return { ...decide({ ...turn, ...others, after, unconfirmed, nextPlay, watch }, turn.policy), results }
   }
+  await awaitReloads(turn)
   const began = Date.now()
   const after: Look[] = []
   for (;;) {
