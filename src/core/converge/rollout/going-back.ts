@@ -5,9 +5,11 @@ import { stretched } from '../../local/slow.ts'
 import { leaseSeconds } from '../../remote/lease.ts'
 import type { InCluster } from '../cluster/rollout.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
-import { canGoBack } from '../undo/journal.ts'
+import { UNDOS } from '../script/undos.ts'
+import { forbidsUndo, isAmong } from '../undo/effects.ts'
+import { canGoBack, madeChanges } from '../undo/journal.ts'
 import { type Outcome, outcomeOf, type Result, reloadedIn, resultOf, type Seen } from '../undo/outcome.ts'
-import { keepingUnconfirmed, restarting, undoingNow } from '../undo/script.ts'
+import { changedToo, keepingUnconfirmed, restarting, undoingNow } from '../undo/script.ts'
 import { LOGIN } from './proofs.ts'
 import { runChecks, type Turn } from './turn.ts'
 
@@ -56,15 +58,22 @@ export const goBack = async (
   return afterUndo(await resultOf(turn.hostRun, undoingNow(turn.input.id)), turn, seen)
 }
 
-export const warnOfUnknownEnd = ({ host, undo }: HostRun, { emit }: RunInput, cause?: unknown): undefined => {
+/** The host has not reported its undo. The run knows the end all the same, if it has made a change that forbids one. */
+export const warnOfUnknownEnd = (hostRun: HostRun, { emit }: RunInput, cause?: unknown): undefined => {
+  const { host, undo, made } = hostRun
   undo.state = 'closed'
-  const hint = `run again${undo.isGuarded ? '. The host goes back by itself, unless that could cost data' : ''}`
-  emit({
-    event: 'warning',
-    host: host.name,
-    message: `the end of the undo is unknown: ${cause === undefined ? 'the host does not answer' : asCaravanError(cause).message}`,
-    hint,
-  })
+  const lasting = madeChanges(hostRun).find(({ effect, work }) => forbidsUndo(effect) && isAmong(made, work))
+  const why = cause === undefined ? 'the host does not answer' : asCaravanError(cause).message
+  const warning = lasting
+    ? {
+        message: `not undone, because ${changedToo(lasting.work)}, and ${why}`,
+        hint: `repair the host by hand. The former files are below ${UNDOS}, if there were any`,
+      }
+    : {
+        message: `the end of the undo is unknown: ${why}`,
+        hint: `run again${undo.isGuarded ? '. The host goes back by itself, unless that could cost data' : ''}`,
+      }
+  emit({ event: 'warning', host: host.name, ...warning })
 }
 
 /** Seconds between two tries, because many failed logins can get this computer banned. */
