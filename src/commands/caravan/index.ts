@@ -79,9 +79,10 @@ const UNLOADABLE: Readonly<Record<string, string>> = {
 
 const reportUnloadable = (error: NodeJS.ErrnoException): void => {
   const hint = UNLOADABLE[error?.code ?? '']
-  if (hint === undefined) throw error
+  if (hint === undefined && !(error instanceof CaravanError)) throw error
   const at = /^(?:file:\/\/)?(\/.*:\d+)\n/.exec(error.stack ?? '')?.[1]
-  printError(new CaravanError(error.message, { at, hint }), { json: process.argv.includes('--json'), verbose: false })
+  const shown = error instanceof CaravanError ? error : new CaravanError(error.message, { at, hint })
+  printError(shown, { json: process.argv.includes('--json'), verbose: false })
   process.exitCode = 1
 }
 

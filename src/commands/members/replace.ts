@@ -1,5 +1,6 @@
 import { type ClusterHealth, canReplace, hasQuorum } from '../../core/converge/cluster/quorum.ts'
 import type { Host } from '../../core/declare/host.ts'
+import { checkOptions } from '../../core/declare/options.ts'
 import type { Play } from '../../core/declare/play.ts'
 import { isServer } from '../../core/declare/servers.ts'
 import { CaravanError } from '../../core/errors.ts'
@@ -36,6 +37,8 @@ const wayFrom = ({ name }: Host, health: ClusterHealth, options: Pick<CommonOpti
 /** The playbook `replace`: removes the old machine's cluster state, then runs the site. */
 export const replace = ({ plays, forget, whole, lab }: Replacing): Promise<void> =>
   runPlaybook({ ...usage, lab }, rolesOf(plays), async (input) => {
+    // the last of these is needed only after the old machine's state is gone
+    checkOptions('replace', { forget, whole }, { forget: 'function!', whole: 'list!' })
     const host = hostNamed(usage.playbook, input.options.positionals, input.inventory)
     for (const { cluster, health } of await clustersNow(plays, input)) {
       const answer = canReplace(host.name, health)
