@@ -31,7 +31,7 @@ const begin = async (t: ExecutionContext, files: Files = {}) => {
     (...words: readonly string[]) =>
       run(exit, process.execPath, 'node_modules/caravan/src/commands/caravan.mjs', ...words)
   const ansible = (...words: readonly string[]) => run(0, program, 'site.yml', '-i', 'hosts', '-l', 'node-1', ...words)
-  return { cwd, ansible, caravan: exiting(0), failing: exiting(1) }
+  return { cwd, ansible, caravan: exiting(0), failing: exiting(1), drifting: exiting(2) }
 }
 
 slow('follows docs/first-move.md', async (t) => {
@@ -152,16 +152,19 @@ const CLOSING: Files = {
 slow('goes on to the role that opens the port which the firewall has closed', async (t) => {
   const { caravan } = await begin(t, { ...CLOSING, 'roles/later/tasks/main.yml': '- ufw: rule=allow port=22' })
   caravan('import', 'site.yml')
-  t.regex(caravan('play-site', '--yes', '-l', 'node-2'), /a new login failed after firewall/)
+  t.regex(caravan('play-site', '--yes', '-l', 'node-2'), /a new login fails, so the run goes on to later /)
   t.regex(await on('node-2', 'ufw status; cat /srv/between'), /^Status: active.*a$/s)
 })
 
 slow('goes on to the role that moves sshd to the port which the firewall leaves open', async (t) => {
   const moving = '- lineinfile: path=/etc/ssh/sshd_config line="Port 2222"\n  notify: restart'
-  const { caravan, failing } = await begin(t, { ...CLOSING, 'roles/later/tasks/main.yml': moving })
+  const { caravan, failing, drifting } = await begin(t, { ...CLOSING, 'roles/later/tasks/main.yml': moving })
   caravan('import', 'site.yml')
   const output = failing('play-site', '--yes', '-l', 'node-2')
   t.log(output)
   t.regex(output, /not undone/)
-  caravan('play-site', '--check', '-l', 'node-2', '-e', 'ansible_port=2222')
+  const moved = ['-l', 'node-2', '-e', 'ansible_port=2222']
+  t.regex(drifting('play-site', '--check', ...moved), /it has an unconfirmed change/)
+  t.regex(caravan('play-site', '--yes', ...moved), /no changes/)
+  caravan('play-site', '--check', ...moved)
 })
