@@ -15,7 +15,8 @@ saySkipped("a whole cluster on Hetzner's Debian")
 const inventory = join(labDir(), 'setup-inventory.yaml')
 const run = (playbook: string, ...words: readonly string[]) => {
   process.env.CARAVAN_AGE_IDENTITY = join(labDir(), 'age-identity.txt')
-  return site(['--inventory', inventory, ...words], undefined, [], playbook)
+  // as the set-up suggests, because without --lab that file is an environment with secrets of its own
+  return site(['--lab', '--inventory', inventory, ...words], undefined, [], playbook)
 }
 
 if (FULL && !process.env.CARAVAN_LAB_KEEP) test.after.always((t) => labReset({ log: t.log }))
