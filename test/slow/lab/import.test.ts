@@ -165,6 +165,6 @@ slow('goes on to the role that moves sshd to the port which the firewall leaves 
   t.regex(output, /not undone/)
   const moved = ['-l', 'node-2', '-e', 'ansible_port=2222']
   t.regex(drifting('play-site', '--check', ...moved), /it has an unconfirmed change/)
-  t.regex(caravan('play-site', '--yes', ...moved), /no changes/)
+  t.regex(caravan('play-site', '--yes', ...moved), /nothing to change/)
   caravan('play-site', '--check', ...moved)
 })
