@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import type { Host } from '../declare/host.ts'
 import { textOf } from './own-config.ts'
 
-/** Each ssh reads its whole configuration, which takes 25 ms for 3,000 hosts. */
+/** Each ssh reads its whole configuration, so a large one slows every connection. */
 const MOST_HOSTS = 200
 
 /** Writes the configuration of these hosts, and returns its path. */
@@ -22,8 +22,10 @@ const withUniqueAddresses = (hosts: readonly Host[]): readonly (readonly Host[])
 
 /** ssh passes its configuration on to the ssh of a jump host, so each part also has those hosts. */
 const inParts = (hosts: readonly Host[], write: Write): readonly (readonly [name: string, config: string])[] => {
-  const parts = [...Map.groupBy(hosts, (_, index) => Math.floor(index / MOST_HOSTS)).values()]
-  const jumpHosts = parts.length > 1 ? jumpHostsAmong(hosts, write(hosts)) : []
+  const jumpHosts = hosts.length > MOST_HOSTS ? jumpHostsAmong(hosts, write(hosts)) : []
+  // If any host may be a jump host, each part would have them all.
+  const size = jumpHosts.length === hosts.length ? hosts.length : MOST_HOSTS
+  const parts = [...Map.groupBy(hosts, (_, index) => Math.floor(index / size)).values()]
   return parts.flatMap((part) => {
     const config = write([...new Set([...part, ...jumpHosts])])
     return part.map(({ name }) => [name, config] as const)
