@@ -37,7 +37,7 @@ const wayFrom = ({ name }: Host, health: ClusterHealth, options: Pick<CommonOpti
 /** The playbook `replace`: removes the old machine's cluster state, then runs the site. */
 export const replace = ({ plays, forget, whole, lab }: Replacing): Promise<void> =>
   runPlaybook({ ...usage, lab }, rolesOf(plays), async (input) => {
-    // the last of these is needed only after the old machine's state is gone
+    // Checked first, because `whole` runs only after the old machine's state is gone.
     checkOptions('replace', { forget, whole }, { forget: 'function!', whole: 'list!' })
     const host = hostNamed(usage.playbook, input.options.positionals, input.inventory)
     for (const { cluster, health } of await clustersNow(plays, input)) {
