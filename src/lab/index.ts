@@ -1,6 +1,7 @@
 /** The lab: three (up to ten) machines on this computer that mimic Hetzner's as closely as Linux allows. */
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 import { didYouMean } from '../core/text/nearest.ts'
 import { bringUp, describe, everyNode, existing, type Lab, type LabNode, shown } from './bring-up.ts'
 import { DEFAULT_NODES, labDir, labNodes, labPath, MAX_NODES, type Node } from './config.ts'
@@ -43,6 +44,8 @@ export type LabOptions = Readonly<{
 /** Boots the lab unless it is up. Starts stopped machines. @throws LabError */
 export const labUp = async ({ inventory, ...options }: LabOptions): Promise<Lab> => {
   if (inventory === undefined) return up(options)
+  // An inventory in the lab's directory, such as the set-up's, already names the machines.
+  if (dirname(resolve(inventory)) === labDir()) return { ...(await up(options)), inventory: resolve(inventory) }
   const nodes = await hostsIn(inventory)
   const lab = await up({ ...options, nodes })
   return { ...lab, inventory: await writeInventoryFrom(inventory, labNodes(nodes)) }
