@@ -90,7 +90,7 @@ const SIGNS: readonly Sign[] = [
   {
     pattern: /^[ -]*(ansible\.builtin\.)?(service|systemd(_service)?):/m,
     line: (names) =>
-      `Services: a run fails if a service of ${names} does not keep running, or if a unit that is part of it fails. Ansible checks neither. With undo in package.json, a failed run may put its files back.`,
+      `Services: a run fails if a service of ${names} does not keep running, or if a unit that is part of it fails. Ansible checks neither. A failed run may put its files back.`,
   },
   {
     pattern: /\bregister:/,
