@@ -107,9 +107,15 @@ const queryServer = async (host: Host, { cluster, play, input }: ClusterQuery): 
 /** The cluster's health from the last probes. Undefined: some servers were not probed. */
 export const lastSeen = ({ cluster, play, hostRuns, input }: ClusterRun): ClusterHealth | undefined => {
   const hosts = hostsOfPlay(play, input.inventory)
+  const identity = healthIdentity(cluster)
+  const unreachable = unreachableIn({ hostRuns })
+  // A host that failed before its probe, such as for a wrong var, may well be healthy.
+  const seen = hostRuns.filter(
+    ({ host, haves, failures }) => failures.length === 0 || haves.has(identity) || unreachable.has(host.name),
+  )
   const servers = hosts.flatMap((host) => {
-    const hostRun = hostRuns.find((candidate) => candidate.host === host)
-    const have = hostRun?.haves.get(healthIdentity(cluster)) as ObservedServer | undefined
+    const hostRun = seen.find((candidate) => candidate.host === host)
+    const have = hostRun?.haves.get(identity) as ObservedServer | undefined
     return hostRun === undefined ? [] : [[host.name, have?.health] as const]
   })
   return servers.length === hosts.length ? clusterHealth(hosts, new Map(servers)) : undefined

@@ -323,6 +323,19 @@ test('reports the latest state of an unchanged server', async (t) => {
   t.like(told, { leader: 'node-1', outside: [] })
 })
 
+test('reports no state of the cluster when a role fails before the probe', async (t) => {
+  const toy = toyCluster(t, 3)
+  establish(toy)
+  const result = await runCluster(toy, () => {
+    throw new Error('a mistake')
+  })
+  t.is(result.exit, 1)
+  t.deepEqual(
+    result.events.filter(({ event }) => event === 'cluster'),
+    [],
+  )
+})
+
 test('never prints a secret in the script that queries a server', async (t) => {
   const toy = toyCluster(t, 1)
   establish(toy)
