@@ -21,7 +21,6 @@ export const inProject = async (room: string, script: string, status = 0): Promi
     ...process.env,
     NODE_OPTIONS: '',
     CARAVAN_AGE_IDENTITY: join(room, 'identity'),
-    VISUAL: `sed -i 's/^secrets:.*/secrets:\\n  backup-secret-key: ${KEY}/'`,
   }
   const ran = promisify(execFile)('sh', ['-ec', script], { cwd: join(room, 'project'), env, maxBuffer: 1e8 })
   const { code = 0, stdout, stderr } = await ran.catch((error) => error)
@@ -35,6 +34,7 @@ export const follow = (room: string, heading: string): Promise<string> =>
     room,
     blockOf(heading, 'sh')
       .replaceAll('caravan site', '$& --yes')
+      .replace('npx caravan secrets set', `printf %s ${KEY} | $&`)
       .replace(/^(.*?) +# stops .*/m, 'if $1; then exit 1; fi')
       .replace('git+file:///path/to/caravan', '../caravan-*.tgz'),
   )
