@@ -128,7 +128,7 @@ const planAndApply = async (hostRuns: readonly HostRun[], input: RunInput): Prom
   if (!hasChanges(plan)) await Promise.all(clustersOf(active(hostRuns), input).map(awaitElection))
   // Shown with the plan, before the approval prompt.
   reportWarnings(hostRuns, input)
-  reportStaying(hostRuns, input)
+  reportStaying(hostRuns, plan, input)
   warnOfUndone(hostRuns, input)
   await reportPlannedLosses(hostRuns, plan, input)
   await validatePlan(hostRuns, plan, input)

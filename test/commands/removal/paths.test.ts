@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import test from 'ava'
-import { absent, command, file, unmanaged } from '../../../src/core/index.ts'
+import test, { type ExecutionContext } from 'ava'
+import { absent, command, file, tree, unmanaged } from '../../../src/core/index.ts'
 import { note } from '../../core/converge/toy.ts'
 import { project } from './project.ts'
 
@@ -109,6 +109,47 @@ test('unmanaged keeps a thing, also once that declaration is gone', async (t) =>
   await run({ web: [file('a')] })
   await run({ web: [] })
   t.deepEqual(paths(), ['a'])
+})
+
+/** An exclusive tree, with a declared file and a declared directory that has an upload. */
+const siteWithUploads = async (t: ExecutionContext) => {
+  const made = project(t)
+  const { run, at, dir, directory } = made
+  mkdirSync(`${dir}/source`)
+  writeFileSync(`${dir}/source/index.html`, '')
+  const site = tree(at('site'), { source: `${dir}/source`, exclusive: true, owner: process.getuid?.() ?? 0 })
+  const [uploads, settings] = [directory('site/uploads'), made.file('site/settings')]
+  t.is((await run({ web: [site, uploads, settings] })).exit, 0)
+  writeFileSync(at('site/uploads/photo'), '')
+  return { ...made, site, uploads, settings, before: made.paths() }
+}
+
+test('an exclusive tree keeps unmanaged paths', async (t) => {
+  const { run, paths, site, uploads, settings, before } = await siteWithUploads(t)
+  for (const _ of ['first run', 'rerun'])
+    t.like(await run({ web: [site, unmanaged([uploads, settings])] }), { exit: 0, plan: [], warnings: [] })
+  t.deepEqual(paths(), before)
+})
+
+test('an exclusive tree deletes a full directory that left the code only once it is declared absent', async (t) => {
+  const { run, paths, at, site, settings, before } = await siteWithUploads(t)
+  for (const _ of ['first run', 'rerun']) {
+    const { exit, errors } = await run({ web: [site, settings] })
+    t.deepEqual(paths(), before)
+    t.deepEqual(
+      [exit, errors],
+      [1, [`web no longer declares directory site/uploads, so tree site would delete it with its content`]],
+    )
+  }
+  t.is((await run({ web: [site, settings, absent(at('site/uploads'), { recursive: true })] })).exit, 0)
+  t.deepEqual(paths(), ['site', 'site/index.html', 'site/settings'])
+})
+
+test('does not report that a thing stays when the plan deletes it', async (t) => {
+  const { run, at, site, uploads } = await siteWithUploads(t)
+  writeFileSync(at('site/settings'), 'by hand\n')
+  for (const web of [[site, uploads], [absent(at('site'), { recursive: true })]])
+    t.notRegex((await run({ web }, { flags: ['--check'] })).warnings.join(), /It stays/)
 })
 
 test('a path that was declared absent is forgotten', async (t) => {

@@ -13,6 +13,7 @@ import {
   postgresGrant,
   postgresUser,
   type Resource,
+  unmanaged,
   venv,
 } from '../../../src/core/index.ts'
 import { toyRun } from '../converge/toy.ts'
@@ -103,6 +104,20 @@ test('two roles share a new directory and a section, unless they set one key dif
     (await toyRun([host], { first: role({}, { a: 1 }), second: role({}, { a: 2, b: 2 }) })).errors.join(),
     /contradict each other/,
   )
+})
+
+test('rejects an exclusive grant or section that would remove an unmanaged one', (t) => {
+  const grant = (privileges: 'SELECT' | 'INSERT', more: object) =>
+    postgresGrant('report', { database: 'shop', on: 'tables', privileges: [privileges], ...more })
+  const pairs: readonly (readonly [Resource, Resource])[] = [
+    [grant('SELECT', { exclusive: true }), grant('INSERT', { names: ['orders'] })],
+    [
+      ini('/etc/a', { section: 'a', settings: { b: 1 }, exclusive: true }),
+      ini('/etc/a', { section: 'a', settings: { c: 1 } }),
+    ],
+  ]
+  for (const [exclusive, kept] of pairs)
+    t.throws(() => exclusive.type.paths?.among?.(exclusive, [exclusive, unmanaged(kept)]), { message: /contradict/ })
 })
 
 test('rejects a grant that another revokes, and no other', (t) => {

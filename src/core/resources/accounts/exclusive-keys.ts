@@ -1,9 +1,11 @@
 /** Removes the lines of a user's key files that no declaration has. */
+
 import type { DeadMan } from '../../declare/dead-man.ts'
 import { readKey } from '../../declare/login-key.ts'
 import type { Change, Resource } from '../../declare/resource.ts'
 import { cached, cachedFor } from '../../local/cached.ts'
 import { count } from '../../text/layout.ts'
+import { withUnmanaged } from '../unmanaged.ts'
 import { blobOf, type KeyWant, restoreKeys, saveKeys } from './key-script.ts'
 
 export const isKeyOf = (user: string, { type, want }: Resource): boolean =>
@@ -11,7 +13,7 @@ export const isKeyOf = (user: string, { type, want }: Resource): boolean =>
 
 const keysByUser = cachedFor((resources: readonly Resource[]) =>
   Map.groupBy(
-    resources.filter(({ type }) => type.name === 'authorizedKey'),
+    withUnmanaged(resources).filter(({ type }) => type.name === 'authorizedKey'),
     ({ want }) => want.user,
   ),
 )

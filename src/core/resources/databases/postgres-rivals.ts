@@ -1,6 +1,8 @@
 /** Grants with different ids can cover the same objects, and would then undo each other in each run. */
+
 import { describe, type Resource } from '../../declare/resource.ts'
 import { ConflictError } from '../../errors.ts'
+import { withUnmanaged } from '../unmanaged.ts'
 import { type GrantWant, KINDS } from './postgres-acl.ts'
 
 const SCOPE = ['user', 'on', 'database', 'schema', 'createdBy', 'port'] as const
@@ -22,7 +24,7 @@ const revokes = (want: GrantWant, granted: GrantWant): boolean => {
 /** @throws ConflictError */
 export const refuseRivals = (grant: Resource<GrantWant>, resources: readonly Resource[]): GrantWant => {
   const { type, want } = grant
-  const rival = resources.find(
+  const rival = withUnmanaged(resources).find(
     (other) => other.type === type && (revokes(want, other.want) || revokes(other.want, want)),
   )
   if (rival === undefined) return want

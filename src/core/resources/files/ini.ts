@@ -9,6 +9,7 @@ import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, declarationError } from '../common/declared.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
+import { withUnmanaged } from '../unmanaged.ts'
 import { editedAt, sharedPaths } from './edit.ts'
 import { editing } from './edit-type.ts'
 import {
@@ -113,7 +114,7 @@ const sectionKey = ({ path, section = '' }: IniWant): string => `${path}\n${sect
 
 const sectionsIn = cachedFor((resources: readonly Resource[]) =>
   Map.groupBy(
-    resources.filter(({ type }) => type === iniType),
+    withUnmanaged(resources).filter(({ type }) => type === iniType),
     ({ want }) => sectionKey(want),
   ),
 )

@@ -17,6 +17,7 @@ import { eachProbe } from '../common/each.ts'
 import { needPath } from '../common/need.ts'
 import { writesAny } from '../common/writes-any.ts'
 import { filledThing } from '../files/removal.ts'
+import { withUnmanaged } from '../unmanaged.ts'
 import { applyArchive } from './archive-apply.ts'
 import { type ArchiveHave, type ArchiveWant, headerOf, parseArchive, probeArchive } from './archive-records.ts'
 import { pathIn, rowsLost, summaryOf } from './names.ts'
@@ -58,7 +59,7 @@ const diff = (want: ArchiveWant, { unpacked, missing, edited }: ArchiveHave): re
 /** Leaves out the files that other resources declare, such as an installer that is `absent`. */
 const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): ArchiveWant => {
   const { want } = archive
-  const neighbours = resources.filter((resource) => resource !== archive)
+  const neighbours = withUnmanaged(resources).filter((resource) => resource !== archive)
   const declaredByOthers = neighbours
     .flatMap(writtenBy)
     .filter(({ becomes, edits, isInitial }) => becomes === 'nothing' || (becomes === 'a file' && (!edits || isInitial)))

@@ -23,6 +23,7 @@ import { eachProbe } from '../common/each.ts'
 import { UPLOAD_ABOVE } from '../common/replace.ts'
 import { isSystemPath } from '../files/absent.ts'
 import { filledThing } from '../files/removal.ts'
+import { withUnmanaged } from '../unmanaged.ts'
 import { pathIn, printNames, withParents } from './names.ts'
 import { checkSource, type Entries, type Entry, entriesOf, pack, send } from './source.ts'
 import { ensureOwnedDirectory, OWNER, type OwnerOptions, ownedOf, runAsOwnerIn, STAGED, writesInto } from './staging.ts'
@@ -189,7 +190,7 @@ const apply = async (input: Input): Promise<string> => {
 const among = (tree: Resource<TreeWant>, resources: readonly Resource[]): TreeWant => {
   const { id, want } = tree
   const declaredByOthers: string[] = []
-  for (const neighbour of resources.filter((resource) => resource !== tree))
+  for (const neighbour of withUnmanaged(resources).filter((resource) => resource !== tree))
     for (const { path, becomes } of writtenBy(neighbour)) {
       if (!path.startsWith(`${id}/`)) continue
       const name = `.${path.slice(id.length).replace(/\/$/, '')}`

@@ -2,6 +2,7 @@ import type { ExecutionContext } from 'ava'
 import { ConnectError } from '../../../../src/core/errors.ts'
 import type { Transport } from '../../../../src/core/remote/transport.ts'
 import { authorizedKey } from '../../../../src/core/resources/accounts/authorized-key.ts'
+import { unmanaged } from '../../../../src/core/resources/unmanaged.ts'
 import { engineOn } from '../../../../src/testing/laws/engine.ts'
 import { privateMachine } from '../../../../src/testing/laws/private-machine.ts'
 import { NEIGHBOURS } from '../../../laws/subject.ts'
@@ -62,6 +63,13 @@ withSshd('removes the keys that nothing declares from all files of the user, and
   t.is(await output(`cat ${FILE}* /run/keys/timers`), `${login}\n${fresh}\narmed\n`)
   t.deepEqual([await logsIn('new'), await logsIn('old')], [true, false])
   t.deepEqual((await run(keys)).plan, [])
+})
+
+withSshd('keeps an unmanaged key', async (t) => {
+  const { login, fresh, output, run } = await hostWith(t, 'bob')
+  await run(authorizedKey('alice', [login]))
+  await run([unmanaged(authorizedKey('alice', login)), authorizedKey('alice', fresh, { exclusive: true })])
+  t.is(await output(`cat ${FILE}*`), `${login}\n${fresh}\n`)
 })
 
 withSshd('needs no dead-man switch for another user than the login', async (t) => {

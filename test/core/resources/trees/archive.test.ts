@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import test, { type ExecutionContext } from 'ava'
 import { stampOf } from '../../../../src/core/declare/resource.ts'
 import { absent, archive, command, file, line } from '../../../../src/core/index.ts'
+import { unmanaged } from '../../../../src/core/resources/unmanaged.ts'
 import { needs } from '../../../programs/needs.ts'
 import { serve, sha256 } from '../../artifacts/server.ts'
 import { myName as owner } from '../law.ts'
@@ -121,6 +122,8 @@ test('leaves out the files that other resources declare, except those that they 
   await converge(wiki(1), ...others)
   await converge(wiki(2), ...others)
   t.is(await shell('cd wiki; cat app.php config.php; ls i* 2>/dev/null || :'), 'version 2\nmine')
+  await converge(wiki(1), unmanaged(others))
+  t.is(await shell('cat wiki/config.php'), 'mine')
   await shell('rm -r wiki')
   await converge(wiki(2), line(`${at}/wiki/config.php`, { line: 'debug' }))
   t.is(await shell('cat wiki/config.php'), 'version 2\ndebug')
