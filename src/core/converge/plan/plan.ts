@@ -28,12 +28,12 @@ import type { Thing } from '../../declare/thing.ts'
 import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../../errors.ts'
 import { cachedFor } from '../../local/cached.ts'
 import { type Entry, originOf } from '../observe/compile.ts'
-import { NEEDS_ROOT } from '../observe/local-limits.ts'
+import { NEEDS_ROOT, NO_SYSTEMD } from '../observe/local-limits.ts'
 import { writesPrivateFile } from '../observe/private-files.ts'
 import { type Haves, heldSecretIn, placesIn } from '../observe/probe.ts'
 import { refuseObstacles } from '../paths/obstacles.ts'
 import { withoutPrivateText } from './private-text.ts'
-import { cannotObserve, mayBecomeObservable } from './unobserved.ts'
+import { cannotObserve, type Earlier, mayBecomeObservable } from './unobserved.ts'
 
 /** The plan for one resource. `provisional`: it depends on an earlier change, so the result may differ. */
 export type Planned = Entry &
@@ -223,6 +223,17 @@ const earlierStepsOf = (step: Resource, planned: readonly Planned[]) =>
 type Situation = Readonly<{ earlier: boolean; replaced: boolean; before: Before }> &
   Required<Pick<PlanSoFar, 'heldSecret' | 'mayCreate'>>
 
+/** @throws ProbeError if no earlier change can make the resource observable */
+const planUnknown = (entry: Entry, have: Unknown, earlier: Earlier): Planned | undefined => {
+  if (have === NEEDS_ROOT) return planUnobserved(entry, { from: `(${NEEDS_ROOT.why})` }, NEEDS_ROOT)
+  // No unit runs there, so a role that is off has none to stop.
+  if (have === NO_SYSTEMD && entry.off) return undefined
+  if (!mayBecomeObservable(entry.resource, have, earlier)) throw cannotObserve(entry.resource, have)
+  // A new program holds nothing of a role that is off. If an old one does, its play observes it again.
+  if (entry.off) return undefined
+  return planUnobserved(entry, { from: `(cannot be observed yet: ${have.why})`, was: 'unknown' }, have)
+}
+
 const planEntry = (
   entry: Entry,
   have: unknown,
@@ -231,14 +242,7 @@ const planEntry = (
 ): Planned | undefined => {
   const { changed, installs, planned } = progress
   const { type, want } = entry.resource
-  if (have === NEEDS_ROOT) return planUnobserved(entry, { from: `(${NEEDS_ROOT.why})` }, NEEDS_ROOT)
-  if (Unknown.is(have)) {
-    if (!mayBecomeObservable(entry.resource, have, { planned, changed, inEarlierPlay: before.changes }))
-      throw cannotObserve(entry.resource, have)
-    // A new program holds nothing of a role that is off. If an old one does, its play observes it again.
-    if (entry.off) return undefined
-    return planUnobserved(entry, { from: `(cannot be observed yet: ${have.why})`, was: 'unknown' }, have)
-  }
+  if (Unknown.is(have)) return planUnknown(entry, have, { planned, changed, inEarlierPlay: before.changes })
   const triggersRestart = (resource: Resource): boolean =>
     (changed.get(identityOf(resource)) ?? []).some(
       ({ property }) => !resource.type.restarts?.ignores?.includes(property),

@@ -16,7 +16,7 @@ import { Denied, hintFor } from '../paths/root-alone.ts'
 type Work = Readonly<{ resource: Resource; changes: readonly Change[] }>
 
 /** The changes before a resource. `changed` has those of its host by identity. */
-type Earlier = Readonly<{
+export type Earlier = Readonly<{
   planned: readonly Work[]
   changed: ReadonlyMap<string, readonly Change[]>
   inEarlierPlay: boolean
