@@ -42,6 +42,7 @@ import { refuseStaleSecrets } from './record/generations.ts'
 import { recheckRecords } from './record/leased.ts'
 import { refuseUnseen, reportDamage } from './record/refusal.ts'
 import { endRecords } from './record/write.ts'
+import { refuseEndangering } from './removal/endangered.ts'
 import { findRemovals } from './removal/find.ts'
 import { reportStaying } from './removal/report.ts'
 import { runPlays } from './rollout/perform.ts'
@@ -123,6 +124,7 @@ const planAndApply = async (hostRuns: readonly HostRun[], input: RunInput): Prom
   if (input.recording) reportDamage(hostRuns, input)
   for (const hostRun of active(hostRuns))
     for (const problem of plan.get(hostRun.host.name)?.problems ?? []) leaveRun(hostRun, problem, input.emit)
+  refuseEndangering(hostRuns, plan, input)
   const reportFaults = faultReporter(hostRuns, input)
   reportFaults('before the apply')
   if (!hasChanges(plan)) await Promise.all(clustersOf(active(hostRuns), input).map(awaitElection))

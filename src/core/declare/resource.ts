@@ -373,6 +373,8 @@ type Paths<Want> = Readonly<{
   opens?: (id: string, want: Want) => string | undefined
   /** The paths that are deleted recursively. A run reports their size and age before it prompts for approval. */
   loses?: (id: string, want: Want) => readonly string[]
+  /** @internal True: it may delete all that no resource declares in its directory. See removal/endangered.ts. */
+  deletesOthers?: true
   /** Adapts a want to all resources of its host, in their order, as for a type that fills a directory. @throws ConflictError */
   among?: (resource: Resource<Want>, resources: readonly Resource[]) => Want
 }>

@@ -138,11 +138,37 @@ test('an exclusive tree deletes a full directory that left the code only once it
     t.deepEqual(paths(), before)
     t.deepEqual(
       [exit, errors],
-      [1, [`web no longer declares directory site/uploads, so tree site would delete it with its content`]],
+      [1, ['tree site would delete directory site/uploads, which the role web has declared before']],
     )
   }
   t.is((await run({ web: [site, settings, absent(at('site/uploads'), { recursive: true })] })).exit, 0)
   t.deepEqual(paths(), ['site', 'site/index.html', 'site/settings'])
+})
+
+test('an exclusive tree deletes no data that the host has on record', async (t) => {
+  const { run, paths, at, site, uploads, settings, file } = await siteWithUploads(t)
+  await run({ web: [site, settings], data: [uploads, file('site/uploads/.keep')] })
+  const before = paths()
+  const refuses = async (...args: Parameters<typeof run>) => {
+    t.regex((await run(...args)).errors.join(), /^tree site would delete /)
+    t.deepEqual(paths(), before)
+  }
+  await refuses({ web: [site, settings], data: [] }, { flags: ['--roles', 'web'] })
+  // the removal of .keep would also remove an empty directory
+  await refuses({ web: [site, settings] })
+  await refuses({ web: [site, settings] }, { playbook: 'other.mjs' })
+  writeFileSync(at('site/settings'), 'by hand\n')
+  await refuses({ web: [site], data: [uploads, file('site/uploads/.keep')] })
+  // without the tree, the directory is listed as left
+  t.is((await run({ web: [settings] })).exit, 0)
+  t.regex((await run({ web: [site, settings] })).errors.join(), /^tree site would delete directory site\/uploads/)
+})
+
+test('an exclusive tree does not stop the removal of unchanged things', async (t) => {
+  const { run, paths, at, site } = await siteWithUploads(t)
+  rmSync(at('site/uploads/photo'))
+  t.like(await run({ web: [site] }), { exit: 0, errors: [] })
+  t.deepEqual(paths(), ['site', 'site/index.html'])
 })
 
 test('does not report that a thing stays when the plan deletes it', async (t) => {

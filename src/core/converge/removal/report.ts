@@ -1,13 +1,11 @@
 /** Tells the user once what stays on a host although no role declares it any more. */
 
 import type { Remains } from '../../declare/remains.ts'
-import { describe } from '../../declare/resource.ts'
 import { LISTED } from '../../declare/things.ts'
-import { ConflictError } from '../../errors.ts'
 import { upwards } from '../../text/paths.ts'
-import { active, type HostRun, leaveRun, type Removing, type RunInput } from '../host-run.ts'
+import { active, type HostRun, type Removing, type RunInput } from '../host-run.ts'
 import { lostPaths } from '../plan/losses.ts'
-import type { Plan, Planned } from '../plan/plan.ts'
+import type { Plan } from '../plan/plan.ts'
 import { kindOf } from './dropped.ts'
 import { isForeign, type Reason, type Staying } from './staying.ts'
 
@@ -58,34 +56,14 @@ const warningOf = (group: readonly Staying[], host: string, removing: Removing) 
   return { host, message, ...(hint && { hint }) }
 }
 
-/** A resource such as an exclusive tree would delete the data in a directory, only because that has left the code. */
-const lossOf = ({ remains }: Staying, planned: readonly Planned[]): ConflictError | undefined => {
-  const { path, role } = remains
-  if (path === undefined) return undefined
-  const deleting = planned.find(({ changes }) =>
-    changes.some(({ loses = [] }) => loses.includes(path) && loses.some((lost) => lost.startsWith(`${path}/`))),
-  )
-  if (deleting === undefined) return undefined
-  return new ConflictError(
-    `${role} no longer declares ${nameOf(remains)}, so ${describe(deleting.resource)} would delete it with its content`,
-    {
-      hint: `to keep it, declare it again. To remove it, declare absent(${JSON.stringify(path)}, { recursive: true })`,
-    },
-  )
-}
-
 /** It follows the refusal of an older checkout, which lacks things that are still declared. */
 export const reportStaying = (hostRuns: readonly HostRun[], plan: Plan, { recording, emit }: RunInput): void => {
   const removing = recording?.removing
   if (removing === undefined) return
-  for (const hostRun of active(hostRuns)) {
-    const { host, removal } = hostRun
-    const news = removal.staying.filter(isNews)
-    const planned = plan.get(host.name)?.planned ?? []
-    const losing = planned.filter((work) => lostPaths(work).length > 0)
-    for (const loss of news.flatMap((one) => lossOf(one, losing) ?? [])) leaveRun(hostRun, loss, emit)
-    const lost = new Set(losing.flatMap(lostPaths))
-    const staying = news.filter(({ remains: { path = '' } }) => !upwards(path).some((one) => lost.has(one)))
+  for (const { host, removal } of active(hostRuns)) {
+    const lost = new Set(plan.get(host.name)?.planned.flatMap(lostPaths))
+    const isLost = ({ remains: { path = '' } }: Staying) => upwards(path).some((one) => lost.has(one))
+    const staying = removal.staying.filter((one) => isNews(one) && !isLost(one))
     const groups = Map.groupBy(staying, ({ remains, reason }) => `${reason} ${remains.role}`)
     for (const group of groups.values()) emit({ event: 'warning', ...warningOf(group, host.name, removing) })
   }

@@ -8,12 +8,16 @@ export type Scope = Omit<DeclaredThings, 'things'>
 
 const projectsOn = ({ records: { record } }: HostRun) => (typeof record === 'string' ? [] : record.projects)
 
+/** The lists of all projects. */
+export const allScopes = (hostRun: HostRun): readonly DeclaredThings[] =>
+  projectsOn(hostRun).flatMap(({ declared }) => declared)
+
 const hasNames = (scope: DeclaredThings, { host }: HostRun, { playbook, call, inventory }: Removing): boolean =>
   scope.playbook === playbook && scope.call === call && scope.inventory === inventory && scope.host === host.name
 
 /** The lists that may be this run's. Telling which needs git, and a run without changes does not start that. */
 export const likelyScopes = (hostRun: HostRun, removing: Removing): readonly DeclaredThings[] =>
-  projectsOn(hostRun).flatMap(({ declared }) => declared.filter((scope) => hasNames(scope, hostRun, removing)))
+  allScopes(hostRun).filter((scope) => hasNames(scope, hostRun, removing))
 
 const homeOf = ({ root }: Origin): string => digestOf(`${hostname()} ${root}`)
 
@@ -36,6 +40,6 @@ export const scopesOf = (hostRun: HostRun, removing: Removing, origin: Origin) =
     .flatMap(({ declared }) => declared.filter((scope) => isOfProject(scope, origin)))
   const own = ofProject.findLast((scope) => hasNames(scope, hostRun, removing))
   const former = ofProject.filter((scope) => scope !== own && !removing.exists(scope))
-  const all = projectsOn(hostRun).flatMap(({ declared }) => declared)
+  const all = allScopes(hostRun)
   return { own, former, others: all.filter((scope) => scope !== own && !former.includes(scope)) }
 }

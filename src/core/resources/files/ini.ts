@@ -127,7 +127,7 @@ const requireAgreement = (resource: Resource<IniWant>, resources: readonly Resou
     ?.find((other) => undoes(want, other.want) || undoes(other.want, want))
   if (rival === undefined) return
   throw new ConflictError(`${describe(resource)} (${at}) and ${describe(rival)} (${rival.at}) contradict each other`, {
-    hint: 'let one role set the key, or give both keepOthers',
+    hint: 'let one role set the key, leave out exclusive, or give both keepOthers',
   })
 }
 

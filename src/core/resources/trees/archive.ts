@@ -8,6 +8,7 @@ import {
   type Resource,
   type ResourceType,
   stamped,
+  type Written,
   writtenBy,
 } from '../../declare/resource.ts'
 import { count } from '../../text/layout.ts'
@@ -56,13 +57,17 @@ const diff = (want: ArchiveWant, { unpacked, missing, edited }: ArchiveHave): re
   return [change, { property: 'edited files', from: summaryOf(edited), to: fate, diff: rowsLost(edited), loses }]
 }
 
+/** A declared edit is made again in the new file, and an unmanaged one is not. */
+const isLeftOut = ({ becomes, edits, isInitial }: Written, isUnmanaged: boolean): boolean =>
+  becomes === 'nothing' || (becomes === 'a file' && (!edits || Boolean(isInitial) || isUnmanaged))
+
 /** Leaves out the files that other resources declare, such as an installer that is `absent`. */
 const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): ArchiveWant => {
   const { want } = archive
   const neighbours = withUnmanaged(resources).filter((resource) => resource !== archive)
+  const declared = new Set(resources)
   const declaredByOthers = neighbours
-    .flatMap(writtenBy)
-    .filter(({ becomes, edits, isInitial }) => becomes === 'nothing' || (becomes === 'a file' && (!edits || isInitial)))
+    .flatMap((resource) => writtenBy(resource).filter((written) => isLeftOut(written, !declared.has(resource))))
     .filter(({ path }) => path.startsWith(`${want.path}/`) && !path.endsWith('/'))
     .map(({ path }) => `.${path.slice(want.path.length)}`)
   const otherArchives = neighbours.filter(({ type }) => type.name === 'archive').map(({ id }) => id)

@@ -201,7 +201,9 @@ const among = (tree: Resource<TreeWant>, resources: readonly Resource[]): TreeWa
           `${describe(tree)} (${tree.at}) and ${describe(neighbour)} (${neighbour.at}) both declare ${path}`,
           {
             resource: describe(neighbour),
-            hint: fits ? 'leave out exclusive' : 'take it out of the source, or leave out the other resource',
+            hint: fits
+              ? 'leave out exclusive'
+              : 'take it out of the source. If the tree is to write it, leave out the other resource',
           },
         )
       if (name !== '.' && becomes !== 'nothing') declaredByOthers.push(name)
@@ -241,6 +243,7 @@ export const treeType: ResourceType<TreeWant, TreeHave> = {
   paths: {
     writes: (id, want) =>
       writesInto(id, want).map((top) => ({ ...top, files: (have: unknown) => filesOf(id, want, have) })),
+    deletesOthers: true,
     among,
   },
   restarts: { reverts: changedPaths, nonDisruptive: () => true, inputs: stamped },

@@ -124,6 +124,8 @@ test('leaves out the files that other resources declare, except those that they 
   t.is(await shell('cd wiki; cat app.php config.php; ls i* 2>/dev/null || :'), 'version 2\nmine')
   await converge(wiki(1), unmanaged(others))
   t.is(await shell('cat wiki/config.php'), 'mine')
+  await converge(wiki(2), unmanaged(line(`${at}/wiki/config.php`, { line: 'mine' })))
+  t.is(await shell('cat wiki/config.php'), 'mine')
   await shell('rm -r wiki')
   await converge(wiki(2), line(`${at}/wiki/config.php`, { line: 'debug' }))
   t.is(await shell('cat wiki/config.php'), 'version 2\ndebug')
