@@ -38,12 +38,12 @@ const liveData = async () => ({
   uploads: await treeOf('node-1', '/srv/gallery/uploads'),
 })
 
-const changesNothing = async (t: ExecutionContext): Promise<void> => {
+const changesNothing = async (t: ExecutionContext, roundTrips = 1): Promise<void> => {
   const events = (await inProject(room, 'npx caravan site --yes --json'))
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
-  t.like(events.find(({ event }) => event === 'summary').hosts.web1, { changed: 0, failed: 0, roundTrips: 1 })
+  t.like(events.find(({ event }) => event === 'summary').hosts.web1, { changed: 0, failed: 0, roundTrips })
 }
 
 if (FULL) {
@@ -94,5 +94,7 @@ for (const system of ['bookworm', 'trixie', 'next'])
 
     await inProject(room, 'npx caravan secrets rotate db-password --yes')
     t.is(await inProject(room, `${CURL} https://node-1.lab/`), '3 pictures\n')
+    // a rotation writes no list of things, so the next run renews the host's
+    await changesNothing(t, 2)
     await changesNothing(t)
   })
