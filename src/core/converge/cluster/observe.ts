@@ -104,18 +104,20 @@ const queryServer = async (host: Host, { cluster, play, input }: ClusterQuery): 
   return Unknown.is(have) ? undefined : (have as ObservedServer | undefined)
 }
 
+/** Leaves out each host that failed before its probe, such as for a wrong var, because it may well be healthy. */
+export const withoutUnprobed = (run: ClusterRun): ClusterRun => {
+  const unreachable = unreachableIn(run)
+  const isProbed = ({ host, haves, failures }: HostRun) =>
+    failures.length === 0 || haves.has(healthIdentity(run.cluster)) || unreachable.has(host.name)
+  return { ...run, hostRuns: run.hostRuns.filter(isProbed) }
+}
+
 /** The cluster's health from the last probes. Undefined: some servers were not probed. */
 export const lastSeen = ({ cluster, play, hostRuns, input }: ClusterRun): ClusterHealth | undefined => {
   const hosts = hostsOfPlay(play, input.inventory)
-  const identity = healthIdentity(cluster)
-  const unreachable = unreachableIn({ hostRuns })
-  // A host that failed before its probe, such as for a wrong var, may well be healthy.
-  const seen = hostRuns.filter(
-    ({ host, haves, failures }) => failures.length === 0 || haves.has(identity) || unreachable.has(host.name),
-  )
   const servers = hosts.flatMap((host) => {
-    const hostRun = seen.find((candidate) => candidate.host === host)
-    const have = hostRun?.haves.get(identity) as ObservedServer | undefined
+    const hostRun = hostRuns.find((candidate) => candidate.host === host)
+    const have = hostRun?.haves.get(healthIdentity(cluster)) as ObservedServer | undefined
     return hostRun === undefined ? [] : [[host.name, have?.health] as const]
   })
   return servers.length === hosts.length ? clusterHealth(hosts, new Map(servers)) : undefined

@@ -1,9 +1,9 @@
 import { goneFrom } from './members.ts'
-import { type ClusterRun, lastSeen } from './observe.ts'
+import { type ClusterRun, lastSeen, withoutUnprobed } from './observe.ts'
 import { isVoting } from './quorum.ts'
 
 export const reportCluster = (run: ClusterRun): void => {
-  const health = lastSeen(run)
+  const health = lastSeen(withoutUnprobed(run))
   if (health === undefined) return
   const { name, removeVoter, forgetMember } = run.cluster
   const { emit, inventory } = run.input

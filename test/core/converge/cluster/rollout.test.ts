@@ -336,6 +336,16 @@ test('reports no state of the cluster when a role fails before the probe', async
   )
 })
 
+test("keeps later plays behind a closed gate when one server's role fails before the probe", async (t) => {
+  const toy = toyCluster(t, 3)
+  const later = defineRole('later', z.strictObject({}), ({ host }) => [note(`${toy.dirOf(host.name)}/later`, '')])
+  const resources = (dir: string) => {
+    if (dir === toy.dirOf('node-3')) throw new Error('a mistake')
+    return []
+  }
+  t.deepEqual(applies(await runCluster(toy, resources, {}, [play(later)])), [])
+})
+
 test('never prints a secret in the script that queries a server', async (t) => {
   const toy = toyCluster(t, 1)
   establish(toy)
