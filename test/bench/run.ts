@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { caravanRoot } from '../../src/core/local/project.ts'
 import { makeIdentity } from '../../src/core/secrets/identity.ts'
-import { labUp } from '../../src/lab/index.ts'
+import { labReset } from '../../src/lab/index.ts'
 import { NODES, on } from '../slow/lab/machines.ts'
 import { median, secondsOf } from '../slow/lab/meter.ts'
 import { checkOut } from '../slow/lab/releases.ts'
@@ -110,7 +110,7 @@ const chosen = (positionals.length > 0 ? positionals : Object.keys(JOBS)).map((w
 
 if (positionals.join() === 'fleet') await import('../slow/scale/bench.ts')
 else if (chosen.every(([name = '']) => Object.hasOwn(JOBS, name))) {
-  await labUp({ nodes: NODES.length, log: console.error })
+  await labReset({ nodes: NODES.length, log: console.error })
   const runners = await install()
   const names = runners.map((runner) => runner.name)
   const ratios = values.beside ? ['ratio', ...names.map((name) => `CPU of ${name}`), 'ratio'] : ['speed']
