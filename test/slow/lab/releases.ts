@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { caravanRoot } from '../../../src/core/local/project.ts'
 
-export const LAST_RELEASE = '4a17bb49'
+export const LAST_RELEASE = '6a19753d'
 
 /** Unpacks a commit into a new directory. It uses today's libraries, so that no network is needed. */
 export const checkOut = (t: Readonly<{ teardown: (undo: () => void) => void }>, commit: string): string => {
