@@ -21,7 +21,7 @@ import { checkValidation } from '../common/validation.ts'
 import {
   type Anchor,
   anchorOf,
-  type Edit,
+  type EditOptions,
   editedAt,
   literally,
   parseShared,
@@ -29,9 +29,8 @@ import {
   requireFile,
   type SharedFile,
   sharedPaths,
-  splicing,
 } from './edit.ts'
-import { editing } from './edit-type.ts'
+import { eachMember, editing } from './edit-type.ts'
 import { isPublic, masked } from './old-content.ts'
 import { blockThings } from './parts.ts'
 import {
@@ -42,6 +41,7 @@ import {
   type SharingOptions,
   withSecretsOfFile,
 } from './shared-secrets.ts'
+import { placeOf, type Splice, splicing } from './splice.ts'
 
 const sh = hostFunctions('resources/files/block.sh')
 
@@ -100,13 +100,31 @@ const findBlock = (id: string, { marker }: BlockWant): string => {
   return sh.call('print_block', pathOf(id), begin, end, printBlock(marker), printBlock(ANSIBLES_MARKER))
 }
 
+const optionsOf = (want: BlockWant): EditOptions => ({
+  ...want,
+  onlyRemoves: want.content === undefined,
+  closes: closes(want),
+  create: closes(want) || want.secretFile ? '0600' : (want.create ?? '0644'),
+})
+
+// Locates the block on the host at apply time, because other blocks in the file may have changed since the probe.
+const spliceOf = ({ content, marker, anchor }: BlockWant): Splice => {
+  const { begin, end } = markers(marker)
+  const searches = [begin, end].map((line) => ({ pattern: `^${literally(line)}$` }))
+  const text = content === undefined ? undefined : `${begin}\n${textOf(content)}${end}\n`
+  const lines =
+    text === undefined ? undefined : { print: printBytes(Buffer.from(text)), count: text.split('\n').length - 1 }
+  return { kind: 'block', lines, words: [...searches, ...placeOf('last', anchor)] }
+}
+
 export const blockType: ResourceType<BlockWant, BlockHave> = {
   ...editing<BlockWant, BlockHave>({
     name: 'block',
     pathOf: (id) => pathOf(id),
-    print: findBlock,
+    print: (_, parts) => eachMember(parts.map(({ id, want }) => findBlock(id, want))),
     parse: parseShared,
-    editOf: (_, want) => blockEdit(want),
+    optionsOf,
+    stepOf: (wants) => splicing(wants.map(spliceOf)),
   }),
   effect: 'files',
   observes: (id, _, have) => sharedPaths(pathOf(id), have),
@@ -232,18 +250,4 @@ const bodyIn = (lines: readonly string[], marker: string): string => {
     .slice(1, -1)
     .map((line) => `${line}\n`)
     .join('')
-}
-
-// Locates the block on the host at apply time, because other blocks in the file may have changed since the probe.
-const blockEdit = (want: BlockWant): Edit => {
-  const { content, marker, anchor, secretFile, create = '0644' } = want
-  const { begin, end } = markers(marker)
-  const patterns = [begin, end].map((line) => `^${literally(line)}$`)
-  const lines = content === undefined ? undefined : printBytes(Buffer.from(`${begin}\n${textOf(content)}${end}\n`))
-  return {
-    ...want,
-    closes: closes(want),
-    create: closes(want) || secretFile ? '0600' : create,
-    ...splicing(lines, sh.call('print_block_range', ...patterns, content === undefined, ...(anchor ?? []))),
-  }
 }

@@ -4,33 +4,31 @@ import { consecutive } from '../../local/consecutive.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { fileProbe, groupProbe } from '../common/each.ts'
 import { unexpectedOutput } from '../common/observe.ts'
-import { asEditor, type Edit, editScript } from './edit.ts'
+import { asEditor, type EditOptions, editScript } from './edit.ts'
 
 const sh = hostFunctions('resources/files/edit.sh')
 
 type Editor<Want, Have> = Readonly<{
   name: string
   pathOf: (id: string, want: Want) => string
-  /** A script that runs once for a file, before those of `print`. */
-  prepare?: (path: string) => string
-  /** A script that prints the part of a file that exists. */
-  print: (id: string, want: Want) => string
-  /** Gets the line of `describe_shared`, and the output of `print`. */
+  /** A script that prints these parts of a file that exists, each with the end that `probe_member` gives it. */
+  print: (path: string, parts: readonly Resource<Want>[]) => string
+  /** Gets the line of `describe_shared`, and the output of `print` for one part. */
   parse: (output: string) => Have
-  editOf: (id: string, want: Want) => Edit
+  optionsOf: (want: Want) => EditOptions
+  /** The step that makes these edits of one file, in their order. */
+  stepOf: (wants: readonly [Want, ...Want[]]) => string
 }>
 
-const probeOf = <Want, Have>({ name, pathOf, prepare, print, parse }: Editor<Want, Have>) => {
+/** For `print`, from a script for each part. The failure of one leaves the others known. */
+export const eachMember = (scripts: readonly string[]): string =>
+  sequence(
+    ...scripts.flatMap((script) => [compose`print_member() {\n${script}\n}`, sh.call('probe_member', 'print_member')]),
+  )
+
+const probeOf = <Want, Have>({ name, pathOf, print, parse }: Editor<Want, Have>) => {
   type Parts = readonly Resource<Want>[]
-  const probeFile = (path: string, parts: Parts) =>
-    sequence(
-      sh.call('describe_shared', path),
-      prepare?.(path) ?? '',
-      ...parts.flatMap(({ id, want }) => [
-        compose`print_member() {\n${print(id, want)}\n}`,
-        sh.call('probe_member', 'print_member'),
-      ]),
-    )
+  const probeFile = (path: string, parts: Parts) => sequence(sh.call('describe_shared', path), print(path, parts))
   const parseFile = (output: string, { want: parts }: Resource<Parts>): readonly (Have | Unknown)[] => {
     const start = output.indexOf('\n') + 1
     // the path is missing, or is not a text file
@@ -44,25 +42,27 @@ const probeOf = <Want, Have>({ name, pathOf, prepare, print, parse }: Editor<Wan
   return groupProbe<Want, Have>(pathOf, fileProbe(name, probeFile, parseFile))
 }
 
-type FileEdit = Edit & Readonly<{ path: string }>
+type FileEdit = EditOptions & Readonly<{ path: string }>
 
 /** A validator sees the result of each edit, so that its error names the one that failed. */
 const isJoined = (first: FileEdit, next: FileEdit): boolean =>
   (['path', 'onlyRemoves', 'create', 'closes'] as const).every((key) => first[key] === next[key]) &&
   [first, next].every(({ validate }) => validate === undefined)
 
-const applying = (edits: readonly [FileEdit, ...FileEdit[]]): string => {
-  const [{ path, closes }] = edits
-  return asEditor(path, editScript(path, ...edits), closes)
-}
-
 export const editing = <Want, Have>(
   editor: Editor<Want, Have>,
 ): Pick<ResourceType<Want, Have>, 'name' | 'probe' | 'parse' | 'apply' | 'batches'> => {
   const editOf = ({ id, want }: ApplyInput<Want, Have>) => ({
-    ...editor.editOf(id, want),
+    ...editor.optionsOf(want),
     path: editor.pathOf(id, want),
+    want,
   })
+  type Edit = ReturnType<typeof editOf>
+  // the first edit has the options of all
+  const applying = ([first, ...more]: readonly [Edit, ...Edit[]]): string => {
+    const step = editor.stepOf([first.want, ...more.map(({ want }) => want)])
+    return asEditor(first.path, editScript(first.path, step, first), first.closes)
+  }
   return {
     name: editor.name,
     ...probeOf(editor),

@@ -1,10 +1,10 @@
 # shellcheck shell=dash
-# Edits the lines of a shared file: `begin_edit`, `write_filtered` or `write_steps`, `end_edit`.
+# Edits the lines of a shared file: `begin_edit`, `write_filtered` or `write_step`, `end_edit`.
 . ./hand-over.sh
 
-# print_text FILE
+# print_text FILE…
 # Prints the lines as patterns see them, without a UTF-8 byte order mark and without CR.
-print_text() { LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r$//' -- "$1"; }
+print_text() { LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r$//' -- "$@"; }
 
 # search_text FILE ARGUMENT_OF_GREP…
 # Searches the lines of `print_text`. The variable `plain_file` may name a file that has them as they are.
@@ -83,62 +83,45 @@ find_lines() {
   case $found in *failed*) fail_with 'the file cannot be searched' ;; esac
 }
 
-# find_occurrence first|last|all PATTERN
-# Like `find_lines`.
-find_occurrence() {
-  find_lines "$2"
-  case $1 in
-    first) found=${found%%[!0-9]*} ;;
-    last) found=${found##*[!0-9]} ;;
-  esac
-}
-
-# print_insertion first|last [ANCHOR OFFSET]
-# Prints the range that adds lines after (0) or before (-1) the line that matches ANCHOR, or else at the end.
-print_insertion() {
-  local found=''
-  [ $# = 1 ] || find_occurrence "$1" "$2"
-  if [ -z "$found" ]; then echo 0 0; else echo $((found + $3 + 1)) $((found + $3)); fi
-}
-
-# splice_lines PRINT_LINES PRINT_RANGES
-# A step. The first function prints the new lines. The second prints where they go, in ascending order:
-#
-#   FROM TO       in place of these lines, or before FROM if TO is lower
-#   0 0           at the end
-#   FROM TO drop  nowhere: these lines are only removed
+# splice_lines PRINT_LINES EDITS PATTERN…
+# A step that makes the EDITS of splice.awk. The function prints their new lines. Each PATTERN is searched once, in the old
+# and the new lines together.
 splice_lines() {
-  local room="${tmp%/*}" ended
-  [ -f "$edited" ] || { "$1" >"$tmp"; return; }
+  local room="${tmp%/*}" file="$edited" ended status=0
+  [ -f "$file" ] || file=/dev/null
   "$1" >"$room/lines"
-  "$2" >"$room/ranges"
-  if [ "$edited" = "${plain_file-}" ]; then read -r ended <"$edited.plain"; else ended=$(wc -l <"$edited"); fi
-  room=$room plain=$tmp.plain LC_ALL=C awk -v ended="$ended" -f splice.awk <"$edited" >"$tmp"
+  shift
+  print_text "$file" "$room/lines" >"$room/text" || fail_with 'the file cannot be searched'
+  ended=$(wc -l <"$file")
+  print_splices "$room/text" "$@" |
+    file=$file lines=$room/lines LC_ALL=C awk -v ended="$ended" -f splice.awk >"$tmp" || status=$?
+  case $status in
+    3) exit 0 ;;
+    4) fail_with 'its markers are not one BEGIN followed by one END' ;;
+  esac
+  [ $status = 0 ] || exit $status
 }
 
-# write_steps MODE STEP…
-# Each step is a function that reads the file `edited` and writes `tmp`, or exits with 0 if it has nothing to do.
-# The script ends if none has anything to do. MODE is that of a new file, or '' if the file must exist.
-write_steps() {
-  local mode="$1" file="$edited" staged step number=0 plain_file=''
-  shift
-  stage_in_room
-  staged=$tmp
-  for step; do
-    number=$((number + 1))
-    tmp=$staged.$number
-    ("$step")
-    [ -e "$tmp" ] || continue
-    # the result of the step before only takes space now
-    [ "$edited" = "$file" ] || { : >|"$edited" && : >|"$edited.plain"; }
-    edited=$tmp
-    [ ! -e "$tmp.plain" ] || plain_file=$tmp
+# print_splices TEXT EDITS PATTERN…
+# Prints the input of splice.awk. It empties the file TEXT, whose space the result needs.
+print_splices() {
+  local text="$1" edits="$2" pattern
+  shift 2
+  for pattern; do
+    echo search
+    LC_ALL=C grep -anP -e "$pattern" <"$text" || [ $? = 1 ] || fail_with 'the file cannot be searched'
   done
-  tmp=$staged
-  [ "$edited" != "$file" ] || exit 0
-  mv -f -T -- "$edited" "$tmp"
-  edited=$file
-  pass_attributes_on "$mode"
+  : >|"$text"
+  printf '%s\nend\n' "$edits"
+}
+
+# write_step MODE STEP
+# The step is a function that reads the file `edited` and writes `tmp`, or ends the script if it has nothing to do.
+# MODE is that of a new file, or '' if the file must exist.
+write_step() {
+  stage_in_room
+  "$2"
+  pass_attributes_on "$1"
 }
 
 # write_filtered MODE COMMAND…

@@ -54,10 +54,8 @@ export type Anchor = readonly [pattern: string, offset: 0 | -1]
 export const anchorOf = (after?: RegExp, before?: RegExp): Readonly<{ anchor?: Anchor }> =>
   after ? { anchor: [forGrep(after), 0] } : before ? { anchor: [forGrep(before), -1] } : {}
 
-export type Edit = Validation &
+export type EditOptions = Validation &
   Readonly<{
-    /** The script of a step for `write_steps`. */
-    step: string
     /** True: a missing file needs no edit. */
     onlyRemoves: boolean
     /** The mode of a new file. Undefined: the file must exist. */
@@ -67,30 +65,15 @@ export type Edit = Validation &
   }>
 
 /**
- * The step that replaces lines. `lines` prints the new ones, and is undefined if lines are only removed. `ranges` prints the
- * ranges for `splice_lines`, and may call `find_lines`.
- */
-export const splicing = (lines: string | undefined, ranges: string): Pick<Edit, 'step' | 'onlyRemoves'> => ({
-  onlyRemoves: lines === undefined,
-  step: sequence(
-    sh.define('find_lines'),
-    compose`new_lines() {\n${lines ?? ':'}\n}`,
-    compose`line_ranges() {\n${ranges}\n}`,
-    sh.call('splice_lines', 'new_lines', 'line_ranges'),
-  ),
-})
-
-/**
- * Edits a file as the current user, and replaces it once. The first edit has the options of all. If `asEditor` runs the
+ * Edits a file as the current user, and replaces it once. `step` is the script for `write_step`. If `asEditor` runs the
  * script, root gives the file back to another owner or group.
  */
-export const editScript = (path: string, ...edits: readonly [Edit, ...Edit[]]): string => {
-  const [{ onlyRemoves, create, closes, ...validation }] = edits
-  const names = edits.map((_, index) => `edit_${index}`)
+export const editScript = (path: string, step: string, options: EditOptions): string => {
+  const { onlyRemoves, create, closes, ...validation } = options
   return sequence(
-    ...edits.map(({ step }, index) => compose`${names[index] as string}() {\n${step}\n}`),
+    compose`edit_step() {\n${step}\n}`,
     sh.call('begin_edit', path, onlyRemoves),
-    sh.call('write_steps', create ?? '', ...names),
+    sh.call('write_step', create ?? '', 'edit_step'),
     closes ? sh.call('close_edited') : '',
     validating(path, validation),
     sh.call('end_edit'),

@@ -8,7 +8,7 @@ function end_part(   number) {
   for (number = 1; number <= where_count; number++) if (!(number in chosen)) return
   if (wanted == "section") {
     if (others) verdict = "full"
-    ranges = ranges first " " last " drop\n"
+    ranges = ranges first " " last "\n"
   } else if (values != "") {
     if (values != " " traces) verdict = "edited"
     ranges = ranges own
@@ -26,7 +26,7 @@ $1 == "part" {
 $1 == "set" && $2 <= where_count { if ($5 "" == where_traces[$2]) chosen[$2]; else others = 1 }
 $1 == "set" && $2 > where_count && (wanted == "key" || $5 "" == traces) {
   values = values " " $5
-  own = own $3 " " $4 " drop\n"
+  own = own $3 " " $4 "\n"
 }
 
 END {

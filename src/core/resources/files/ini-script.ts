@@ -2,12 +2,12 @@
 
 import { type Change, creation, type PlanSoFar } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { hostFunctions } from '../../local/host-script.ts'
+import { compose, hostFunctions } from '../../local/host-script.ts'
 import { hidden, isSecret, revealed, type Secret, secretsIn } from '../../secrets/secret.ts'
 import { needPath } from '../common/need.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import type { Validation } from '../common/replace.ts'
-import { type Edit, parseShared, propertyIn, requireFile, type SharedFile } from './edit.ts'
+import { type EditOptions, parseShared, propertyIn, requireFile, type SharedFile } from './edit.ts'
 import { refuseOtherForms } from './ini-forms.ts'
 import { isPublic } from './old-content.ts'
 import { closesFile, closingChanges, type Sharing } from './shared-secrets.ts'
@@ -59,7 +59,10 @@ const isOnlyHeader = ({ settings, absent }: IniWant): boolean => settings.length
 export const onlyRemoves = (want: IniWant): boolean =>
   !isOnlyHeader(want) && want.settings.every(([, values]) => values.length === 0)
 
-export const probeIni = (want: IniWant): string => sh.call('run_ini', want.path, wishesOf(want), 1, 0)
+const allWishesOf = (wants: readonly IniWant[]): string => wants.map(wishesOf).join('\nnext\n')
+
+export const probeIni = (path: string, wants: readonly IniWant[]): string =>
+  compose`${sh.call('report_ini', path, allWishesOf(wants))} || exit`
 
 export const parseIni = (output: string): IniHave => {
   const have = parseShared(output)
@@ -115,9 +118,11 @@ const settingChanges = (want: IniWant, have: IniHave, plan: PlanSoFar): readonly
   })
 }
 
-export const iniEdit = (want: IniWant): Edit => ({
+export const iniOptions = (want: IniWant): EditOptions => ({
   ...want,
-  step: sh.call('edit_ini', wishesOf(want), closes(want)),
   onlyRemoves: onlyRemoves(want),
   closes: closes(want),
 })
+
+export const iniStep = (wants: readonly [IniWant, ...IniWant[]]): string =>
+  sh.call('edit_ini', allWishesOf(wants), closes(wants[0]))

@@ -1,4 +1,6 @@
-# Reads the wishes and then an INI file. With the variable `report`, it prints the differences, and otherwise the new file.
+# Reads the wishes of several declarations, with `next` between them, and then an INI file. With the variable `report`, it
+# prints the differences of each, and the end that `probe_member` prints. Otherwise it prints the file after all of them.
+# It then exits with 3 if nothing differs and `closes` is not true, 4 for `repeated`, and 5 for a `like`.
 #
 #   wishes   section NAME, where KEY=VALUE, key KEY and then its `value TEXT` or `flag`, separator TEXT, usual TEXT,
 #            and the switches ignoreCase, exactKeys, keepOthers, exclusive, header, chosen, absent and outline
@@ -38,14 +40,27 @@ function continues(text, first, previous) {
   return !looks_like_setting(text) || first ~ /^[^ \t=]+[ \t]*=[ \t]*$/ || previous ~ /,$/
 }
 
-function read_wish(   text) {
-  text = substr($0, length($1) + 2)
-  if ($1 == "key") keys[++key_count] = text
-  else if ($1 == "value" || $1 == "flag") values[key_count, ++value_count[key_count]] = $1 == "flag" ? FLAG : text
-  else if ($1 == "where") {
+function read_wish(line,   word, text) {
+  word = substr(line, 1, index(line " ", " ") - 1)
+  text = substr(line, length(word) + 2)
+  if (word == "key") keys[++key_count] = text
+  else if (word == "value" || word == "flag") values[key_count, ++value_count[key_count]] = word == "flag" ? FLAG : text
+  else if (word == "where") {
     where_key[++where_count] = substr(text, 1, index(text, "=") - 1)
     where_value[where_count] = substr(text, index(text, "=") + 1)
-  } else wish[$1] = text
+  } else wish[word] = text
+}
+
+function choose_wishes(declaration,   at) {
+  split("", wish); split("", values); split("", value_count); split("", differs); split("", meant_parts)
+  key_count = where_count = meant_count = has_like = 0
+  for (at = 1; at <= wish_count[declaration]; at++) read_wish(wish_lines[declaration, at])
+  separator = wish_separator()
+}
+
+function wish_separator(   chosen) {
+  chosen = ("separator" in wish) ? wish["separator"] : file_separator
+  return chosen == "" ? wish["usual"] : chosen
 }
 
 function read_line(text) {
@@ -57,6 +72,7 @@ function read_line(text) {
 # The line that closes a quoted value, as in PHP, or the first line itself.
 function closing_line(first,   at) {
   if (lines[first] !~ /^[^="]*=[ \t]*("|""")[^"]*$/) return first
+  if (!first_quote) first_quote = first
   for (at = first + 1; at <= count && !index(lines[at], "\""); at++) continue
   return lines[at] ~ /^[^"]*("|""")[ \t]*$/ && lines[at] !~ /=[ \t]*"[ \t]*$/ ? at : first
 }
@@ -71,13 +87,27 @@ function classify(at,   text, name) {
     name = trim(text)
     sub(/\][ \t]*([#;].*)?$/, "", name)
     names[++parts] = trim(substr(name, 2))
+    name = letters_of(names[parts])
+    alike[name, ++alike_count[name]] = parts
     part_start[parts] = at
     setting = 0
   } else {
     setting = at
     setting_end[at] = closing_line(at)
     indent[parts] = indent_of(text)
-    if (separator == "" && match(text, /[ \t]?=[ \t]?[^ \t]/)) separator = RLENGTH > 2 ? " = " : "="
+    if (file_separator != "" || !match(text, /[ \t]?=[ \t]?[^ \t]/)) return
+    file_separator = RLENGTH > 2 ? " = " : "="
+    separator_line = at
+  }
+}
+
+function classify_from(first,   at) {
+  setting = 0
+  for (at = first; at <= count; at++) {
+    classify(at)
+    part_of[at] = parts
+    if (!(at in is_remark)) part_end[parts] = at
+    if (index(lines[at], "\r")) has_returns = 1
   }
 }
 
@@ -93,12 +123,23 @@ function is_meant(part,   at) {
   return 1
 }
 
+# `alike` has the parts by the letters of their names.
+function find_meant(   name, at) {
+  if (!("section" in wish)) return note_if_meant(0)
+  name = letters_of(wish["section"])
+  for (at = 1; at <= alike_count[name]; at++) note_if_meant(alike[name, at])
+}
+
+function note_if_meant(part) { if (is_meant(part)) { meant[++meant_count] = part; meant_parts[part] } }
+
 function line_for(key, value) { return value == FLAG ? key : trim(key separator value) }
-function add_after(at, text) { added[at] = added[at] text ending[1] newline }
+function keep_up_to(at) { if (at < last_kept) last_kept = at }
+function add_after(at, text) { added[at, ++added_count[at]] = text; keep_up_to(at) }
 function report_head(number, text) { if (report) print "new", number, text }
 
 function drop(number, from, to,   at) {
   differs[number]
+  keep_up_to(from - 1)
   for (at = from; at <= to; at++) {
     if (number > 0 && (at in is_remark)) continue
     dropped[at]
@@ -118,7 +159,12 @@ function place_for(part, key,   at, text, busy_until) {
   return part_end[part] + 0
 }
 
-function report_like(number, form, at) { if (report && (form == "both" || !("exactKeys" in wish))) print "like", number, form, at }
+function report_like(number, form, at) {
+  if (form != "both" && ("exactKeys" in wish)) return
+  has_like = 1
+  if (report) print "like", number, form, at
+}
+
 function spelling_in(text, key) { return substr(text, length(indent_of(text)) + 1, length(key)) }
 
 # Python reads a deeper line as a part of the value above it, and Samba as a setting.
@@ -191,34 +237,46 @@ function add_section(   number, at, is_needed) {
 
 function letters_of(text) { gsub(/[-_ \t"\047]/, "", text); return tolower(text) }
 
-# How a line that does not set a key resembles one that does, or "".
-function form_of(text, key,   rest) {
+# How a line that does not set a key resembles one that does, or "". Each form has the key's letters.
+function form_of(text, key, letters,   rest) {
+  if (!index(letters_of(text), letters)) return ""
   if (sets(tolower(text), tolower(key))) return "case"
   rest = text
   if (sub(/^[ \t]*export[ \t]+/, "", rest) && sets(rest, key)) return "export"
-  if (sets(letters_of(text), letters_of(key))) return "spelling"
+  if (sets(letters_of(text), letters)) return "spelling"
   rest = tolower(trim(text))
   return index(rest, tolower(key)) == 1 && substr(rest, length(key) + 1) ~ /^[ \t]+[^=]+$/ ? "space" : ""
 }
 
-function report_forms(number,   key, at, form, is_new) {
+function report_forms(number,   key, letters, at, form, is_new, from, to) {
   key = keys[number]
-  is_new = value_count[number] && !has_setting(0, key, ANY)
-  for (at = 1; at <= count; at++) {
+  letters = letters_of(key)
+  is_new = !("section" in wish) && value_count[number] && !has_setting(0, key, ANY)
+  from = 1
+  to = count
+  # no form outside of its section applies then
+  if (("section" in wish) && parts && !has_returns) {
+    if (!meant_count) return
+    from = part_start[meant[1]]
+    to = part_end[meant[meant_count]]
+  }
+  for (at = from; at <= to; at++) {
     form = ""
     if (index(lines[at], "\r" key)) form = "return"
     else if (!(at in setting_end) || (at in dropped)) continue
-    else if (part_of[at] in meant_parts) { if ((form = form_of(lines[at], key)) && is_declared(lines[at])) continue }
-    else if (!("section" in wish) && is_new && sets(lines[at], key)) form = "section"
+    else if (part_of[at] in meant_parts) { if ((form = form_of(lines[at], key, letters)) && is_declared(lines[at])) continue }
+    else if (is_new && sets(lines[at], key)) form = "section"
     else if (!parts && sets(lines[at], key)) form = "top"
     if (form) { report_like(number, form, at); return }
   }
 }
 
-function report_headers(name,   part) {
-  for (part = 1; part <= parts; part++)
-    if (fold(names[part]) != fold(name) && letters_of(names[part]) == letters_of(name))
-      report_like(0, tolower(names[part]) == tolower(name) ? "case" : "spelling", part_start[part])
+function report_headers(name,   letters, at, part) {
+  letters = letters_of(name)
+  for (at = 1; at <= alike_count[letters]; at++) {
+    part = alike[letters, at]
+    if (fold(names[part]) != fold(name)) report_like(0, tolower(names[part]) == tolower(name) ? "case" : "spelling", part_start[part])
+  }
 }
 
 # A section has the empty line that `add_section` puts before it. The first of a file has that of the next.
@@ -245,41 +303,89 @@ function split_at_returns(text,   at) {
   for (at = 1; at <= count; at++) ending[at] = "\r"
 }
 
-BEGIN { newline = "\n"; FLAG = "\nflag"; ANY = "\nany"; count = parts = 0 }
-NR == FNR { read_wish(); next }
-{ read_line($0) }
-
-END {
-  if (count == 1 && index(lines[1], "\r")) split_at_returns(lines[1] "")
-  for (at = 1; at <= count; at++) {
-    classify(at)
-    part_of[at] = parts
-    if (!(at in is_remark)) part_end[parts] = at
-  }
-  if ("separator" in wish) separator = wish["separator"]
-  if (separator == "") separator = wish["usual"]
-  if (count > ended) ending[count] = ending[1]
-  for (part = 0; part <= parts; part++) if (is_meant(part)) { meant[++meant_count] = part; meant_parts[part] }
-  if ("outline" in wish) {
-    for (at = 1; newline != "" && at <= meant_count; at++) print_outline(meant[at])
-    exit
-  }
+# Notes the lines that go and come. Returns whether anything differs.
+function compare(   at, number) {
+  last_kept = count
   if ("absent" in wish) {
     for (at = 1; at <= meant_count; at++) drop(0, part_start[meant[at]], part_end[meant[at]])
   } else if (meant_count) {
     for (number = 1; number <= key_count; number++) set_in_parts(number)
     if ("exclusive" in wish) for (at = 1; at <= meant_count; at++) drop_undeclared(meant[at])
   } else add_section()
-  # a repeated header either continues its section, or begins another thing, such as a peer of WireGuard
-  if (meant_count > 1 && !("chosen" in wish)) for (number in differs) refusal = "repeated"
+  for (number = 1; number <= key_count; number++) report_forms(number)
+  if (("section" in wish) && !meant_count) report_headers(wish["section"])
+  for (number in differs) return 1
+  return 0
+}
 
-  if (report) {
-    for (number = 1; number <= key_count; number++) report_forms(number)
-    if (("section" in wish) && !meant_count) report_headers(wish["section"])
-    for (number in differs) print "differs", number
-    if (refusal) print refusal
-    exit
+# A repeated header either continues its section, or begins another thing, such as a peer of WireGuard.
+function is_repeated() { return meant_count > 1 && !("chosen" in wish) }
+
+function print_report(   is_different, number) {
+  is_different = compare()
+  for (number in differs) print "differs", number
+  if (is_different && is_repeated()) print "repeated"
+  printf "\n%cfound\n", 0
+}
+
+# Forgets how the lines were classified, from the start of this part on.
+function forget_from(part, first,   at) {
+  for (at = first; at <= count; at++) { delete setting_end[at]; delete is_remark[at] }
+  for (; parts >= part; parts--) {
+    if (parts) alike_count[letters_of(names[parts])]--
+    delete part_end[parts]
+    delete indent[parts]
   }
-  printf "%s%s", mark, added[0]
-  for (at = 1; at <= count; at++) printf "%s%s", ((at in dropped) ? "" : lines[at] ending[at] newline), added[at]
+  if (parts < 0) parts = 0
+  if (separator_line >= first) file_separator = ""
+  if (first_quote >= first) first_quote = 0
+}
+
+# Makes the noted changes. The parts before them stay classified, unless a quote there makes later lines matter.
+function commit(   part, first, at, number, texts, ends, total, usual_end) {
+  part = part_of[first_quote && first_quote < last_kept ? first_quote : last_kept] + 0
+  first = part ? part_start[part] : 1
+  usual_end = ending[1]
+  for (at = part ? first : 0; at <= count; at++) {
+    if (at && !(at in dropped)) { texts[++total] = lines[at]; ends[total] = ending[at] }
+    if (!(at in added_count)) continue
+    for (number = 1; number <= added_count[at]; number++) { texts[++total] = added[at, number]; ends[total] = usual_end }
+  }
+  forget_from(part, first)
+  for (at = first; at <= count; at++) { delete lines[at]; delete ending[at] }
+  count = first - 1
+  for (at = 1; at <= total; at++) { lines[++count] = texts[at]; ending[count] = ends[at] }
+  classify_from(first)
+}
+
+function edit(   is_different) {
+  is_different = compare()
+  if (is_different && is_repeated()) exit 4
+  if (has_like) exit 5
+  if (is_different) commit()
+  return is_different
+}
+
+BEGIN { newline = "\n"; FLAG = "\nflag"; ANY = "\nany"; count = parts = 0; declarations = 1 }
+NR == FNR && $0 == "next" { declarations++; next }
+NR == FNR { wish_lines[declarations, ++wish_count[declarations]] = $0; next }
+{ read_line($0) }
+
+END {
+  if (count == 1 && index(lines[1], "\r")) split_at_returns(lines[1] "")
+  if (count > ended) ending[count] = ending[1]
+  classify_from(1)
+  for (declaration = 1; declaration <= declarations; declaration++) {
+    choose_wishes(declaration)
+    find_meant()
+    if ("outline" in wish) {
+      for (at = 1; newline != "" && at <= meant_count; at++) print_outline(meant[at])
+    } else if (report) print_report()
+    else if (edit()) is_edited = 1
+    split("", dropped); split("", added); split("", added_count)
+  }
+  if (report) exit
+  if (!is_edited && closes != "true") exit 3
+  printf "%s", mark
+  for (at = 1; at <= count; at++) printf "%s", lines[at] ending[at] newline
 }

@@ -16,7 +16,8 @@ import {
   type IniHave,
   type IniWant,
   iniChanges,
-  iniEdit,
+  iniOptions,
+  iniStep,
   onlyRemoves,
   parseIni,
   probeIni,
@@ -63,9 +64,14 @@ export const iniType: ResourceType<IniWant, IniHave> = {
   ...editing<IniWant, IniHave>({
     name: 'ini',
     pathOf: (_, { path }) => path,
-    print: (_, want) => probeIni(want),
+    print: (path, parts) =>
+      probeIni(
+        path,
+        parts.map(({ want }) => want),
+      ),
     parse: parseIni,
-    editOf: (_, want) => iniEdit(want),
+    optionsOf: iniOptions,
+    stepOf: iniStep,
   }),
   effect: 'files',
   observes: (_, { path }, have) => sharedPaths(path, have),

@@ -2,11 +2,11 @@
 
 import { type Change, creation, type PlanSoFar } from '../../declare/resource.ts'
 import { hostFunctions } from '../../local/host-script.ts'
-import { quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import type { Validation } from '../common/replace.ts'
-import { type Anchor, type Edit, forGrep, propertyIn, requireFile, type SharedFile, splicing } from './edit.ts'
+import { type Anchor, forGrep, propertyIn, requireFile, type SharedFile } from './edit.ts'
 import { isPublic } from './old-content.ts'
+import { oneLine, placeOf, type Splice } from './splice.ts'
 
 const sh = hostFunctions('resources/files/line.sh')
 
@@ -71,17 +71,12 @@ export const lineChanges = (want: LineWant, have: LineHave, plan?: PlanSoFar): r
   return [{ property: propertyIn('line', have), from, to, ...(isBeside && { was: 'recurring' as const }) }]
 }
 
-const rangesOf = (want: LineWant): string => {
-  const { line, anchor, occurrence = 'last', alone = false, asLineinfile } = want
-  const pattern = patternOf(want)
-  if (line === undefined) return sh.call('print_removed_ranges', pattern)
+export const lineSplice = (want: LineWant): Splice => {
+  const { anchor, occurrence = 'last', alone, asLineinfile } = want
+  const [text, pattern] = [revealed(want.line) as string | undefined, patternOf(want)]
+  if (text === undefined) return { kind: 'remove', words: [{ pattern }] }
   const isFirst = occurrence === 'first' || (asLineinfile && anchor?.[0] === forGrep(/^/))
-  const insertion = [isFirst ? 'first' : 'last', ...(anchor ?? [])]
-  return sh.call('print_line_ranges', pattern, preferredOf(want) ?? pattern, occurrence, alone, ...insertion)
-}
-
-export const lineEdit = (want: LineWant, closes: boolean): Edit => {
-  const text = revealed(want.line) as string | undefined
-  const lines = text === undefined ? undefined : `printf '%s\\n' ${quote(text)}`
-  return { ...want, closes, ...splicing(lines, rangesOf(want)) }
+  const [lines, place] = [oneLine(text), placeOf(isFirst ? 'first' : 'last', anchor)]
+  if (alone) return { kind: 'alone', lines, words: [{ pattern }, ...place] }
+  return { kind: 'line', lines, words: [{ pattern }, { pattern: preferredOf(want) ?? pattern }, occurrence, ...place] }
 }

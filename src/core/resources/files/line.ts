@@ -2,6 +2,7 @@ import { factory } from '../../declare/mistakes.ts'
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType, writtenBy } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
+import { sequence } from '../../local/host-script.ts'
 import { isSecret, revealed } from '../../secrets/secret.ts'
 import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
@@ -9,13 +10,13 @@ import { needPath } from '../common/need.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { anchorOf, editedAt, forGrep, literally, parseShared, sharedPaths } from './edit.ts'
-import { editing } from './edit-type.ts'
+import { eachMember, editing } from './edit-type.ts'
 import {
   findLines,
   type LineHave,
   type LineWant,
   lineChanges,
-  lineEdit,
+  lineSplice,
   type Occurrence,
   prepareSearch,
 } from './line-script.ts'
@@ -28,6 +29,7 @@ import {
   type SharingOptions,
   withSecretsOfFile,
 } from './shared-secrets.ts'
+import { splicing } from './splice.ts'
 
 const LINE_OPTIONS = {
   ...VALIDATION,
@@ -59,10 +61,10 @@ export const lineType: ResourceType<Want, LineHave> = {
   ...editing<Want, LineHave>({
     name: 'line',
     pathOf: (_, { path }) => path,
-    prepare: prepareSearch,
-    print: (_, want) => findLines(want.path, want),
+    print: (path, parts) => sequence(prepareSearch(path), eachMember(parts.map(({ want }) => findLines(path, want)))),
     parse: parseShared,
-    editOf: (_, want) => lineEdit(want, closes(want)),
+    optionsOf: (want) => ({ ...want, onlyRemoves: want.line === undefined, closes: closes(want) }),
+    stepOf: (wants) => splicing(wants.map(lineSplice)),
   }),
   effect: 'files',
   observes: (_, { path }, have) => sharedPaths(path, have),

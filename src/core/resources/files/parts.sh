@@ -1,6 +1,6 @@
 # shellcheck shell=dash
 # A finder looks for a part of the file `edited`. It prints nothing if the part is missing, `edited` if it differs, and
-# `full` if it holds more. Otherwise it prints its ranges for `splice_lines`.
+# `full` if it holds more. Otherwise it prints `FROM TO` for each range of its lines.
 . ./ini.sh
 
 # Prints the trace of stdin, as `traceOf` of declare/things.ts does.
@@ -15,7 +15,7 @@ probe_part() {
   shift
   ranges=$("$@") || exit
   printf '%s\n' "$ranges"
-  printf '%s\n' "$ranges" | while read -r from to _; do
+  printf '%s\n' "$ranges" | while read -r from to; do
     [ -z "$to" ] || print_text "$edited" | LC_ALL=C sed -n "$from,${to}s/^/= /p"
   done
 }
@@ -27,12 +27,13 @@ lacks_part() {
   [ ! -e "$edited" ] || { [ -f "$edited" ] && ranges=$("$@") && [ -z "$ranges" ]; }
 }
 
-# print_part_ranges FINDER ARGUMENT…
-# It ends the script unless the part is unchanged.
-print_part_ranges() {
+# remove_part FINDER ARGUMENT…
+# A step for `write_step`. It ends the script unless the part is unchanged.
+remove_part() {
   local ranges
   ranges=$("$@")
-  case $ranges in [0-9]*) printf '%s\n' "$ranges" ;; *) exit 0 ;; esac
+  case $ranges in [0-9]*) ;; *) exit 0 ;; esac
+  splice_lines : "$(printf '%s\n' "$ranges" | sed 's/^/range 0 /')"
 }
 
 # find_own_line BYTES TRACE PATTERN
@@ -50,7 +51,7 @@ find_own_line() {
   case $found in
     '') [ -z "$pattern" ] || find_lines "$pattern"; [ -z "$found" ] || echo edited ;;
     *[!0-9]*) echo edited ;;
-    *) echo "$found $found drop" ;;
+    *) echo "$found $found" ;;
   esac
 }
 
@@ -64,7 +65,7 @@ find_own_block() {
   case $first:$found in
     :) return ;;
     :* | *: | *[!0-9:]*) ;;
-    *) [ "$(print_text "$edited" | sed -n "$first,${found}p" | print_trace)" != "$1" ] || { echo "$first $found drop"; return; } ;;
+    *) [ "$(print_text "$edited" | sed -n "$first,${found}p" | print_trace)" != "$1" ] || { echo "$first $found"; return; } ;;
   esac
   echo edited
 }
@@ -73,7 +74,7 @@ find_own_block() {
 # The keys of WISHES are those of `where`, and then the wanted one. ini-parts.awk explains the rest.
 find_own_setting() {
   local outline line
-  outline=$(run_ini "$edited" "$1" 1 0) || return
+  outline=$(report_ini "$edited" "$1") || return
   printf '%s\n' "$outline" | while IFS= read -r line; do
     case $line in
       set*) echo "${line%%:*} $(printf %s "${line#*:}" | print_trace)" ;;

@@ -7,7 +7,7 @@ import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote } from '../../remote/shell.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import { eachProbe } from '../common/each.ts'
-import { asEditor, editedAt, editScript, literally, parseShared, sharedPaths, splicing } from './edit.ts'
+import { asEditor, editedAt, editScript, literally, parseShared, sharedPaths } from './edit.ts'
 import type { IniWant, Setting } from './ini-script.ts'
 import { type LineWant, lacksLine } from './line-script.ts'
 import { isPublic } from './old-content.ts'
@@ -178,8 +178,8 @@ const removalType = (name: string): ResourceType<Want, Have> => ({
     return changes.map((change) => ({ ...change, diff: { from, to: '' } }))
   },
   apply: ({ want }) => {
-    const ranges = sh.call('print_part_ranges', 'find_part')
-    const edit = sequence(findingAny(want), editScript(want.path, splicing(undefined, ranges)))
+    const step = sh.call('remove_part', 'find_part')
+    const edit = sequence(findingAny(want), editScript(want.path, step, { onlyRemoves: true }))
     return sequence(`[ -f ${quote(want.path)} ] || exit 0`, asEditor(want.path, edit))
   },
   sensitive: hasSecret,

@@ -1,5 +1,6 @@
 # shellcheck shell=dash
 # Source: mount(8), mountpoint(1)
+. ../files/edit.sh
 . ../common/fail.sh
 
 # find_hindrance PATH MOUNTS_NOW
@@ -83,4 +84,12 @@ remount_now() {
     if output=$(timeout 60 mount -o "$options" -- "$path" 2>&1); then return 0; fi
   done
   fail_with "$(printf '%s\n' "${output:-mount did not end}" | grep -v 'dmesg(1)' | paste -sd ' ')"
+}
+
+# refuse_repeated_mount PATTERN
+# Follows `begin_edit`.
+refuse_repeated_mount() {
+  local found=''
+  [ ! -f "$edited" ] || find_lines "$1"
+  case $found in *[!0-9]*) fail_with '/etc/fstab has two lines for it: remove one by hand' ;; esac
 }

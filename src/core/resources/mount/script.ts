@@ -1,11 +1,10 @@
 import { hostFunctions, sequence } from '../../local/host-script.ts'
-import { escapeField, quote } from '../../remote/shell.ts'
-import { failWith } from '../common/replace.ts'
-import { type Edit, editScript, literally, splicing } from '../files/edit.ts'
+import { escapeField } from '../../remote/shell.ts'
+import { type EditOptions, editScript, literally } from '../files/edit.ts'
+import { oneLine, placeOf, splicing } from '../files/splice.ts'
 import { fstabLine } from './mounts.ts'
 
 const sh = hostFunctions('resources/mount/mount.sh')
-const lines = hostFunctions('resources/files/line.sh')
 
 export const FSTAB = '/etc/fstab'
 
@@ -38,21 +37,29 @@ const remountTries = (fsType: string, { all, flags }: NonNullable<MountWork['rem
 /** For `grep -P`. */
 const patternOf = (path: string): string => `^[ \\t]*[^#\\s]\\S*[ \\t]+${literally(escapeField(path))}/*([ \\t]|$)`
 
-const editFstab = (edit: Edit): string => `(${editScript(FSTAB, edit)}
+const editFstab = (step: string, options: EditOptions): string => `(${editScript(FSTAB, step, options)}
 )
 # systemd makes its units from this file
 [ ! -d /run/systemd/system ] || timeout 60 systemctl daemon-reload`
 
 // Locates the line on the host at apply time, because another mount may have changed the file since the probe.
 export const lineScript = (fields: readonly string[]): string => {
-  const ranges = `find_lines ${quote(patternOf(fields[1] ?? ''))}; set -- $found
-[ $# -le 1 ] || ${failWith('/etc/fstab has two lines for it: remove one by hand')}
-echo "\${1:-0} \${1:-0}"`
-  return editFstab({ ...splicing(`printf '%s\\n' ${quote(fstabLine(fields))}`, ranges), create: '0644' })
+  const pattern = patternOf(fields[1] ?? '')
+  const step = sequence(
+    sh.call('refuse_repeated_mount', pattern),
+    splicing([
+      {
+        kind: 'line',
+        lines: oneLine(fstabLine(fields)),
+        words: [{ pattern }, { pattern }, 'last', ...placeOf('last')],
+      },
+    ]),
+  )
+  return editFstab(step, { onlyRemoves: false, create: '0644' })
 }
 
 export const removalScript = (path: string): string =>
   sequence(
     `[ ! -L ${FSTAB} ] || only_root ${FSTAB}`,
-    editFstab(splicing(undefined, lines.call('print_removed_ranges', patternOf(path)))),
+    editFstab(splicing([{ kind: 'remove', words: [{ pattern: patternOf(path) }] }]), { onlyRemoves: true }),
   )

@@ -60,17 +60,11 @@ list_locale() {
   locale_entry=$(print_supported_locale "$1")
   [ -n "$locale_entry" ] || fail_with "/usr/share/i18n/SUPPORTED does not have $1"
   begin_edit /etc/locale.gen false
-  write_steps 0644 splice_locale
+  write_step 0644 splice_locale
   end_edit
 }
 
-splice_locale() { splice_lines print_new_locale print_locale_range; }
+# The line takes the place of its comment.
+splice_locale() { splice_lines print_new_locale 'line 1 1 1 last last 0 0' "^#\\s*\\Q$locale_entry\\E\\s*\$"; }
 
 print_new_locale() { printf '%s\n' "$locale_entry"; }
-
-# The line takes the place of its comment.
-print_locale_range() {
-  local found
-  find_occurrence last "^#\\s*\\Q$locale_entry\\E\\s*\$"
-  echo "${found:-0} ${found:-0}"
-}

@@ -1,6 +1,8 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import test from 'ava'
 import { block, ini, line, type Resource } from '../../../../src/core/index.ts'
+import { hostFunctions } from '../../../../src/core/local/host-script.ts'
+import { revealed } from '../../../../src/core/secrets/secret.ts'
 import fc from '../../../property.ts'
 import { planned, toyHost, toyRun } from '../../converge/toy.ts'
 import { applyOnce, sandbox } from '../law.ts'
@@ -12,6 +14,7 @@ const EDITS: Readonly<Record<string, (path: string, key: string) => Resource>> =
   'no line': (path, key) => line(path, { match: new RegExp(`^${key}`), absent: true }),
   'a key': (path, key) => ini(path, { section: 's', settings: { [key]: 'new' } }),
   'no key': (path, key) => ini(path, { section: 's', settings: { [key]: null } }),
+  'a section': (path, key) => ini(path, { section: key, settings: { [key]: 'new' } }),
   'a block': (path, key) => block(path, { name: key, content: `${key} inside\n`, before: /^\[/ }),
 }
 
@@ -47,9 +50,29 @@ test('replaces a file once for many lines, and reads it with one probe', async (
   const web = () => KEYS.map((key) => line(`${at}/conf`, { line: key, create: true }))
   t.like(await toyRun([host], { web }), { exit: 0, summary: { hosts: { 'node-1': { changed: KEYS.length } } } })
   t.is(readFileSync(`${at}/conf`, 'utf8'), `${KEYS.join('\n')}\n`)
-  t.is(host.scripts.join('\n').match(/^write_steps /gm)?.length, 1)
+  t.is(host.scripts.join('\n').match(/^write_step /gm)?.length, 1)
   // the probe has a second form for a directory of a user
   t.is(host.scripts.findLast((script) => script.includes('describe_shared'))?.match(/^describe_shared /gm)?.length, 2)
+})
+
+for (const kind of ['a line', 'a section', 'a block'])
+  test(`starts awk once for all edits of a file, with ${kind} each`, async (t) => {
+    const path = `${sandbox(t)}/conf`
+    writeFileSync(path, '')
+    const edits = KEYS.flatMap((key) => EDITS[kind]?.(path, key) ?? [])
+    const made = await edits[0]?.type.batches?.applyAll?.(edits as never)
+    const [all] = made as readonly { text: string }[]
+    const counting = `awk() { case $* in *ended=*) echo started >&2 ;; esac; command awk "$@"; }`
+    t.like(await fragment(`${counting}\n${revealed(all?.text)}`), { code: 0, stderr: 'started\n' })
+    t.regex(readFileSync(path, 'utf8'), /a.*f/s)
+  })
+
+test('removes ranges that overlap', async (t) => {
+  const at = sandbox(t)
+  writeFileSync(`${at}/conf`, '1\n2\n3\n4\n5\n')
+  const step = hostFunctions('resources/files/edit.sh').call('splice_lines', ':', 'range 0 1 3\nrange 0 3 4')
+  t.like(await fragment(`edited=${at}/conf tmp=${at}/new\n${step}`), { code: 0 })
+  t.is(readFileSync(`${at}/new`, 'utf8'), '5\n')
 })
 
 test('blames only the line whose pattern the host rejects', async (t) => {
