@@ -87,11 +87,11 @@ find_lines() {
 # A step that makes the EDITS of splice.awk. The function prints their new lines. Each PATTERN is searched once, in the old
 # and the new lines together.
 splice_lines() {
-  local room="${tmp%/*}" file="$edited" ended status=0
+  local room="${tmp%/*}" file="$edited" why ended status=0
   [ -f "$file" ] || file=/dev/null
   "$1" >"$room/lines"
   shift
-  print_text "$file" "$room/lines" >"$room/text" || fail_with 'the file cannot be searched'
+  why=$(print_text "$file" "$room/lines" 2>&1 >"$room/text") || fail_with "${why:-the file cannot be searched}"
   ended=$(wc -l <"$file")
   print_splices "$room/text" "$@" |
     file=$file lines=$room/lines LC_ALL=C awk -v ended="$ended" -f splice.awk >"$tmp" || status=$?

@@ -16,6 +16,10 @@ const FORMS: Readonly<Record<string, (name: string) => readonly [problem: string
     'give the file one kind of line end',
   ],
   deeper: (name) => [`is indented, so it may continue the value of ${name}`, `remove it by hand. ${OR_EXACT}`],
+  quote: (name) => [
+    `has a quote that may end the value of ${name}, or belong to a line of its own`,
+    'close or remove that value by hand',
+  ],
   both: (name) => [
     `has ${name} in a second spelling, which ignoreCase would delete`,
     'leave out ignoreCase, and declare both spellings, with null for one that must go',

@@ -78,7 +78,7 @@ function closing_line(first,   at) {
 }
 
 # Part 0 precedes the first header. `setting_end` has the last line of each setting, by its first.
-function classify(at,   text, name) {
+function classify(at,   text, name, last) {
   text = lines[at]
   if (setting && at <= setting_end[setting]) return
   if (text ~ /^[ \t]*([#;!]|$)/) is_remark[at]
@@ -93,7 +93,9 @@ function classify(at,   text, name) {
     setting = 0
   } else {
     setting = at
-    setting_end[at] = closing_line(at)
+    setting_end[at] = last = closing_line(at)
+    # it may as well be a line of its own, after a quote that was never closed
+    if (last > at && (looks_like_setting(lines[last]) || lines[last] ~ /^[ \t]*[#;]/)) is_unclear_end[last]
     indent[parts] = indent_of(text)
     if (file_separator != "" || !match(text, /[ \t]?=[ \t]?[^ \t]/)) return
     file_separator = RLENGTH > 2 ? " = " : "="
@@ -141,6 +143,7 @@ function drop(number, from, to,   at) {
   differs[number]
   keep_up_to(from - 1)
   for (at = from; at <= to; at++) {
+    if (at in is_unclear_end) report_like(number, "quote", at)
     if (number > 0 && (at in is_remark)) continue
     dropped[at]
     if (report) print "old", number, lines[at]
@@ -160,7 +163,7 @@ function place_for(part, key,   at, text, busy_until) {
 }
 
 function report_like(number, form, at) {
-  if (form != "both" && ("exactKeys" in wish)) return
+  if (form != "both" && form != "quote" && ("exactKeys" in wish)) return
   has_like = 1
   if (report) print "like", number, form, at
 }
@@ -330,7 +333,7 @@ function print_report(   is_different, number) {
 
 # Forgets how the lines were classified, from the start of this part on.
 function forget_from(part, first,   at) {
-  for (at = first; at <= count; at++) { delete setting_end[at]; delete is_remark[at] }
+  for (at = first; at <= count; at++) { delete setting_end[at]; delete is_remark[at]; delete is_unclear_end[at] }
   for (; parts >= part; parts--) {
     if (parts) alike_count[letters_of(names[parts])]--
     delete part_end[parts]

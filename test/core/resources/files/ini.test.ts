@@ -91,6 +91,8 @@ const OTHER_FORMS: readonly (readonly [text: string, refusal: RegExp, options?: 
   ['[s]\n"max_age" = 1\n', /with other dashes/],
   ['[s]\nmax_age 1\n', /without "="/],
   ['[s]\na = 1\rmax_age = 1\n', /after a lone CR/],
+  ['[s]\nmax_age = "open\n[t]\nsize = 5"\n', /^line 4 has a quote that may end the value of max_age/],
+  ['[s]\na = "open\n[t]\n; 5"\n', /^line 4 has a quote/, { section: 's', absent: true, exactKeys: true }],
   ['max_age = 1\n', /outside of any section/],
   ['export PORT=1\n', /after "export"/, { settings: { PORT: null } }],
   ['[s]\nport = 1\n', /in a section/, { settings: { port: 2 } }],
@@ -118,6 +120,17 @@ test('rejects a file that has a key or section in another form', async (t) => {
     t.not((await applyOnce(ini(path, options))).code, 0, text)
     t.is(readFileSync(path, 'utf8'), text)
   }
+})
+
+test('removes no further lines after an earlier edit has changed which quote ends a value', async (t) => {
+  const { at, shell, errors } = wholeRuns(t)
+  const text = '[a]\nt="open\n[keep]\nimportant=1\n[b]\nname="x"\nsize=5"'
+  writeFileSync(`${at}/app.ini`, text)
+  const edit = (section: string, settings: Readonly<Record<string, string | null>>) =>
+    ini(`${at}/app.ini`, { section, settings })
+  const error = await errors(edit('b', { name: null }), edit('a', { t: 'fixed' }))
+  t.regex(await shell('cat app.ini'), /\[keep\]\nimportant=1\n\[b\]/)
+  t.regex(error, /in another form|has a quote/)
 })
 
 test('plans the lines that it writes, and a shell can read a new .env', async (t) => {

@@ -92,5 +92,7 @@ test('adds no line if the program that reads the file fails silently', async (t)
   const { text } = await applyOnce(line(path, { match: /^a=/, line: 'a=2' }))
   writeFileSync(path, 'a=1\n')
   t.like(await fragment(`sed() { return 4; }\n${text}`), { code: 1, stderr: 'the file cannot be searched\n' })
+  const full = `sed() { echo No space left on device >&2; return 4; }\n${text}`
+  t.like(await fragment(full), { code: 1, stderr: 'No space left on device\n' })
   t.is(readFileSync(path, 'utf8'), 'a=1\n')
 })
