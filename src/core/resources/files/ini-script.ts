@@ -100,7 +100,8 @@ const settingChanges = (want: IniWant, have: IniHave, plan: PlanSoFar): readonly
     throw new ProbeError('the file has this section several times', {
       hint: "choose one by its settings, as in where: { Name: 'a' }, or all with where: {}",
     })
-  refuseOtherForms(have.lines, [`[${want.section}]`, ...want.settings.map(([key]) => key)])
+  const whole = want.section === undefined ? 'another key' : `[${want.section}]`
+  refuseOtherForms(have.lines, [whole, ...want.settings.map(([key]) => key)])
   const wholeSection: Setting = [want.absent ? 'section' : 'other keys', []]
   return [wholeSection, ...want.settings].flatMap((setting, number) => {
     if (!have.lines.includes(`differs ${number}`)) return []

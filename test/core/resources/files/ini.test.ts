@@ -93,6 +93,7 @@ const OTHER_FORMS: readonly (readonly [text: string, refusal: RegExp, options?: 
   ['[s]\na = 1\rmax_age = 1\n', /after a lone CR/],
   ['[s]\nmax_age = "open\n[t]\nsize = 5"\n', /^line 4 has a quote that may end the value of max_age/],
   ['[s]\na = "open\n[t]\n; 5"\n', /^line 4 has a quote/, { section: 's', absent: true, exactKeys: true }],
+  ['a = "open\nsize = 5"\n', /may end the value of another key,/, { settings: { b: 1 }, exclusive: true }],
   ['max_age = 1\n', /outside of any section/],
   ['export PORT=1\n', /after "export"/, { settings: { PORT: null } }],
   ['[s]\nport = 1\n', /in a section/, { settings: { port: 2 } }],
