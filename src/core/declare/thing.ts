@@ -21,6 +21,11 @@ export type Thing = Readonly<{
    * its resource, or an `Unknown`. Default: the plan decides.
    */
   isMissing?: ((have: never) => string) | undefined
+  /**
+   * @internal In place of `isMissing`, if one search serves many things. A script that prints the note of each missing
+   * one. The things have one path, and a note has only letters, digits and spaces.
+   */
+  printMissing?: ((things: readonly Readonly<{ thing: Thing; note: string }>[]) => string) | undefined
   /** True: it only comes with another thing, as a parent directory does. No run mentions it unless it removes it. */
   isImplied?: true | undefined
   /** Whether this observation of its resource shows Caravan's mark. It is called only for Caravan's own roles. */

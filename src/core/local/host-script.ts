@@ -28,8 +28,9 @@ const scopeOf: (file: string) => ReadonlyMap<string, Definition> = cached((file)
 const emitted = new Map<string, string>()
 
 const emit = ({ name, file, text }: Definition): string => {
-  const inlined = text.replaceAll(/-f (\S+\.awk)\b|"\$\(script_of (\w+)\)"/g, (_, awk, callee) =>
-    quote(awk ? textOf(join(dirname(file), awk)).trim() : `${definitionsOf(file, callee).join('')}${callee} "$@"`),
+  const programOf = (names: string) => names.split(' -f ').map((name) => textOf(join(dirname(file), name)).trim())
+  const inlined = text.replaceAll(/-f (\S+\.awk(?: -f \S+\.awk)*)\b|"\$\(script_of (\w+)\)"/g, (_, awk, callee) =>
+    quote(awk ? programOf(awk).join('\n') : `${definitionsOf(file, callee).join('')}${callee} "$@"`),
   )
   emitted.set(name, inlined)
   return inlined

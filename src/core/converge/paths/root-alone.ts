@@ -73,8 +73,15 @@ const targetsOf = (resources: readonly Resource[]): readonly string[] => [
 /** The most resources in one probe fragment. A shell's loops over its arguments take quadratic time. */
 const PART = 200
 
-export const inParts = <T>(items: readonly T[]): readonly (readonly T[])[] =>
-  Array.from({ length: Math.ceil(items.length / PART) }, (_, index) => items.slice(index * PART, (index + 1) * PART))
+export const inParts = (resources: readonly Resource[]): readonly (readonly Resource[])[] => {
+  const numbers = new Map<unknown, number>()
+  const partOf = (resource: Resource, index: number): number => {
+    const key = resource.type.batches?.sharesProbe?.(resource.id, resource.want) ?? index
+    if (!numbers.has(key)) numbers.set(key, Math.floor(numbers.size / PART))
+    return numbers.get(key) as number
+  }
+  return [...Map.groupBy(resources, partOf).values()]
+}
 
 type Group = Readonly<{ written: Written; resources: readonly Resource[] }>
 
@@ -87,8 +94,8 @@ const groupsOf = (resources: readonly Resource[]): readonly Group[] => {
   // variants of a type have one name, and may have another probe
   return [...Map.groupBy(able, ({ resource }) => resource.type.probe).values()]
     .flatMap((ofType) => [...Map.groupBy(ofType, ({ written }) => targetOf(written)).values()])
-    .flatMap(inParts)
-    .map((group) => ({ written: group[0]?.written as Written, resources: group.map(({ resource }) => resource) }))
+    .flatMap((group) => inParts(group.map(({ resource }) => resource)))
+    .map((part) => ({ written: unpinnedOf(part[0] as Resource)[0] as Written, resources: part }))
 }
 
 const NOT_WRITABLE = 73

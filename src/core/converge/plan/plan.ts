@@ -251,7 +251,10 @@ const planEntry = (
     const changes = type.diff(want, have, {
       follows: followsIn(planned),
       triggersRestart,
-      earlierSteps: earlierStepsOf(entry.resource, planned),
+      // few types ask, and thousands of removals may be steps of one thing
+      get earlierSteps() {
+        return earlierStepsOf(entry.resource, planned)
+      },
       nothingBefore: !earlier,
       nothingBeforePlay: !before.changes,
       heldSecret,

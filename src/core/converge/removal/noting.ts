@@ -14,13 +14,15 @@ const conditionOf = ({ isMissing }: Thing, { changes, have }: Planned): string |
 
 /** The lines before the fragment of these works. A full disk must not stop the change that would free it. */
 export const noteCreatedScript = (works: readonly Planned[]): string => {
-  const notes = works.flatMap((work) =>
-    (work.newThings ?? []).flatMap((thing) => {
-      const condition = conditionOf(thing, work)
-      return condition === undefined
-        ? []
-        : compose`if { ${condition}\n} >/dev/null; then echo ${keysOf(thing).join(' ')}; fi`
-    }),
+  const things = works.flatMap((work) =>
+    (work.newThings ?? []).map((thing) => ({ thing, work, note: keysOf(thing).join(' ') })),
   )
+  const notes = [...Map.groupBy(things, ({ thing }) => thing.printMissing)].flatMap(([printMissing, own]) => {
+    if (printMissing !== undefined) return [...Map.groupBy(own, ({ thing }) => thing.path).values()].map(printMissing)
+    return own.flatMap(({ thing, work, note }) => {
+      const condition = conditionOf(thing, work)
+      return condition === undefined ? [] : compose`if { ${condition}\n} >/dev/null; then echo ${note}; fi`
+    })
+  })
   return notes.length === 0 ? '' : compose`{\n${sequence(...new Set(notes))}\n} 2>/dev/null >>${CREATED} || :`
 }

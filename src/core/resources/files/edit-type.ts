@@ -2,6 +2,7 @@
 import { type ApplyInput, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { consecutive } from '../../local/consecutive.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
+import { quote } from '../../remote/shell.ts'
 import { fileProbe, groupProbe } from '../common/each.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { asEditor, type EditOptions, editScript } from './edit.ts'
@@ -13,9 +14,13 @@ type Editor<Want, Have> = Readonly<{
   pathOf: (id: string, want: Want) => string
   /** A script that prints these parts of a file that exists, each with the end that `probe_member` gives it. */
   print: (path: string, parts: readonly Resource<Want>[]) => string
+  /** True: `print` reads the file once for all parts, so a probe does not split them. */
+  readsOnce?: boolean
   /** Gets the line of `describe_shared`, and the output of `print` for one part. */
   parse: (output: string) => Have
   optionsOf: (want: Want) => EditOptions
+  /** True: the apply does nothing if an earlier change has put something else at the path. */
+  onlyIfFile?: true
   /** The step that makes these edits of one file, in their order. */
   stepOf: (wants: readonly [Want, ...Want[]]) => string
 }>
@@ -61,13 +66,15 @@ export const editing = <Want, Have>(
   // the first edit has the options of all
   const applying = ([first, ...more]: readonly [Edit, ...Edit[]]): string => {
     const step = editor.stepOf([first.want, ...more.map(({ want }) => want)])
-    return asEditor(first.path, editScript(first.path, step, first), first.closes)
+    const edit = asEditor(first.path, editScript(first.path, step, first), first.closes)
+    return editor.onlyIfFile ? sequence(`[ -f ${quote(first.path)} ] || exit 0`, edit) : edit
   }
   return {
     name: editor.name,
     ...probeOf(editor),
     apply: (input) => applying([editOf(input)]),
     batches: {
+      ...(editor.readsOnce && { sharesProbe: editor.pathOf }),
       applyAll: (inputs) =>
         consecutive(inputs.map(editOf), isJoined).map((edits) => ({ count: edits.length, text: applying(edits) })),
     },

@@ -94,7 +94,7 @@ splice_lines() {
   why=$(print_text "$file" "$room/lines" 2>&1 >"$room/text") || fail_with "${why:-the file cannot be searched}"
   ended=$(wc -l <"$file")
   print_splices "$room/text" "$@" |
-    file=$file lines=$room/lines LC_ALL=C awk -v ended="$ended" -f splice.awk >"$tmp" || status=$?
+    file=$file lines=$room/lines LC_ALL=C awk -v ended="$ended" -f line-list.awk -f splice.awk >"$tmp" || status=$?
   case $status in
     3) exit 0 ;;
     4) fail_with 'its markers are not one BEGIN followed by one END' ;;

@@ -1,35 +1,109 @@
-# Reads the outline of ini.awk, with a trace in place of each value, and prints what a finder of parts.sh prints.
-# `where` has the traces of the first keys, which choose the section. `wanted` is one of these:
+# Finds recorded keys and sections in the file of ini-file.awk, and prints what a finder of parts.sh prints. awk cannot
+# compute a trace, so with the variable `lists` it only prints `value TEXT` for each value that it must compare. The
+# wishes of the second pass start with `traced TRACE value TEXT` for each.
+#
+# A declaration also has a `label`. `choosers` has the traces of its first keys, which choose the section. It `finds`:
 #
 #   key      all lines of the last key, which must have exactly these `traces`
 #   value    its line with that trace
-#   section  the section, which must have nothing but the keys of `where`
-function end_part(   number) {
-  for (number = 1; number <= where_count; number++) if (!(number in chosen)) return
-  if (wanted == "section") {
-    if (others) verdict = "full"
-    ranges = ranges first " " last "\n"
-  } else if (values != "") {
-    if (values != " " traces) verdict = "edited"
-    ranges = ranges own
+#   section  the section, which must have nothing but the first keys
+function trace_at(line, key,   text) {
+  sets(lines[line], key)
+  text = setting_end[line] != line ? "" : tail == FLAG ? "flag" : "=" tail
+  if (lists && !(text in trace_of)) print "value", text
+  return trace_of[text] ""
+}
+
+# Notes once which parts of the declaration's section have each trace of a key. Returns the name of that survey.
+function survey(key,   name, part, found, total, at, trace) {
+  name = ("ignoreCase" in wish) SUBSEP (("section" in wish) ? wish["section"] : "") SUBSEP key
+  if (name in surveyed) return name
+  surveyed[name]
+  find_meant()
+  for (part = 1; part <= meant_count; part++) {
+    total = find_settings(meant[part], key, found)
+    for (at = 1; at <= total; at++) {
+      if ((name, trace = trace_at(found[at], key), meant[part]) in holds) continue
+      holds[name, trace, meant[part]]
+      holders[name, trace, ++holder_count[name, trace]] = meant[part]
+    }
+  }
+  return name
+}
+
+# Sets `meant` and `meant_count`, starting from the rarest value.
+function find_chosen(   number, values, rarest, at, part) {
+  if (!chooser_count) return find_meant()
+  for (number = 1; number <= chooser_count; number++) {
+    values[number] = survey(keys[number]) SUBSEP choosers[number]
+    if (number == 1 || holder_count[values[number]] < holder_count[rarest]) rarest = values[number]
+  }
+  meant_count = 0
+  for (at = 1; at <= holder_count[rarest]; at++) {
+    part = holders[rarest, at]
+    for (number = 1; number <= chooser_count && (values[number], part) in holds; number++) continue
+    if (number > chooser_count) meant[++meant_count] = part
   }
 }
 
-BEGIN { where_count = split(where, where_traces, " ") }
+function judge_key(part,   key, found, total, at, trace, traces) {
+  total = find_settings(part, key = keys[key_count], found)
+  for (at = 1; at <= total; at++) {
+    trace = trace_at(found[at], key)
+    if (wish["finds"] == "value" && trace != wish["traces"]) continue
+    traces = traces " " trace
+    ranges = ranges " " found[at] " " setting_end[found[at]]
+  }
+  if (traces != "" && traces != " " wish["traces"]) verdict = "edited"
+}
 
-$1 == "part" {
-  if (first != "") end_part()
-  first = $2; last = $3; others = $4
-  values = own = ""
-  split("", chosen)
+function is_chooser(line,   number) {
+  for (number = 1; number <= chooser_count; number++)
+    if ((line in setting_end) && sets(lines[line], keys[number])) return trace_at(line, keys[number]) == choosers[number] ""
+  return 0
 }
-$1 == "set" && $2 <= where_count { if ($5 "" == where_traces[$2]) chosen[$2]; else others = 1 }
-$1 == "set" && $2 > where_count && (wanted == "key" || $5 "" == traces) {
-  values = values " " $5
-  own = own $3 " " $4 "\n"
+
+function is_empty(line) { return line >= 1 && line <= count && lines[line] == "" }
+
+# A section has the empty line that `add_section` puts before it.
+function judge_section(part,   at, from) {
+  for (at = part + 1; at <= count && part_of[at] == part; at++)
+    if (trim(lines[at]) != "" && !is_chooser(at)) return verdict = "full"
+  from = part - is_empty(part - 1)
+  ranges = ranges " " from " " part_end[part]
 }
+
+function judge(   at) {
+  verdict = ranges = ""
+  chooser_count = split(wish["choosers"], choosers, " ")
+  find_chosen()
+  for (at = 1; newline != "" && at <= meant_count; at++)
+    if (wish["finds"] == "section") judge_section(meant[at])
+    else judge_key(meant[at])
+  return verdict != "" ? verdict : substr(ranges, 2)
+}
+
+# The sections that start the file also take the empty line after them, which the next one has brought.
+function extend_first(   declaration, total, words, at, end, owner, line, last) {
+  for (declaration in is_section) {
+    total = split(results[declaration], words, " ")
+    for (at = 1; at < total; at += 2) { end[words[at]] = words[at + 1]; owner[words[at]] = declaration }
+  }
+  for (line = 1; (1 in names) && (line in end); line = end[line] + 1) last = owner[line]
+  if (last && is_empty(line)) results[last] = results[last] " " line " " line
+}
+
+NR == FNR && $1 == "traced" { trace_of[substr($0, length("traced " $2 " value ") + 1)] = $2; next }
 
 END {
-  if (first != "") end_part()
-  printf "%s", verdict == "" ? ranges : verdict "\n"
+  load_file()
+  for (declaration = 1; declaration <= declarations; declaration++) {
+    choose_wishes(declaration)
+    if (lists) { for (at = 1; at <= key_count; at++) survey(keys[at]); continue }
+    labels[declaration] = wish["label"]
+    results[declaration] = judge()
+    if (wish["finds"] == "section") is_section[declaration]
+  }
+  extend_first()
+  for (declaration = 1; declaration in labels; declaration++) print labels[declaration] ":" results[declaration]
 }

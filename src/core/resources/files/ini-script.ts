@@ -103,11 +103,11 @@ const settingChanges = (want: IniWant, have: IniHave, plan: PlanSoFar): readonly
   const whole = want.section === undefined ? 'another key' : `[${want.section}]`
   refuseOtherForms(have.lines, [whole, ...want.settings.map(([key]) => key)])
   const wholeSection: Setting = [want.absent ? 'section' : 'other keys', []]
+  const report = Map.groupBy(have.lines, (line) => /^\w+ \d+ ?/.exec(line)?.[0])
+  const after = (prefix: string) => (report.get(prefix) ?? []).map((line) => line.slice(prefix.length))
   return [wholeSection, ...want.settings].flatMap((setting, number) => {
-    if (!have.lines.includes(`differs ${number}`)) return []
+    if (!report.has(`differs ${number}`)) return []
     const [key, values] = setting
-    const after = (prefix: string) =>
-      have.lines.flatMap((line) => (line.startsWith(prefix) ? line.slice(prefix.length) : []))
     const old = after(`old ${number} `).join(' ⏎ ')
     const [head = usualHead(want, setting)] = after(`new ${number} `)
     const isHidden = values.some(isSecret) || !isPublic(have.mode, plan)

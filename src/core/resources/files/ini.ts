@@ -69,6 +69,7 @@ export const iniType: ResourceType<IniWant, IniHave> = {
         path,
         parts.map(({ want }) => want),
       ),
+    readsOnce: true,
     parse: parseIni,
     optionsOf: iniOptions,
     stepOf: iniStep,
@@ -102,35 +103,58 @@ export const iniType: ResourceType<IniWant, IniHave> = {
   },
 }
 
-/** Whether the first would remove something that the second sets. */
+const valuesIn = cachedFor(
+  ({ settings, ignoreCase }: IniWant) =>
+    new Map(settings.map(([key, values]) => [ignoreCase ? key.toLowerCase() : key, values])),
+)
+
+const clearsSection = ({ absent, exclusive }: IniWant): boolean => absent || exclusive
+
+/** Whether the first would remove something that the second sets. They have the same `sectionKey`. */
 const undoes = (first: IniWant, second: IniWant): boolean => {
   const fold = (name = '') => (first.ignoreCase ? name.toLowerCase() : name)
-  if (first.path !== second.path || fold(first.section) !== fold(second.section)) return false
-  if (!isDeepStrictEqual(first.where ?? {}, second.where ?? {})) return false
+  if (fold(first.section) !== fold(second.section)) return false
   return second.settings.some(([key, values]) => {
-    const kept =
-      first.settings.find(([other]) => fold(other) === fold(key))?.[1] ??
-      (first.absent || first.exclusive ? [] : undefined)
+    const kept = valuesIn(first).get(fold(key)) ?? (clearsSection(first) ? [] : undefined)
     if (kept === undefined || (first.keepOthers && kept.length > 0)) return false
     return values.some((value) => !kept.some((other) => isDeepStrictEqual(other, value)))
   })
 }
 
-const sectionKey = ({ path, section = '' }: IniWant): string => `${path}\n${section.toLowerCase()}`
+const sectionKey = ({ path, section = '', where = {} }: IniWant): string =>
+  JSON.stringify([path, section.toLowerCase(), Object.entries(where).sort()])
 
-const sectionsIn = cachedFor((resources: readonly Resource[]) =>
-  Map.groupBy(
-    withUnmanaged(resources).filter(({ type }) => type === iniType),
-    ({ want }) => sectionKey(want),
-  ),
-)
+/** What a declaration may remove: the whole section, or its keys. */
+const removedBy = (want: IniWant): readonly string[] =>
+  clearsSection(want)
+    ? [sectionKey(want)]
+    : want.settings.flatMap(([key, values]) => (want.keepOthers && values.length > 0 ? [] : keyIn(want, key)))
+
+const setBy = (want: IniWant): readonly string[] => [
+  sectionKey(want),
+  ...want.settings.map(([key]) => keyIn(want, key)),
+]
+
+const keyIn = (want: IniWant, key: string): string => sectionKey(want) + key.toLowerCase()
+
+/** Returns a lookup of the declarations that have one of the given names. */
+const indexBy = (namesOf: (want: IniWant) => readonly string[], all: readonly Resource<IniWant>[]) => {
+  const entries = all.flatMap((resource) => namesOf(resource.want).map((name) => ({ name, resource })))
+  const byName = Map.groupBy(entries, ({ name }) => name)
+  return (names: readonly string[]) => names.flatMap((name) => byName.get(name) ?? []).map(({ resource }) => resource)
+}
+
+/** Returns a lookup of the declarations that may contradict one. */
+const rivalsIn = cachedFor((resources: readonly Resource[]) => {
+  const all = withUnmanaged(resources).filter(({ type }) => type === iniType)
+  const [setting, removing] = [indexBy(setBy, all), indexBy(removedBy, all)]
+  return (want: IniWant) => [...new Set([...setting(removedBy(want)), ...removing(setBy(want))])]
+})
 
 // Declarations of one section stay apart, so that each is applied in its own role.
 const requireAgreement = (resource: Resource<IniWant>, resources: readonly Resource[]): void => {
   const { want, at } = resource
-  const rival = sectionsIn(resources)
-    .get(sectionKey(want))
-    ?.find((other) => undoes(want, other.want) || undoes(other.want, want))
+  const rival = rivalsIn(resources)(want).find((other) => undoes(want, other.want) || undoes(other.want, want))
   if (rival === undefined) return
   throw new ConflictError(`${describe(resource)} (${at}) and ${describe(rival)} (${rival.at}) contradict each other`, {
     hint: 'let one role set the key, leave out exclusive, or give both keepOthers',
@@ -208,10 +232,12 @@ const problemOf = ({
   if (separator !== undefined && !/^[ \t]*[=:][ \t]*$/.test(separator))
     return 'the separator must be "=" or ":", with or without spaces'
   const keys = [...Object.keys(settings), ...flags, ...Object.keys(where ?? {})]
-  for (const [index, key] of keys.entries()) {
+  const seen = new Set<string>()
+  for (const key of keys) {
     if (!isLine(key) || !/^[^#;![=][^=]*$/.test(key)) return `${JSON.stringify(key)} is not a key`
-    const isSame = (other: string) => (ignoreCase ? other.toLowerCase() === key.toLowerCase() : other === key)
-    if (keys.findIndex(isSame) < index) return `the key ${key} is given twice`
+    const name = ignoreCase ? key.toLowerCase() : key
+    if (seen.has(name)) return `the key ${key} is given twice`
+    seen.add(name)
   }
   const wrong = Object.entries({ ...settings, ...where }).find(
     ([, value]) => value !== null && ![revealed(value)].flat().every(isValue),

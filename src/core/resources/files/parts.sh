@@ -1,84 +1,90 @@
 # shellcheck shell=dash
-# A finder looks for a part of the file `edited`. It prints nothing if the part is missing, `edited` if it differs, and
-# `full` if it holds more. Otherwise it prints `FROM TO` for each range of its lines.
-. ./ini.sh
+# A finder looks for parts of the file `edited`. For each it prints a label, a colon and the result. That is empty if the
+# part is missing, `edited` if it differs, and `full` if it holds more. Otherwise it has `FROM TO` for each range of its lines.
+. ./edit.sh
 
-# Prints the trace of stdin, as `traceOf` of declare/things.ts does.
-print_trace() { sha256sum | cut -c 1-32; }
-
-# probe_part PATH FINDER ARGUMENT…
-# Prints the finder's lines, and then the part's own after `= `.
-probe_part() {
-  local ranges from to
-  describe_shared "$1"
-  edited=$1
-  shift
-  ranges=$("$@") || exit
-  printf '%s\n' "$ranges"
-  printf '%s\n' "$ranges" | while read -r from to; do
-    [ -z "$to" ] || print_text "$edited" | LC_ALL=C sed -n "$from,${to}s/^/= /p"
+# Prints `traced TRACE WORD TEXT` for each line `WORD TEXT` of stdin. `traceOf` of declare/things.ts gives the same trace.
+print_traces() {
+  local line sum
+  while IFS= read -r line; do
+    [ -n "$line" ] || continue
+    sum=$(printf %s "${line#* }" | sha256sum) || return
+    printf 'traced %.32s %s\n' "$sum" "$line"
   done
 }
 
-# lacks_part PATH FINDER ARGUMENT…
-lacks_part() {
-  local edited="$1" ranges
-  shift
-  [ ! -e "$edited" ] || { [ -f "$edited" ] && ranges=$("$@") && [ -z "$ranges" ]; }
+# probe_parts PATH COUNT FINDER
+# Follows `describe_shared`. The labels of the FINDER are the numbers up to COUNT.
+probe_parts() {
+  local edited="$1" results
+  results=$("$3") || exit
+  { printf '%s\ntext\n' "$results" && print_text "$edited"; } | LC_ALL=C awk -v parts="$2" -f parts.awk
 }
 
-# remove_part FINDER ARGUMENT…
-# A step for `write_step`. It ends the script unless the part is unchanged.
-remove_part() {
-  local ranges
-  ranges=$("$@")
-  case $ranges in [0-9]*) ;; *) exit 0 ;; esac
-  splice_lines : "$(printf '%s\n' "$ranges" | sed 's/^/range 0 /')"
+# remove_parts FINDER
+# A step for `write_step`. It removes the parts that are unchanged, and ends the script if there are none.
+remove_parts() {
+  local results edits
+  results=$("$1")
+  edits=$(printf '%s\n' "$results" | LC_ALL=C awk -f parts.awk)
+  [ -n "$edits" ] || exit 0
+  splice_lines : "$edits"
 }
 
-# find_own_line BYTES TRACE PATTERN
-# Caravan has added the line once, and outside of its blocks. PATTERN finds it after an edit, and may be ''.
-find_own_line() {
-  local bytes="$1" trace="$2" pattern="$3" found
-  found=$(
-    print_text "$edited" | LC_ALL=C awk -v bytes="$bytes" '
+# print_missing_parts PATH FINDER
+# Prints the labels of the parts that the file lacks.
+print_missing_parts() {
+  local edited="$1"
+  if [ ! -e "$edited" ]; then edited=/dev/null; elif [ ! -f "$edited" ]; then return 0; fi
+  "$2" | sed -n 's/:$//p'
+}
+
+# find_own_lines LENGTHS WANTED
+# WANTED has a line for own-lines.awk for each, and LENGTHS has their bytes. Caravan has added each line once, and outside
+# of its blocks. Its pattern finds it after an edit.
+find_own_lines() {
+  local traced result found
+  traced=$(
+    print_text "$edited" | LC_ALL=C awk -v lengths="$1" '
+      BEGIN { for (at = split(lengths, words, " "); at; at--) wanted[words[at]] }
       /^# BEGIN caravan /, /^# END caravan / { next }
-      length($0) == bytes { print NR ":" $0 }' |
-      while IFS= read -r line; do
-        [ "$(printf %s "${line#*:}" | print_trace)" != "$trace" ] || echo "${line%%:*}"
-      done
-  )
-  case $found in
-    '') [ -z "$pattern" ] || find_lines "$pattern"; [ -z "$found" ] || echo edited ;;
-    *[!0-9]*) echo edited ;;
-    *) echo "$found $found" ;;
-  esac
+      length($0) in wanted { print NR, $0 }' | print_traces
+  ) || return
+  printf '%s\n' "$traced" "$2" | LC_ALL=C awk -f own-lines.awk | while IFS= read -r result; do
+    case ${result#*:} in
+      search*) find_lines "${result#*:search }" && echo "${result%%:*}:${found:+edited}" ;;
+      *) echo "$result" ;;
+    esac
+  done
 }
 
-# find_own_block TRACE BEGIN END
+begin_block_search() { note_if_plain "$edited"; }
+
+# find_own_block LABEL TRACE BEGIN END
 # BEGIN and END are patterns.
 find_own_block() {
-  local found first
-  find_lines "$2"
-  first=$found
+  local found first sum
+  [ -s "$edited" ] || { echo "$1:"; return; }
   find_lines "$3"
+  first=$found
+  find_lines "$4"
   case $first:$found in
-    :) return ;;
-    :* | *: | *[!0-9:]*) ;;
-    *) [ "$(print_text "$edited" | sed -n "$first,${found}p" | print_trace)" != "$1" ] || { echo "$first $found"; return; } ;;
+    :) echo "$1:" ;;
+    :* | *: | *[!0-9:]*) echo "$1:edited" ;;
+    *)
+      sum=$(print_text "$edited" | sed -n "$first,${found}p" | sha256sum)
+      if [ "$(printf %.32s "$sum")" = "$2" ]; then echo "$1:$first $found"; else echo "$1:edited"; fi
+      ;;
   esac
-  echo edited
 }
 
-# find_own_setting WISHES key|value|section WHERE_TRACES TRACES
-# The keys of WISHES are those of `where`, and then the wanted one. ini-parts.awk explains the rest.
-find_own_setting() {
-  local outline line
-  outline=$(report_ini "$edited" "$1") || return
-  printf '%s\n' "$outline" | while IFS= read -r line; do
-    case $line in
-      set*) echo "${line%%:*} $(printf %s "${line#*:}" | print_trace)" ;;
-      *) echo "$line" ;;
-    esac
-  done | awk -v wanted="$2" -v where="$3" -v traces="$4" -f ini-parts.awk
+# find_own_settings WISHES
+find_own_settings() {
+  local values traced
+  values=$(printf '%s\n' "$1" | search_settings 1) || return
+  traced=$(printf '%s\n' "$values" | print_traces) || return
+  printf '%s\n' "$traced" "$1" | search_settings 0
 }
+
+# search_settings LISTS
+search_settings() { LC_ALL=C awk -v lists="$1" -f ini-parts.awk -f line-list.awk -f ini-syntax.awk -f ini-file.awk - "$edited"; }

@@ -4,10 +4,9 @@ import { declare, pathIdentity, type ResourceType, writtenBy } from '../../decla
 import type { Thing } from '../../declare/thing.ts'
 import { type ThingKind, type ThingState, traceOf, wholeIdentity } from '../../declare/things.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
-import { quote } from '../../remote/shell.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
-import { eachProbe } from '../common/each.ts'
-import { asEditor, editedAt, editScript, literally, parseShared, sharedPaths } from './edit.ts'
+import { editedAt, literally, parseShared, sharedPaths } from './edit.ts'
+import { editing } from './edit-type.ts'
 import type { IniWant, Setting } from './ini-script.ts'
 import { type LineWant, lacksLine } from './line-script.ts'
 import { isPublic } from './old-content.ts'
@@ -15,15 +14,52 @@ import { removalChanges, sharedFileThing } from './removal.ts'
 
 const sh = hostFunctions('resources/files/parts.sh')
 
-/** A function of parts.sh and its arguments. */
-type Finder = readonly [name: (typeof FINDERS)[number], ...values: string[]]
-
-const FINDERS = ['find_own_line', 'find_own_block', 'find_own_setting'] as const
+/** The way to find a part, as records store it. */
+type Finder = readonly [name: keyof typeof FINDERS, ...values: string[]]
 
 type Trace = Readonly<{ finder: Finder; isSecret?: true }>
 
-const calling = (name: string, before: readonly string[], finder: Finder): string =>
-  sequence(sh.define(finder[0]), sh.call(name, ...before, ...finder))
+type Sought = Readonly<{ label: string; values: readonly string[] }>
+
+/** Each gives a finder of parts.sh for many parts of one file. */
+const FINDERS = {
+  find_own_line: (all: readonly Sought[]) =>
+    sh.call(
+      'find_own_lines',
+      [...new Set(all.map(({ values: [bytes] }) => bytes))].join(' '),
+      all.map(({ label, values: [, trace, pattern] }) => `${label} ${trace} ${pattern}`).join('\n'),
+    ),
+  find_own_block: (all: readonly Sought[]) =>
+    sequence(
+      sh.call('begin_block_search'),
+      ...all.map(({ label, values }) => sh.call('find_own_block', label, ...values)),
+    ),
+  find_own_setting: (all: readonly Sought[]) => {
+    const wishesOf = ({ label, values: [wishes, finds, choosers, traces] }: Sought) =>
+      `${wishes}\nlabel ${label}\nfinds ${finds}\nchoosers ${choosers}\ntraces ${traces}`
+    return sh.call('find_own_settings', all.map(wishesOf).join('\nnext\n'))
+  },
+}
+
+/** Defines the function `find_parts`. */
+const finding = (name: Finder[0], all: readonly Sought[]): string =>
+  compose`find_parts() {\n${all.length === 0 ? ':' : FINDERS[name](all)}\n}`
+
+const printMissing: Thing['printMissing'] = (things) => {
+  const found = things.map(({ thing, note }) => ({
+    label: note,
+    finder: (JSON.parse(thing.trace ?? '') as Trace).finder,
+  }))
+  return sequence(
+    ...[...Map.groupBy(found, ({ finder }) => finder[0])].flatMap(([name, all]) => [
+      finding(
+        name,
+        all.map(({ label, finder: [, ...values] }) => ({ label, values })),
+      ),
+      sh.call('print_missing_parts', things[0]?.thing.path ?? '', 'find_parts'),
+    ]),
+  )
+}
 
 type Part = Pick<Thing, 'kind' | 'id' | 'identities' | 'keptBy' | 'claims' | 'isImplied'>
 
@@ -34,7 +70,7 @@ const partThing = (path: string, finder: Finder, hasSecret: boolean, part: Part)
   path,
   keptBy: [wholeIdentity(path), ...(part.keptBy ?? [])],
   trace: JSON.stringify({ finder, ...(hasSecret && { isSecret: true }) } satisfies Trace),
-  isMissing: () => calling('lacks_part', [path], finder),
+  printMissing,
 })
 
 const createdFile = (path: string, create: string | undefined) => (create === undefined ? [] : [sharedFileThing(path)])
@@ -57,7 +93,7 @@ export const lineThings = (id: string, want: LineWant & { path: string }): reado
     keptBy: [settingOf('ini', path, text)],
     claims: [settingOf('line', path, text)],
   })
-  return [{ ...thing, isMissing: () => lacksLine(path, want) }, ...createdFile(path, create)]
+  return [{ ...thing, printMissing: undefined, isMissing: () => lacksLine(path, want) }, ...createdFile(path, create)]
 }
 
 type Markers = Readonly<{ begin: string; end: string }>
@@ -71,7 +107,7 @@ export const blockThings = (id: string, path: string, { begin, end }: Markers, c
 
 type Value = Setting[1][number]
 
-/** As the outline of ini.awk has it. */
+/** As ini-parts.awk has it. */
 const traceOfValue = (value: Value): string => traceOf(value === true ? 'flag' : `=${revealed(value)}`)
 
 const iniFinder = ({ section, where = {}, ignoreCase }: IniWant, wanted: string, [key, values]: Setting): Finder => [
@@ -139,20 +175,6 @@ type Want = Readonly<{ path: string; traces: readonly Trace[] }>
 
 type Have = ReturnType<typeof parseShared>
 
-/** After a failed run, the file may have the part of an earlier trace. */
-const findingAny = ({ traces }: Want): string =>
-  compose`find_part() {
-local ranges state=''
-${sequence(
-  ...traces.map(
-    ({ finder }) =>
-      compose`ranges=$(${sh.call(...finder)}) || return
-case $ranges in [0-9]*) echo "$ranges"; return ;; ?*) state=$ranges ;; esac`,
-  ),
-)}
-echo "$state"
-}`
-
 const stateOf = (have: Have): ThingState => {
   if (have === 'absent') return 'gone'
   const [first = ''] = have.lines
@@ -162,25 +184,40 @@ const stateOf = (have: Have): ThingState => {
 
 const hasSecret = ({ traces }: Want): boolean => traces.some(({ isSecret }) => isSecret)
 
-const removalType = (name: string): ResourceType<Want, Have> => ({
-  name,
+/** Each part has its number as the label. */
+const findingAll = (name: Finder[0], wants: readonly Want[]): string =>
+  finding(
+    name,
+    wants.flatMap(({ traces }, index) =>
+      traces.map(({ finder: [, ...values] }) => ({ label: `${index + 1}`, values })),
+    ),
+  )
+
+const removalType = (name: string, finder: Finder[0]): ResourceType<Want, Have> => ({
+  ...editing<Want, Have>({
+    name,
+    pathOf: (_, { path }) => path,
+    print: (path, parts) =>
+      sequence(
+        findingAll(
+          finder,
+          parts.map(({ want }) => want),
+        ),
+        sh.call('probe_parts', path, parts.length, 'find_parts'),
+      ),
+    readsOnce: finder !== 'find_own_block',
+    parse: parseShared,
+    optionsOf: () => ({ onlyRemoves: true }),
+    onlyIfFile: true,
+    stepOf: (wants) => sequence(findingAll(finder, wants), sh.call('remove_parts', 'find_parts')),
+  }),
   effect: 'files',
   observes: (_, { path }, have) => sharedPaths(path, have),
-  ...eachProbe<Want, Have>(
-    name,
-    (_, want) => sequence(findingAny(want), sh.call('probe_part', want.path, 'find_part')),
-    parseShared,
-  ),
   diff: (want, have, plan) => {
     const changes = removalChanges(stateOf(have), plan)
     if (have === 'absent' || hasSecret(want) || !isPublic(have.mode, plan)) return changes
     const from = have.lines.flatMap((line) => (line.startsWith('= ') ? `${line.slice(2)}\n` : [])).join('')
     return changes.map((change) => ({ ...change, diff: { from, to: '' } }))
-  },
-  apply: ({ want }) => {
-    const step = sh.call('remove_part', 'find_part')
-    const edit = sequence(findingAny(want), editScript(want.path, step, { onlyRemoves: true }))
-    return sequence(`[ -f ${quote(want.path)} ] || exit 0`, asEditor(want.path, edit))
   },
   sensitive: hasSecret,
   owners: { partOf: (id) => pathIdentity(id.slice(0, name === 'block' ? id.lastIndexOf('#') : id.indexOf(' //'))) },
@@ -188,11 +225,11 @@ const removalType = (name: string): ResourceType<Want, Have> => ({
   restarts: { reverts: writtenBy, nonDisruptive: () => true, inputs: (_, { path }) => [path] },
 })
 
-export const partKind = (name: string): ThingKind => {
-  const type = removalType(name)
+export const partKind = (name: string, own: Finder[0]): ThingKind => {
+  const type = removalType(name, own)
   return {
     removal: ({ id, path = '', traces = [], keys }) => {
-      const known = traces.map((trace): Trace => JSON.parse(trace)).filter(({ finder }) => FINDERS.includes(finder[0]))
+      const known = traces.map((trace): Trace => JSON.parse(trace)).filter(({ finder }) => finder[0] === own)
       // several parts may have one id
       return amended(declare(type, id, { path, traces: known }), { step: Number.parseInt(keys[0].slice(0, 12), 16) })
     },

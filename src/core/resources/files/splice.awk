@@ -16,12 +16,6 @@
 # without an end gets one only if lines follow it.
 #
 # The exit status is 3 if there is nothing to write, and 4 for a block's wrong markers.
-#
-# The lines form a list from 0 to LAST. It stores only what differs from the file, which may be large.
-function next_of(line) { return (line in after) ? after[line] : line + 1 }
-function previous_of(line) { return (line in before) ? before[line] : line - 1 }
-function link(first, second) { after[first] = second; before[second] = first }
-
 function stop(status) { stopped = status; exit }
 
 function read_from(path,   status) {
@@ -162,7 +156,7 @@ function print_all(   line, read) {
   }
 }
 
-BEGIN { ORS = ""; LAST = -1; count = 0; file = ENVIRON["file"]; read_files() }
+BEGIN { ORS = ""; file = ENVIRON["file"]; read_files() }
 
 /^[0-9]/ { matches[patterns, ++match_count[patterns]] = substr($0, 1, index($0, ":") - 1) + 0; next }
 $1 == "search" { patterns++; next }

@@ -1,5 +1,6 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import test from 'ava'
+import { batchesOf } from '../../../../src/core/converge/observe/probe-script.ts'
 import { block, ini, line, type Resource } from '../../../../src/core/index.ts'
 import { hostFunctions } from '../../../../src/core/local/host-script.ts'
 import { revealed } from '../../../../src/core/secrets/secret.ts'
@@ -43,6 +44,51 @@ test('leaves the same file after many edits in one run as after a run for each',
     t.deepEqual(planned(await toyRun([host], { web: () => editsOf(together) })), [])
   })
   await fc.assert(property, { numRuns: 10 })
+})
+
+const iniLines = fc.constantFrom(
+  ...['[s]', '[t]', '; [t]', '', 'a = 1', 'b=2', '  c = 1', '; a = 0', '#c=0', 'flag'],
+  ...['q = "open', 'close"', 'e = 1 \\', '  more', 'l ='],
+)
+
+const iniEdits = fc.record({
+  section: fc.constantFrom('s', 't', 'u'),
+  settings: fc.dictionary(fc.constantFrom(...'abcqel'), fc.constantFrom(1, '"x', null, ['1', '2']), { maxKeys: 2 }),
+  where: fc.constantFrom<Record<string, string>>({}, { id: 'one' }),
+  keepOthers: fc.boolean(),
+  exclusive: fc.boolean(),
+})
+
+test('reads the lines around an ini edit as a new start of awk does', async (t) => {
+  const path = `${sandbox(t)}/conf`
+  const textAfter = async (lines: readonly string[], groups: readonly (readonly Resource[])[]) => {
+    writeFileSync(path, lines.map((text) => `${text}\n`).join(''))
+    for (const edits of groups) {
+      const made = await edits[0]?.type.batches?.applyAll?.(edits as never)
+      const [all] = made as readonly { text: string }[]
+      const { code, stderr } = await fragment(`${revealed(all?.text)}`)
+      if (code !== 0) return stderr
+    }
+    return readFileSync(path, 'utf8')
+  }
+  const cases = [fc.array(iniLines, { maxLength: 14 }), fc.array(iniEdits, { minLength: 2, maxLength: 5 })] as const
+  const property = fc.asyncProperty(...cases, async (lines, options) => {
+    // a flag keeps each edit from being one that only removes, which would not be joined
+    const edits = options.map((own) => ini(path, { ...own, flags: ['flag'], exactKeys: true }))
+    const apart = edits.map((edit) => [edit])
+    t.is(await textAfter(lines, [edits]), await textAfter(lines, apart))
+  })
+  await fc.assert(property, { numRuns: 40 })
+})
+
+test('observes all keys of an ini file with one start of awk', (t) => {
+  const keys = Array.from({ length: 450 }, (_, index) =>
+    ini(`/etc/${index % 2}.env`, { settings: { [`K${index}`]: 1 } }),
+  )
+  t.deepEqual(
+    batchesOf(keys).map(({ resources }) => resources.length),
+    [450],
+  )
 })
 
 test('replaces a file once for many lines, and reads it with one probe', async (t) => {
