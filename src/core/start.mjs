@@ -32,6 +32,8 @@ if (major === 24) {
   for (const name of ['child_process', 'crypto', 'fs/promises', 'readline', 'tls']) process.getBuiltinModule(name)
   for (const [tier, calls] of Object.entries({ maglev: 8000, 'maglev-osr': 2000, turbofan: 60_000, osr: 10_000 }))
     setFlagsFromString(`--invocation-count-for-${tier}=${calls}`)
+  // the loaded code stays, so a small young generation is collected a dozen times for nothing
+  setFlagsFromString('--semi-space-growth-factor=32')
 }
 
 // After `sudo -E`, root would create a ~/.cache that its user cannot write.
