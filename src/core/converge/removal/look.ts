@@ -2,9 +2,10 @@
 import { basename, dirname } from 'node:path/posix'
 import { amended } from '../../declare/amended.ts'
 import type { Remains } from '../../declare/remains.ts'
-import { declare, identityOf, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
+import { declare, identityOf, type Resource, type ResourceType, Unknown, writtenBy } from '../../declare/resource.ts'
 import type { ThingState } from '../../declare/things.ts'
 import { words } from '../../remote/shell.ts'
+import { withUnmanaged } from '../../resources/unmanaged.ts'
 import { type Haves, probeAgain } from '../observe/probe.ts'
 import { pathsOf } from './claims.ts'
 import { keyOfPath } from './declared.ts'
@@ -15,12 +16,12 @@ import { isForeign } from './staying.ts'
 
 /**
  * `declared`: a role declares it under another path. `packaged`: a package owns it now. `relinked`: see relinked.ts.
- * `unknown`: the host cannot tell now.
+ * `aliased`: a role writes its file under another path, and may need it. `unknown`: the host cannot tell now.
  */
 export type Seen = Readonly<{
   remains: Remains
   removal: Resource
-  state: ThingState | 'declared' | 'packaged' | 'relinked' | 'unknown'
+  state: ThingState | 'declared' | 'packaged' | 'relinked' | 'aliased' | 'unknown'
 }>
 
 const realPathType: ResourceType<object, string> = {
@@ -32,7 +33,7 @@ const realPathType: ResourceType<object, string> = {
   apply: () => '',
 }
 
-const realPath = (directory: string): Resource => declare(realPathType, directory, {})
+const realPath = (path: string): Resource => declare(realPathType, path, {})
 
 /** A link can give a file two paths, such as those in /lib and /usr/lib. */
 const twinsOf = (paths: readonly string[], { hostRun: { site, haves } }: Comparing) => {
@@ -47,6 +48,24 @@ const twinsOf = (paths: readonly string[], { hostRun: { site, haves } }: Compari
   }
   return { probes: [...directories].map(realPath), among }
 }
+
+/** Finds the files among these paths that a resource writes under another path, as through a link. */
+const aliasesOf = (paths: readonly string[], resources: readonly Resource[]) => {
+  const files = withUnmanaged(resources)
+    .flatMap(writtenBy)
+    .filter(({ becomes }) => becomes === 'a file')
+  const declared = paths.length === 0 ? [] : [...new Set(files.map(({ path }) => path))]
+  const among = (answers: Haves): ReadonlySet<string> => {
+    const real = (path: string) => answers.get(identityOf(realPath(path)))
+    const names = Map.groupBy(declared, real)
+    return new Set(paths.filter((path) => names.get(real(path))?.some((other) => other !== path)))
+  }
+  return { probes: [...paths, ...declared].map(realPath), among }
+}
+
+/** The file whose content the removal deletes, in whole or in part. */
+const contentPathOf = ({ remains: { kind, path }, removal }: Omit<Seen, 'state'>): string | undefined =>
+  kind === 'file' || removal.type.owners?.partOf !== undefined ? path : undefined
 
 export const stateOf = (remains: Remains, removal: Resource, { hostRun, removing }: Comparing): Seen['state'] => {
   const have = hostRun.haves.get(identityOf(removal))
@@ -83,18 +102,20 @@ export const lookAt = async (dropped: readonly Remains[], comparing: Comparing):
   if (candidates.length === 0) return []
   const paths = [...new Set(dropped.flatMap((remains) => wholePathOf(remains) ?? []))]
   const twins = twinsOf(paths, comparing)
+  const aliases = aliasesOf([...new Set(candidates.flatMap((one) => contentPathOf(one) ?? []))], resources)
   const linksOf = ({ remains: { path }, removal }: Omit<Seen, 'state'>) => (path ? [relinked(path, removal)] : [])
   const own = new Map(candidates.flatMap((one) => [one.removal, ...linksOf(one)]).map((one) => [identityOf(one), one]))
-  const probes = [...own.values(), ...twins.probes, ...paths.map(packaged)]
+  const probes = [...own.values(), ...twins.probes, ...aliases.probes, ...paths.map(packaged)]
   const { haves } = await probeAgain(hostRun.host, hostRun.transport, probes)
   hostRun.haves = new Map([...hostRun.haves, ...haves])
-  const declared = twins.among(haves)
+  const [declared, aliased] = [twins.among(haves), aliases.among(haves)]
   const holds = (probe: Resource) => haves.get(identityOf(probe)) === true
   const stateAfter = (one: Omit<Seen, 'state'>): Seen['state'] => {
     const [path, state] = [wholePathOf(one.remains), stateOf(one.remains, one.removal, comparing)]
     if (declared.has(one.remains.path ?? '')) return 'declared'
     if (state === 'gone') return state
     if (path !== undefined && holds(packaged(path))) return 'packaged'
+    if (aliased.has(contentPathOf(one) ?? '')) return 'aliased'
     return linksOf(one).some(holds) ? 'relinked' : state
   }
   const seen = candidates.map((one) => ({ ...one, state: stateAfter(one) }))

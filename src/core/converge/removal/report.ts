@@ -14,6 +14,7 @@ export const WHY: Readonly<Record<Reason, string>> = {
   edited: 'it was edited on the host',
   packaged: 'a package owns it now',
   relinked: 'a link on its path has changed since it was written',
+  aliased: 'a role writes its file under another path',
   shared: 'another playbook or project declares it',
   data: 'it may hold data',
   full: 'it is not empty',

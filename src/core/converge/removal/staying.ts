@@ -1,6 +1,6 @@
 import type { Remains } from '../../declare/remains.ts'
 
-const FOREIGN = ['edited', 'packaged', 'relinked'] as const
+const FOREIGN = ['edited', 'packaged', 'relinked', 'aliased'] as const
 
 type Foreign = (typeof FOREIGN)[number]
 

@@ -69,6 +69,12 @@ function has_setting(part, key, value,   found, at) {
   return 0
 }
 
+# The deeper line after a setting, or 0. Python reads it as a part of the value, and Samba as a setting.
+function deeper_line(first,   at) {
+  for (at = next_of(setting_end[first]); at in is_remark; at = next_of(at)) continue
+  return (at in setting_end) && length(indent_of(lines[at])) > length(indent_of(lines[first])) ? at : 0
+}
+
 function is_meant(part,   at) {
   if (("section" in wish) ? part == 0 || fold(names[part]) != fold(wish["section"]) : part > 0) return 0
   for (at = 1; at <= where_count; at++) if (!has_setting(part, where_key[at], where_value[at])) return 0

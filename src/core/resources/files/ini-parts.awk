@@ -7,6 +7,9 @@
 #   key      all lines of the last key, which must have exactly these `traces`
 #   value    its line with that trace
 #   section  the section, which must have nothing but the first keys
+#
+# A declaration that `holds` is one that is still in the code, and comes first. Its lines do not count as found. With
+# `keepOthers`, its values are traces.
 function trace_at(line, key,   text) {
   sets(lines[line], key)
   text = setting_end[line] != line ? "" : tail == FLAG ? "flag" : "=" tail
@@ -46,14 +49,32 @@ function find_chosen(   number, values, rarest, at, part) {
   }
 }
 
-function judge_key(part,   key, found, total, at, trace, traces) {
+function hold_key(part, key,   found, at) { for (at = find_settings(part, key, found); at; at--) held[found[at]] }
+
+function hold_in(part,   number, at) {
+  if (!key_count) held[part]
+  for (number = 1; number <= where_count; number++) hold_key(part, where_key[number])
+  for (number = 1; number <= key_count; number++)
+    if (!("keepOthers" in wish)) hold_key(part, keys[number])
+    else for (at = 1; at <= value_count[number]; at++) held_values[part, tolower(keys[number]), values[number, at]]
+}
+
+function hold(   at) {
+  find_meant()
+  for (at = 1; at <= meant_count; at++) hold_in(meant[at])
+}
+
+function judge_key(part,   key, found, total, at, trace, traces, own) {
   total = find_settings(part, key = keys[key_count], found)
   for (at = 1; at <= total; at++) {
     trace = trace_at(found[at], key)
     if (wish["finds"] == "value" && trace != wish["traces"]) continue
+    if ((found[at] in held) || ((part, tolower(key), trace) in held_values)) return
+    if (deeper_line(found[at])) verdict = "edited"
+    own = own " " found[at] " " setting_end[found[at]]
     traces = traces " " trace
-    ranges = ranges " " found[at] " " setting_end[found[at]]
   }
+  ranges = ranges own
   if (traces != "" && traces != " " wish["traces"]) verdict = "edited"
 }
 
@@ -67,6 +88,7 @@ function is_empty(line) { return line >= 1 && line <= count && lines[line] == ""
 
 # A section has the empty line that `add_section` puts before it.
 function judge_section(part,   at, from) {
+  for (at = part; at <= count && part_of[at] == part; at++) if ((at in held) && (at == part || is_chooser(at))) return
   for (at = part + 1; at <= count && part_of[at] == part; at++)
     if (trim(lines[at]) != "" && !is_chooser(at)) return verdict = "full"
   from = part - is_empty(part - 1)
@@ -77,9 +99,11 @@ function judge(   at) {
   verdict = ranges = ""
   chooser_count = split(wish["choosers"], choosers, " ")
   find_chosen()
-  for (at = 1; newline != "" && at <= meant_count; at++)
+  for (at = 1; at <= meant_count; at++)
     if (wish["finds"] == "section") judge_section(meant[at])
     else judge_key(meant[at])
+  # splice.awk cannot remove a line that ends with CR alone
+  if (newline == "" && ranges != "") verdict = "edited"
   return verdict != "" ? verdict : substr(ranges, 2)
 }
 
@@ -99,11 +123,12 @@ END {
   load_file()
   for (declaration = 1; declaration <= declarations; declaration++) {
     choose_wishes(declaration)
+    if ("holds" in wish) { if (!lists) hold(); continue }
     if (lists) { for (at = 1; at <= key_count; at++) survey(keys[at]); continue }
     labels[declaration] = wish["label"]
     results[declaration] = judge()
     if (wish["finds"] == "section") is_section[declaration]
   }
   extend_first()
-  for (declaration = 1; declaration in labels; declaration++) print labels[declaration] ":" results[declaration]
+  for (declaration = 1; declaration <= declarations; declaration++) if (declaration in labels) print labels[declaration] ":" results[declaration]
 }

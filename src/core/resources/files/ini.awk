@@ -50,12 +50,6 @@ function report_like(number, form, at) {
 
 function spelling_in(text, key) { return substr(text, length(indent_of(text)) + 1, length(key)) }
 
-# Python reads a deeper line as a part of the value above it, and Samba as a setting.
-function report_deeper(number, first,   at) {
-  for (at = next_of(setting_end[first]); at in is_remark; at = next_of(at)) continue
-  if ((at in setting_end) && length(indent_of(lines[at])) > length(indent_of(lines[first]))) report_like(number, "deeper", at)
-}
-
 function set_key(part, number,   key, at, found, starts, old, is_there, is_equal, place, start, value) {
   key = keys[number]
   found = find_settings(part, key, starts)
@@ -69,7 +63,7 @@ function set_key(part, number,   key, at, found, starts, old, is_there, is_equal
   for (at = 1; at <= found; at++) if (old[at] != values[number, at]) is_equal = 0
   if (is_equal) return
   for (at = 1; at <= found && !("keepOthers" in wish); at++) {
-    report_deeper(number, starts[at])
+    if (deeper_line(starts[at])) report_like(number, "deeper", deeper_line(starts[at]))
     if (value_count[number] && spelling_in(lines[starts[at]], key) != spelling_in(lines[starts[1]], key))
       report_like(number, "both", starts[at])
   }

@@ -1,10 +1,12 @@
 /** Lines, blocks and ini keys as things. A host's record has only their traces, by which parts.sh finds them again. */
 import { amended } from '../../declare/amended.ts'
-import { declare, pathIdentity, type ResourceType, writtenBy } from '../../declare/resource.ts'
+import { declare, pathIdentity, type Resource, type ResourceType, writtenBy } from '../../declare/resource.ts'
 import type { Thing } from '../../declare/thing.ts'
 import { type ThingKind, type ThingState, traceOf, wholeIdentity } from '../../declare/things.ts'
+import { cachedFor } from '../../local/cached.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
+import { withUnmanaged } from '../unmanaged.ts'
 import { editedAt, literally, parseShared, sharedPaths } from './edit.ts'
 import { editing } from './edit-type.ts'
 import type { IniWant, Setting } from './ini-script.ts'
@@ -34,16 +36,34 @@ const FINDERS = {
       sh.call('begin_block_search'),
       ...all.map(({ label, values }) => sh.call('find_own_block', label, ...values)),
     ),
-  find_own_setting: (all: readonly Sought[]) => {
+  find_own_setting: (all: readonly Sought[], declared: readonly IniWant[]) => {
     const wishesOf = ({ label, values: [wishes, finds, choosers, traces] }: Sought) =>
       `${wishes}\nlabel ${label}\nfinds ${finds}\nchoosers ${choosers}\ntraces ${traces}`
-    return sh.call('find_own_settings', all.map(wishesOf).join('\nnext\n'))
+    return sh.call('find_own_settings', [...declared.flatMap(holding), ...all.map(wishesOf)].join('\nnext\n'))
   },
 }
 
-/** Defines the function `find_parts`. */
-const finding = (name: Finder[0], all: readonly Sought[]): string =>
-  compose`find_parts() {\n${all.length === 0 ? ':' : FINDERS[name](all)}\n}`
+/** The wishes that keep the lines of a current declaration. */
+const holding = ({ section, where = {}, settings, ignoreCase, keepOthers, absent }: IniWant): readonly string[] => {
+  const set = settings.filter(([, values]) => values.length > 0)
+  if (absent || (set.length === 0 && settings.length > 0)) return []
+  const wishes = [
+    'holds',
+    ...(section === undefined ? [] : [`section ${section}`]),
+    ...(ignoreCase ? ['ignoreCase'] : []),
+    ...(keepOthers ? ['keepOthers'] : []),
+    ...Object.entries(where).map(([key, value]) => `where ${key}=${value}`),
+    ...set.flatMap(([key, values]) => [
+      `key ${key}`,
+      ...(keepOthers ? values : []).map((value) => `value ${traceOfValue(value)}`),
+    ]),
+  ]
+  return [wishes.join('\n')]
+}
+
+/** Defines the function `find_parts`. `declared`: the current `ini` declarations of the file. */
+const finding = (name: Finder[0], all: readonly Sought[], declared: readonly IniWant[] = []): string =>
+  compose`find_parts() {\n${all.length === 0 ? ':' : FINDERS[name](all, declared)}\n}`
 
 const printMissing: Thing['printMissing'] = (things) => {
   const found = things.map(({ thing, note }) => ({
@@ -171,7 +191,8 @@ export const iniThings = (_: string, want: IniWant): readonly Thing[] => {
   ]
 }
 
-type Want = Readonly<{ path: string; traces: readonly Trace[] }>
+/** `declared` is a function, because the engine walks through all values of each want. */
+type Want = Readonly<{ path: string; traces: readonly Trace[]; declared: () => readonly IniWant[] }>
 
 type Have = ReturnType<typeof parseShared>
 
@@ -191,6 +212,7 @@ const findingAll = (name: Finder[0], wants: readonly Want[]): string =>
     wants.flatMap(({ traces }, index) =>
       traces.map(({ finder: [, ...values] }) => ({ label: `${index + 1}`, values })),
     ),
+    wants[0]?.declared(),
   )
 
 const removalType = (name: string, finder: Finder[0]): ResourceType<Want, Have> => ({
@@ -225,13 +247,23 @@ const removalType = (name: string, finder: Finder[0]): ResourceType<Want, Have> 
   restarts: { reverts: writtenBy, nonDisruptive: () => true, inputs: (_, { path }) => [path] },
 })
 
+const iniWantsIn = cachedFor((resources: readonly Resource[]) =>
+  Map.groupBy(
+    withUnmanaged(resources).flatMap(({ type, want }): readonly IniWant[] => (type.name === 'ini' ? [want] : [])),
+    ({ path }) => path,
+  ),
+)
+
 export const partKind = (name: string, own: Finder[0]): ThingKind => {
   const type = removalType(name, own)
   return {
-    removal: ({ id, path = '', traces = [], keys }) => {
+    removal: ({ id, path = '', traces = [], keys }, resources) => {
+      const declared = () => iniWantsIn(resources).get(path) ?? []
       const known = traces.map((trace): Trace => JSON.parse(trace)).filter(({ finder }) => finder[0] === own)
       // several parts may have one id
-      return amended(declare(type, id, { path, traces: known }), { step: Number.parseInt(keys[0].slice(0, 12), 16) })
+      return amended(declare(type, id, { path, traces: known, declared }), {
+        step: Number.parseInt(keys[0].slice(0, 12), 16),
+      })
     },
     stateOf,
     rank: ({ isImplied }) => Number(isImplied ?? false),
