@@ -109,3 +109,47 @@ test('keeps a key that a deeper line may continue', async (t) => {
   t.regex((await converge()).warnings.join(), /edited on the host/)
   t.is(read(), edited)
 })
+
+for (const where of [undefined, { Via: 'a' }])
+  test(`keeps a key that a foreign section has too, ${where ? 'with' : 'without'} "where"`, async (t) => {
+    const { converge, read, path } = withFile(t, '')
+    await converge(ini(path, { section: 'Route', ...(where && { where }), settings: { Metric: 5 } }))
+    const edited = `${read()}\n[Route]\nTo = b\nVia = a\nMetric = 5\n`
+    writeFileSync(path, edited)
+    t.regex((await converge()).warnings.join(), /edited on the host/)
+    t.is(read(), edited)
+  })
+
+test('removes a key from all sections if it was declared for all', async (t) => {
+  const before = '[Peer]\nKey = a\n[Peer]\nKey = b\n'
+  const { converge, peer, read } = withFile(t, before)
+  await converge(peer({}, { Keep: '25' }))
+  await converge()
+  t.is(read(), before)
+})
+
+const SETTINGS = {
+  line: (path: string) => line(path, { line: 'port = 80' }),
+  ini: (path: string) => ini(path, { section: 'web', settings: { port: 80 } }),
+}
+
+for (const [name, declare] of Object.entries(SETTINGS))
+  for (const naming of [{ name: 'b' }, { marker: '; {mark} OURS' }])
+    test(`moves a setting from ${name} to a block with a ${Object.keys(naming)}, and back`, async (t) => {
+      const { converge, read, path } = withFile(t, '[web]\nname = y\n')
+      const marked = block(path, { ...naming, content: 'port = 80\n' })
+      await converge(declare(path))
+      await converge(marked)
+      t.like(await converge(marked), { plan: [] })
+      t.regex(read(), /^\[web\]\nname = y\n. BEGIN .*\nport = 80\n. END .*\n$/)
+      await converge(declare(path))
+      t.is(read(), '[web]\nname = y\nport = 80\n')
+    })
+
+test('plans the removal of a section with a foreign key only if it is empty', async (t) => {
+  const { converge, peer, read, path } = withFile(t, '')
+  await converge(peer({ Key: 'a' }, { Net: '1' }))
+  writeFileSync(path, `${read()}Hand = 1\n`)
+  t.regex(JSON.stringify((await converge()).events), /removed, if it is empty/)
+  t.is(read(), '[Peer]\nKey = a\nHand = 1\n')
+})

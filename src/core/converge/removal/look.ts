@@ -5,7 +5,6 @@ import type { Remains } from '../../declare/remains.ts'
 import { declare, identityOf, type Resource, type ResourceType, Unknown, writtenBy } from '../../declare/resource.ts'
 import type { ThingState } from '../../declare/things.ts'
 import { words } from '../../remote/shell.ts'
-import { withUnmanaged } from '../../resources/unmanaged.ts'
 import { type Haves, probeAgain } from '../observe/probe.ts'
 import { pathsOf } from './claims.ts'
 import { keyOfPath } from './declared.ts'
@@ -51,9 +50,7 @@ const twinsOf = (paths: readonly string[], { hostRun: { site, haves } }: Compari
 
 /** Finds the files among these paths that a resource writes under another path, as through a link. */
 const aliasesOf = (paths: readonly string[], resources: readonly Resource[]) => {
-  const files = withUnmanaged(resources)
-    .flatMap(writtenBy)
-    .filter(({ becomes }) => becomes === 'a file')
+  const files = resources.flatMap(writtenBy).filter(({ becomes }) => becomes === 'a file')
   const declared = paths.length === 0 ? [] : [...new Set(files.map(({ path }) => path))]
   const among = (answers: Haves): ReadonlySet<string> => {
     const real = (path: string) => answers.get(identityOf(realPath(path)))

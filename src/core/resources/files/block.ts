@@ -18,6 +18,7 @@ import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
+import { markers } from './declared-parts.ts'
 import {
   type Anchor,
   anchorOf,
@@ -81,8 +82,6 @@ const HALF_A_BLOCK = 'its markers are not one BEGIN followed by one END'
 
 // An id is PATH#NAME. Names contain no #.
 const pathOf = (id: string): string => id.slice(0, id.lastIndexOf('#'))
-
-const markers = (marker: string) => ({ begin: marker.replace('{mark}', 'BEGIN'), end: marker.replace('{mark}', 'END') })
 
 const ANSIBLES_MARKER = '# {mark} ANSIBLE MANAGED BLOCK'
 

@@ -2,7 +2,8 @@
 # compute a trace, so with the variable `lists` it only prints `value TEXT` for each value that it must compare. The
 # wishes of the second pass start with `traced TRACE value TEXT` for each.
 #
-# A declaration also has a `label`. `choosers` has the traces of its first keys, which choose the section. It `finds`:
+# A declaration also has a `label`. `choosers` has the traces of its first keys, which choose the section, and with
+# `everywhere` it may be in several. It `finds`:
 #
 #   key      all lines of the last key, which must have exactly these `traces`
 #   value    its line with that trace
@@ -68,6 +69,7 @@ function judge_key(part,   key, found, total, at, trace, traces, own) {
   total = find_settings(part, key = keys[key_count], found)
   for (at = 1; at <= total; at++) {
     trace = trace_at(found[at], key)
+    if (found[at] in in_block) continue
     if (wish["finds"] == "value" && trace != wish["traces"]) continue
     if ((found[at] in held) || ((part, tolower(key), trace) in held_values)) return
     if (deeper_line(found[at])) verdict = "edited"
@@ -88,6 +90,7 @@ function is_empty(line) { return line >= 1 && line <= count && lines[line] == ""
 
 # A section has the empty line that `add_section` puts before it.
 function judge_section(part,   at, from) {
+  if (part in in_block) return
   for (at = part; at <= count && part_of[at] == part; at++) if ((at in held) && (at == part || is_chooser(at))) return
   for (at = part + 1; at <= count && part_of[at] == part; at++)
     if (trim(lines[at]) != "" && !is_chooser(at)) return verdict = "full"
@@ -95,13 +98,17 @@ function judge_section(part,   at, from) {
   ranges = ranges " " from " " part_end[part]
 }
 
-function judge(   at) {
+function judge(   at, known) {
   verdict = ranges = ""
   chooser_count = split(wish["choosers"], choosers, " ")
   find_chosen()
-  for (at = 1; at <= meant_count; at++)
+  for (at = 1; at <= meant_count; at++) {
+    known = length(ranges)
     if (wish["finds"] == "section") judge_section(meant[at])
     else judge_key(meant[at])
+    # Caravan has written only one of the copies, unless the declaration was for all sections
+    if (known && length(ranges) > known && !("everywhere" in wish)) verdict = "edited"
+  }
   # splice.awk cannot remove a line that ends with CR alone
   if (newline == "" && ranges != "") verdict = "edited"
   return verdict != "" ? verdict : substr(ranges, 2)
@@ -121,6 +128,8 @@ NR == FNR && $1 == "traced" { trace_of[substr($0, length("traced " $2 " value ")
 
 END {
   load_file()
+  # a search for missing parts gets no markers, because a key in a block is not missing
+  for (at = 1; block_begin != "" && at <= count; at++) if (is_in_block(lines[at])) in_block[at]
   for (declaration = 1; declaration <= declarations; declaration++) {
     choose_wishes(declaration)
     if ("holds" in wish) { if (!lists) hold(); continue }

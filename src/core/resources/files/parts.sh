@@ -39,16 +39,14 @@ print_missing_parts() {
   "$2" | sed -n 's/:$//p'
 }
 
-# find_own_lines LENGTHS WANTED
+# find_own_lines LENGTHS WANTED MARKERS
 # WANTED has a line for own-lines.awk for each, and LENGTHS has their bytes. Caravan has added each line once, and outside
 # of its blocks. Its pattern finds it after an edit.
 find_own_lines() {
   local traced result found
   traced=$(
-    print_text "$edited" | LC_ALL=C awk -v lengths="$1" '
-      BEGIN { for (at = split(lengths, words, " "); at; at--) wanted[words[at]] }
-      /^# BEGIN caravan /, /^# END caravan / { next }
-      length($0) in wanted { print NR, $0 }' | print_traces
+    { printf '%s\ntext\n' "$3" && print_text "$edited"; } |
+      LC_ALL=C awk -v lengths="$1" -f in-block.awk -f sized-lines.awk | print_traces
   ) || return
   printf '%s\n' "$traced" "$2" | LC_ALL=C awk -f own-lines.awk | while IFS= read -r result; do
     case ${result#*:} in
@@ -87,4 +85,6 @@ find_own_settings() {
 }
 
 # search_settings LISTS
-search_settings() { LC_ALL=C awk -v lists="$1" -f ini-parts.awk -f line-list.awk -f ini-syntax.awk -f ini-file.awk - "$edited"; }
+search_settings() {
+  LC_ALL=C awk -v lists="$1" -f in-block.awk -f ini-parts.awk -f line-list.awk -f ini-syntax.awk -f ini-file.awk - "$edited"
+}

@@ -3,16 +3,15 @@ import { amended } from '../../declare/amended.ts'
 import { declare, pathIdentity, type Resource, type ResourceType, writtenBy } from '../../declare/resource.ts'
 import type { Thing } from '../../declare/thing.ts'
 import { type ThingKind, type ThingState, traceOf, wholeIdentity } from '../../declare/things.ts'
-import { cachedFor } from '../../local/cached.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
-import { withUnmanaged } from '../unmanaged.ts'
+import { editsIn, holdsOf, markersOf, traceOfValue } from './declared-parts.ts'
 import { editedAt, literally, parseShared, sharedPaths } from './edit.ts'
 import { editing } from './edit-type.ts'
 import type { IniWant, Setting } from './ini-script.ts'
 import { type LineWant, lacksLine } from './line-script.ts'
 import { isPublic } from './old-content.ts'
-import { removalChanges, sharedFileThing } from './removal.ts'
+import { ifEmpty, removalChanges, sharedFileThing } from './removal.ts'
 
 const sh = hostFunctions('resources/files/parts.sh')
 
@@ -25,44 +24,28 @@ type Sought = Readonly<{ label: string; values: readonly string[] }>
 
 /** Each gives a finder of parts.sh for many parts of one file. */
 const FINDERS = {
-  find_own_line: (all: readonly Sought[]) =>
+  find_own_line: (all: readonly Sought[], declared: readonly Resource[]) =>
     sh.call(
       'find_own_lines',
       [...new Set(all.map(({ values: [bytes] }) => bytes))].join(' '),
       all.map(({ label, values: [, trace, pattern] }) => `${label} ${trace} ${pattern}`).join('\n'),
+      markersOf(declared),
     ),
   find_own_block: (all: readonly Sought[]) =>
     sequence(
       sh.call('begin_block_search'),
       ...all.map(({ label, values }) => sh.call('find_own_block', label, ...values)),
     ),
-  find_own_setting: (all: readonly Sought[], declared: readonly IniWant[]) => {
+  find_own_setting: (all: readonly Sought[], declared: readonly Resource[]) => {
     const wishesOf = ({ label, values: [wishes, finds, choosers, traces] }: Sought) =>
       `${wishes}\nlabel ${label}\nfinds ${finds}\nchoosers ${choosers}\ntraces ${traces}`
-    return sh.call('find_own_settings', [...declared.flatMap(holding), ...all.map(wishesOf)].join('\nnext\n'))
+    const wishes = [...holdsOf(declared), ...all.map(wishesOf)].join('\nnext\n')
+    return sh.call('find_own_settings', `${markersOf(declared)}\n${wishes}`)
   },
 }
 
-/** The wishes that keep the lines of a current declaration. */
-const holding = ({ section, where = {}, settings, ignoreCase, keepOthers, absent }: IniWant): readonly string[] => {
-  const set = settings.filter(([, values]) => values.length > 0)
-  if (absent || (set.length === 0 && settings.length > 0)) return []
-  const wishes = [
-    'holds',
-    ...(section === undefined ? [] : [`section ${section}`]),
-    ...(ignoreCase ? ['ignoreCase'] : []),
-    ...(keepOthers ? ['keepOthers'] : []),
-    ...Object.entries(where).map(([key, value]) => `where ${key}=${value}`),
-    ...set.flatMap(([key, values]) => [
-      `key ${key}`,
-      ...(keepOthers ? values : []).map((value) => `value ${traceOfValue(value)}`),
-    ]),
-  ]
-  return [wishes.join('\n')]
-}
-
-/** Defines the function `find_parts`. `declared`: the current `ini` declarations of the file. */
-const finding = (name: Finder[0], all: readonly Sought[], declared: readonly IniWant[] = []): string =>
+/** Defines the function `find_parts`. `declared`: the current declarations of the file. */
+const finding = (name: Finder[0], all: readonly Sought[], declared: readonly Resource[] = []): string =>
   compose`find_parts() {\n${all.length === 0 ? ':' : FINDERS[name](all, declared)}\n}`
 
 const printMissing: Thing['printMissing'] = (things) => {
@@ -125,21 +108,19 @@ export const blockThings = (id: string, path: string, { begin, end }: Markers, c
   return [partThing(path, finder, isSecret(content), part), sharedFileThing(path)]
 }
 
-type Value = Setting[1][number]
-
-/** As ini-parts.awk has it. */
-const traceOfValue = (value: Value): string => traceOf(value === true ? 'flag' : `=${revealed(value)}`)
-
-const iniFinder = ({ section, where = {}, ignoreCase }: IniWant, wanted: string, [key, values]: Setting): Finder => [
+const iniFinder = ({ section, where, ignoreCase }: IniWant, wanted: string, [key, values]: Setting): Finder => [
   'find_own_setting',
   [
     'outline',
     ...(section === undefined ? [] : [`section ${section}`]),
     ...(ignoreCase ? ['ignoreCase'] : []),
-    ...[...Object.keys(where), ...(wanted === 'section' ? [] : [key])].map((name) => `key ${name}`),
+    ...(where && Object.keys(where).length === 0 ? ['everywhere'] : []),
+    ...[...Object.keys(where ?? {}), ...(wanted === 'section' ? [] : [key])].map((name) => `key ${name}`),
   ].join('\n'),
   wanted,
-  Object.values(where).map(traceOfValue).join(' '),
+  Object.values(where ?? {})
+    .map(traceOfValue)
+    .join(' '),
   values.map(traceOfValue).join(' '),
 ]
 
@@ -192,7 +173,7 @@ export const iniThings = (_: string, want: IniWant): readonly Thing[] => {
 }
 
 /** `declared` is a function, because the engine walks through all values of each want. */
-type Want = Readonly<{ path: string; traces: readonly Trace[]; declared: () => readonly IniWant[] }>
+type Want = Readonly<{ path: string; traces: readonly Trace[]; declared: () => readonly Resource[] }>
 
 type Have = ReturnType<typeof parseShared>
 
@@ -237,6 +218,7 @@ const removalType = (name: string, finder: Finder[0]): ResourceType<Want, Have> 
   observes: (_, { path }, have) => sharedPaths(path, have),
   diff: (want, have, plan) => {
     const changes = removalChanges(stateOf(have), plan)
+    if (stateOf(have) === 'full') return changes.map(ifEmpty)
     if (have === 'absent' || hasSecret(want) || !isPublic(have.mode, plan)) return changes
     const from = have.lines.flatMap((line) => (line.startsWith('= ') ? `${line.slice(2)}\n` : [])).join('')
     return changes.map((change) => ({ ...change, diff: { from, to: '' } }))
@@ -247,23 +229,17 @@ const removalType = (name: string, finder: Finder[0]): ResourceType<Want, Have> 
   restarts: { reverts: writtenBy, nonDisruptive: () => true, inputs: (_, { path }) => [path] },
 })
 
-const iniWantsIn = cachedFor((resources: readonly Resource[]) =>
-  Map.groupBy(
-    withUnmanaged(resources).flatMap(({ type, want }): readonly IniWant[] => (type.name === 'ini' ? [want] : [])),
-    ({ path }) => path,
-  ),
-)
-
 export const partKind = (name: string, own: Finder[0]): ThingKind => {
   const type = removalType(name, own)
   return {
     removal: ({ id, path = '', traces = [], keys }, resources) => {
-      const declared = () => iniWantsIn(resources).get(path) ?? []
+      const declared = () => editsIn(resources).get(path) ?? []
       const known = traces.map((trace): Trace => JSON.parse(trace)).filter(({ finder }) => finder[0] === own)
       // several parts may have one id
-      return amended(declare(type, id, { path, traces: known, declared }), {
-        step: Number.parseInt(keys[0].slice(0, 12), 16),
-      })
+      const step = Number.parseInt(keys[0].slice(0, 12), 16)
+      // the lines and keys of the file are then observed again
+      const endsPart = name === 'block' && declared().some((edit) => edit.type.name !== 'block')
+      return amended(declare(type, id, { path, traces: known, declared }), { step, ...(endsPart && { endsPart }) })
     },
     stateOf,
     rank: ({ isImplied }) => Number(isImplied ?? false),

@@ -160,7 +160,7 @@ export const contentKind = (isOwn: (content: Buffer, trace: string) => boolean):
   }
 }
 
-const ifEmpty = (change: Change): Change => ({ ...change, to: 'removed, if it is empty' })
+export const ifEmpty = (change: Change): Change => ({ ...change, to: 'removed, if it is empty' })
 
 const EMPTY = ['', '{}\n', '{}\r\n'].map((text) => sha256Of(Buffer.from(text)))
 
