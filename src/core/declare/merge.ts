@@ -13,6 +13,32 @@ export const mergeResources = (first: Resource, second: Resource): Resource | un
   return want === undefined ? undefined : amended(first, { want })
 }
 
+/** Merges by halves, because each merge may copy both wants. */
+const mergeAll = (all: readonly Resource[]): Resource | undefined => {
+  if (all.length === 1) return all[0]
+  const [first, second] = halvesOf(all).map(mergeAll)
+  return first && second && mergeResources(first, second)
+}
+
+const halvesOf = <Item>(all: readonly Item[]) => {
+  const half = Math.ceil(all.length / 2)
+  return [all.slice(0, half), all.slice(half)] as const
+}
+
+/** Adds later declarations of a thing to `known`. `contradicting` are those that contradict an earlier one. */
+export const mergeLater = <Later extends Readonly<{ resource: Resource }>>(
+  known: Resource,
+  later: readonly Later[],
+): Readonly<{ merged: Resource; contradicting: readonly Later[] }> => {
+  const merged = mergeAll([known, ...later.map(({ resource }) => resource)])
+  if (merged !== undefined) return { merged, contradicting: [] }
+  if (later.length === 1) return { merged: known, contradicting: later }
+  const [first, second] = halvesOf(later)
+  const one = mergeLater(known, first)
+  const other = mergeLater(one.merged, second)
+  return { merged: other.merged, contradicting: [...one.contradicting, ...other.contradicting] }
+}
+
 // Resources nested in wants (restartOn) are compared by identity, not by source line.
 export const sameWant = (first: unknown, second: unknown): boolean =>
   isDeepStrictEqual(withoutPlaces(first), withoutPlaces(second))

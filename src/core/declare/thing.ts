@@ -25,9 +25,12 @@ export type Thing = Readonly<{
    * @internal In place of `isMissing`, if one search serves many things. A script that prints the note of each missing
    * one. The things have one path, and a note has only letters, digits and spaces.
    */
-  printMissing?: ((things: readonly Readonly<{ thing: Thing; note: string }>[]) => string) | undefined
+  printMissing?: ((things: readonly Noted[]) => string) | undefined
   /** True: it only comes with another thing, as a parent directory does. No run mentions it unless it removes it. */
   isImplied?: true | undefined
   /** Whether this observation of its resource shows Caravan's mark. It is called only for Caravan's own roles. */
   isMarked?: ((have: never) => boolean) | undefined
 }>
+
+/** @internal `want` is that of the thing's resource. */
+export type Noted = Readonly<{ thing: Thing; note: string; want: unknown }>

@@ -2,7 +2,7 @@ import { amended } from '../../declare/amended.ts'
 import { isBuiltIn, markBuiltIn } from '../../declare/built-in.ts'
 import type { Host, HostWithFacts } from '../../declare/host.ts'
 import type { Pass, Replies } from '../../declare/inquiry.ts'
-import { mergeResources, namedBy } from '../../declare/merge.ts'
+import { mergeLater, namedBy } from '../../declare/merge.ts'
 import { declaredIn, type Play, playsOfHost } from '../../declare/play.ts'
 import { ifAvailable } from '../../declare/private-network.ts'
 import { noProviders, type Providers } from '../../declare/providers.ts'
@@ -77,6 +77,7 @@ export const compileSite = (
 ): Readonly<{ entries: readonly Entry[]; site: Site }> => {
   const merged = new Map<string, Entry>()
   const parts = new Map<string, Entry>()
+  const repeated: Entry[] = []
   const site: Placed[] = []
   const wanted = new Set<string>()
   const conflicts: ConflictError[] = []
@@ -88,15 +89,20 @@ export const compileSite = (
       const entry = { play: index, role: play.role.name, identity: identityOf(resource), resource }
       // a cluster resource may serve another host, where the role is on
       if (!isOffHere || (resource.one && !isOff(play, inventory.hosts, inventory))) wanted.add(entry.identity)
-      const known = merged.get(entry.identity)
-      const union = known === undefined ? resource : mergeResources(known.resource, resource)
       const whole = resource.type.owners?.partOf?.(resource.id)
-      const rival = union === undefined ? known : (parts.get(entry.identity) ?? (whole && merged.get(whole)))
+      const rival = parts.get(entry.identity) ?? (whole && merged.get(whole))
       if (rival) conflicts.push(conflictError(host.name, rival, entry))
-      else merged.set(entry.identity, { ...(known ?? entry), resource: union as Resource })
+      else if (merged.has(entry.identity)) repeated.push(entry)
+      else merged.set(entry.identity, entry)
       if (whole !== undefined && !parts.has(whole)) parts.set(whole, entry)
       site.push({ resource, play: index, role: entry.role, position: site.length, isSelected: selected.has(index) })
     }
+  }
+  for (const [identity, later] of Map.groupBy(repeated, (entry) => entry.identity)) {
+    const first = merged.get(identity) as Entry
+    const { merged: resource, contradicting } = mergeLater(first.resource, later)
+    merged.set(identity, { ...first, resource })
+    conflicts.push(...contradicting.map((entry) => conflictError(host.name, first, entry)))
   }
   conflicts.push(...misplaced(host.name, [...merged.values()]))
   if (conflicts.length > 0) throw joinConflicts(conflicts)

@@ -15,7 +15,7 @@ const conditionOf = ({ isMissing }: Thing, { changes, have }: Planned): string |
 /** The lines before the fragment of these works. A full disk must not stop the change that would free it. */
 export const noteCreatedScript = (works: readonly Planned[]): string => {
   const things = works.flatMap((work) =>
-    (work.newThings ?? []).map((thing) => ({ thing, work, note: keysOf(thing).join(' ') })),
+    (work.newThings ?? []).map((thing) => ({ thing, work, note: keysOf(thing).join(' '), want: work.resource.want })),
   )
   const notes = [...Map.groupBy(things, ({ thing }) => thing.printMissing)].flatMap(([printMissing, own]) => {
     if (printMissing !== undefined) return [...Map.groupBy(own, ({ thing }) => thing.path).values()].map(printMissing)

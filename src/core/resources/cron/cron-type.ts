@@ -1,4 +1,5 @@
 import {
+  type ApplyInput,
   type Change,
   creation,
   declare,
@@ -11,10 +12,10 @@ import {
 } from '../../declare/resource.ts'
 import type { Thing } from '../../declare/thing.ts'
 import { type ThingKind, type ThingState, traceOf, wholeIdentity } from '../../declare/things.ts'
-import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
-import { quote } from '../../remote/shell.ts'
+import { consecutive } from '../../local/consecutive.ts'
+import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { hidden, isSecret, revealed, type Secret } from '../../secrets/secret.ts'
-import { eachProbe } from '../common/each.ts'
+import { eachProbe, groupProbe } from '../common/each.ts'
 import { need } from '../common/need.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { isPublic } from '../files/old-content.ts'
@@ -43,12 +44,10 @@ type Entries = readonly Resource<CronWant>[]
 export const AFTER_TABLE = ' // '
 
 const tableOf = ({ file, user }: CronWant): string => file ?? user
-const entryOf = ({ kind, place = '', name, line = '' }: CronWant): string =>
-  `${kind} ${place}\n${name}\n${revealed(line)}`
 
-/** Each table is read once, so it stands for its entries in the probe. */
-const tablesOf = (entries: Entries): readonly Resource[] =>
-  [...Map.groupBy(entries, ({ want }) => tableOf(want))].map(([id, want]) => ({ type: cronType, id, want, at: '' }))
+/** The lines for table.awk. */
+const entryOf = ({ kind, name, place, line }: CronWant): string =>
+  [`${kind} ${name}`, place || [], line === undefined ? [] : `line ${revealed(line)}`].flat().join('\n')
 
 const TABLE_LINE = /^(uninstalled|unended|nobody \S+|file \d+ \d{4}|entry|differs|old .*|)$/s
 
@@ -56,7 +55,7 @@ const tableProbe = eachProbe<Entries, readonly CronHave[]>(
   'cron',
   (table, entries) => {
     const users = new Set(entries.map(({ want }) => want.user))
-    return sh.call('probe_table', table, [...users].join(' '), ...entries.map(({ want }) => entryOf(want)))
+    return sh.call('probe_table', table, [...users].join(' '), entries.map(({ want }) => entryOf(want)).join('\n'))
   },
   (output, { want }) => {
     const [table = [], ...entries] = `\n${output}`.split(/\nentry(?=\n)/).map((part) => part.split('\n'))
@@ -89,9 +88,13 @@ const diff = ({ kind, user, line }: CronWant, { table, entry }: CronHave, plan: 
   ]
 }
 
-/** A condition for the shell: table.awk reports exactly these lines about the entry. */
-const reports = (want: CronWant, lines: readonly string[]): string =>
-  compose`[ "$(${sh.call('print_cron_entry', tableOf(want), entryOf(want))})" = ${quote(lines.join('\n'))} ]`
+const printMissing: Thing['printMissing'] = (things) =>
+  sequence(
+    ...[...Map.groupBy(things, ({ want }) => tableOf(want as CronWant))].map(([table, own]) => {
+      const entries = own.map(({ want, note }) => `${entryOf(want as CronWant)}\nnote ${note}`)
+      return sh.call('print_missing_entries', table, entries.join('\n'))
+    }),
+  )
 
 const thingOf = (id: string, want: CronWant): Thing => ({
   kind: want.kind === 'job' ? 'cron' : 'cron variable',
@@ -100,33 +103,49 @@ const thingOf = (id: string, want: CronWant): Thing => ({
   keptBy: [wholeIdentity(want.file ?? `/var/spool/cron/crontabs/${want.user}`)],
   path: want.file,
   trace: traceOf(`old ${revealed(want.line)}\ndiffers`),
-  isMissing: () => reports(want, ['differs']),
+  printMissing,
+})
+
+/** The argument of chmod for a file, or '' for a removal. */
+const closingOf = ({ line }: CronWant): string => (line === undefined ? '' : isSecret(line) ? 'go=' : 'go-w')
+
+const isJoined = (one: CronWant, next: CronWant): boolean =>
+  one.file === next.file && one.user === next.user && closingOf(one) === closingOf(next)
+
+/** Writes a table once for these entries. `first` has the options of all. */
+const editTable = (first: CronWant, entries: readonly string[], deletesEmpty = false): string =>
+  sequence(
+    first.line === undefined ? '' : sh.call('require_cron', first.user),
+    first.file === undefined
+      ? sh.call('edit_crontab', first.user, entries.join('\n'), deletesEmpty)
+      : sh.call('edit_cron_file', first.file, entries.join('\n'), closingOf(first)),
+  )
+
+/** The `apply` and `batches` of a type, from its script for entries that share an edit. */
+const applying = <Want extends CronWant>(
+  scriptOf: (inputs: readonly [ApplyInput<Want, CronHave>, ...ApplyInput<Want, CronHave>[]]) => string,
+): Pick<ResourceType<Want, CronHave>, 'apply' | 'batches'> => ({
+  apply: (input) => scriptOf([input]),
+  batches: {
+    applyAll: (inputs) =>
+      consecutive(inputs, (one, next) => isJoined(one.want, next.want)).map((own) => ({
+        count: own.length,
+        text: scriptOf(own),
+      })),
+  },
 })
 
 export const cronType: ResourceType<CronWant, CronHave> = {
   name: 'cron',
   effect: 'none',
-  probe: (entries) => tableProbe.probe(tablesOf(entries)),
-  parse: (output, entries) => {
-    const tables = tablesOf(entries)
-    const observed = tableProbe.parse(output, tables)
-    return entries.map((entry) => {
-      const index = tables.findIndex(({ id }) => id === tableOf(entry.want))
-      const haves = observed[index]
-      return Unknown.is(haves) ? haves : (haves?.[tables[index]?.want.indexOf(entry)] as CronHave)
-    })
-  },
+  ...groupProbe<CronWant, CronHave>((_, want) => tableOf(want), tableProbe),
   diff,
-  apply: ({ want }) => {
-    const { file, user, line } = want
-    const closing = line === undefined ? '' : isSecret(line) ? 'go=' : 'go-w'
-    return sequence(
-      line === undefined ? '' : sh.call('require_cron', user),
-      file === undefined
-        ? sh.call('edit_crontab', user, entryOf(want))
-        : sh.call('edit_cron_file', file, entryOf(want), closing),
-    )
-  },
+  ...applying((inputs) =>
+    editTable(
+      inputs[0].want,
+      inputs.map(({ want }) => entryOf(want)),
+    ),
+  ),
   sensitive: ({ line }) => isSecret(line),
   prominent: true,
   things: (id, want) => (want.line === undefined ? [] : [thingOf(id, want)]),
@@ -155,15 +174,15 @@ const stateOf = (have: CronHave, { traces = [] }: Traced): ThingState => {
 const removalType: ResourceType<CronWant & Traced, CronHave> = {
   ...(cronType as ResourceType<CronWant & Traced, CronHave>),
   diff: (want, have, plan) => removalChanges(stateOf(have, want), plan),
-  apply: async (input) => {
-    const { want, have } = input
-    if (Unknown.is(have)) return ':'
-    return sequence(
-      compose`${reports(want, reportIn(have))} || exit 0`,
-      await cronType.apply(input),
-      want.file === undefined ? sh.call('remove_empty_crontab', want.user) : '',
+  ...applying<CronWant & Traced>((inputs) => {
+    const [{ want: first }] = inputs
+    const entries = inputs.flatMap(({ want, have }) =>
+      Unknown.is(have) || stateOf(have, want) !== 'present'
+        ? []
+        : `${entryOf(want)}\n${reportIn(have)[0]?.replace('old', 'was')}`,
     )
-  },
+    return entries.length === 0 ? ':' : editTable(first, entries, true)
+  }),
 }
 
 export const cronKind = (kind: CronWant['kind']): ThingKind => ({

@@ -1,5 +1,5 @@
 # shellcheck shell=dash
-# TABLE is the name of a user, or the path of a file. ENTRY has the three lines that table.awk explains.
+# TABLE is the name of a user, or the path of a file. ENTRIES are the lines that table.awk explains.
 # Source: crontab(1), cron(8)
 . ../files/edit.sh
 
@@ -28,36 +28,29 @@ read_table() {
   table_text=${table_text%.}
 }
 
-# run_table REPORT ENTRY
-run_table() { printf '%s\n%s' "$2" "$table_text" | LC_ALL=C awk -v report="$1" -v has_users="$has_users" -f table.awk; }
+# run_table MODE ENTRIES
+run_table() {
+  printf '%s\ntable\n%s' "$2" "$table_text" |
+    LC_ALL=C awk -v mode="$1" -v has_users="$has_users" -f ../files/line-list.awk -f table.awk
+}
 
-# probe_table TABLE USERS ENTRY…
+# probe_table TABLE USERS ENTRIES
 probe_table() {
-  local user entry nl='
+  local user nl='
 '
   has_cron || echo uninstalled
   for user in $2; do getent passwd -- "$user" >/dev/null || echo "nobody $user"; done
   read_table "$1"
   case $1 in /*) [ ! -e "$1" ] || stat -L -c 'file %u %04a' -- "$1" || exit ;; esac
   case $table_text in '' | *"$nl") ;; *) echo unended ;; esac
-  shift 2
-  for entry; do
-    echo entry
-    run_table 1 "$entry" || exit
-  done
+  run_table report "$3"
 }
 
-# print_cron_entry TABLE ENTRY
-print_cron_entry() (
+# print_missing_entries TABLE ENTRIES
+print_missing_entries() (
   read_table "$1"
-  run_table 1 "$2"
+  run_table missing "$2"
 )
-
-# remove_empty_crontab USER
-remove_empty_crontab() {
-  read_table "$1"
-  [ -n "$table_text" ] || crontab -u "$1" -r
-}
 
 # require_cron USER
 require_cron() {
@@ -65,28 +58,30 @@ require_cron() {
   getent passwd -- "$1" >/dev/null || fail_with "there is no user $1"
 }
 
-# edit_crontab USER ENTRY
+# edit_crontab USER ENTRIES DELETES_EMPTY
 edit_crontab() {
   local text
   read_table "$1"
-  text=$(run_table 0 "$2" && echo .)
+  text=$(run_table edit "$2" && echo .)
   [ "$text" != "$table_text." ] || return 0
-  printf %s "${text%.}" | crontab -u "$1" -
+  if "$3" && [ "$text" = . ]; then crontab -u "$1" -r; else printf %s "${text%.}" | crontab -u "$1" -; fi
 }
 
-# edit_cron_file PATH ENTRY CHMOD
+# edit_cron_file PATH ENTRIES CHMOD
 # CHMOD is an argument of chmod, or '' for a removal. A file without lines is deleted.
 edit_cron_file() {
   local text mode=0644
   read_table "$1"
-  text=$(run_table 0 "$2")
-  if [ -z "$text" ]; then
+  text=$(run_table edit "$2" && echo .)
+  # a removal may find that each entry was edited
+  [ -n "$3" ] || [ "$text" != "$table_text." ] || return 0
+  if [ -z "$(printf %s "${text%.}")" ]; then
     rm -f -- "$1"
     return
   fi
   begin_edit "$1" false
   [ "$3" != go= ] || mode=0600
-  write_filtered $mode run_table 0 "$2"
+  write_filtered $mode run_table edit "$2"
   if [ -n "$3" ]; then
     chown root -- "$tmp"
     chmod "$3" -- "$tmp"

@@ -1,10 +1,5 @@
 # shellcheck shell=dash
-. ./edit.sh
 
-# print_block PATH BEGIN END SCRIPT FALLBACK
-# Prints the block with a SCRIPT of sed, or with the FALLBACK if the file has neither marker.
-print_block() {
-  local path="$1" script="$4"
-  LC_ALL=C grep -qF -e "$2" -e "$3" -- "$path" || [ $? != 1 ] || script=$5
-  LC_ALL=C sed -n -e '1s/^\xef\xbb\xbf//' -e "$script" -- "$path"
-}
+# print_blocks PATH MARKERS
+# Follows `describe_shared`. MARKERS are the lines for block-file.awk.
+print_blocks() { printf '%s\n' "$2" | LC_ALL=C awk -f block-file.awk -f block.awk - "$1"; }

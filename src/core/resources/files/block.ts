@@ -18,7 +18,7 @@ import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
-import { markers } from './declared-parts.ts'
+import { markerLines, markers } from './declared-parts.ts'
 import {
   type Anchor,
   anchorOf,
@@ -31,9 +31,10 @@ import {
   type SharedFile,
   sharedPaths,
 } from './edit.ts'
-import { eachMember, editing } from './edit-type.ts'
+import { editing } from './edit-type.ts'
 import { isPublic, masked } from './old-content.ts'
 import { blockThings } from './parts.ts'
+import { searchFor } from './searches.ts'
 import {
   closesFile,
   closingChanges,
@@ -85,18 +86,10 @@ const pathOf = (id: string): string => id.slice(0, id.lastIndexOf('#'))
 
 const ANSIBLES_MARKER = '# {mark} ANSIBLE MANAGED BLOCK'
 
-/** A script of sed that prints the markers, and the lines between them. */
-const printBlock = (marker: string): string => {
-  const [begin, end] = Object.values(markers(marker)).map(
-    (line) => `/^${line.replaceAll(/[$*./[\\^]/g, '\\$&')}\\r\\?$/`,
-  )
-  return `${begin},${end}{p;d}\n${end}p`
-}
-
-/** If the file has none of the markers, it prints Ansible's block, which may be the one that is meant. */
-const findBlock = (id: string, { marker }: BlockWant): string => {
-  const { begin, end } = markers(marker)
-  return sh.call('print_block', pathOf(id), begin, end, printBlock(marker), printBlock(ANSIBLES_MARKER))
+/** If the file has none of a block's markers, it prints Ansible's block, which may be the one that is meant. */
+const findBlocks = (path: string, parts: readonly Resource<BlockWant>[]): string => {
+  const all = [ANSIBLES_MARKER, ...parts.map(({ want }) => want.marker)]
+  return sh.call('print_blocks', path, all.map((marker) => markerLines(markers(marker))).join('\n'))
 }
 
 const optionsOf = (want: BlockWant): EditOptions => ({
@@ -109,7 +102,7 @@ const optionsOf = (want: BlockWant): EditOptions => ({
 // Locates the block on the host at apply time, because other blocks in the file may have changed since the probe.
 const spliceOf = ({ content, marker, anchor }: BlockWant): Splice => {
   const { begin, end } = markers(marker)
-  const searches = [begin, end].map((line) => ({ pattern: `^${literally(line)}$` }))
+  const searches = [begin, end].map((line) => searchFor(`^${literally(line)}$`))
   const text = content === undefined ? undefined : `${begin}\n${textOf(content)}${end}\n`
   const lines =
     text === undefined ? undefined : { print: printBytes(Buffer.from(text)), count: text.split('\n').length - 1 }
@@ -120,7 +113,7 @@ export const blockType: ResourceType<BlockWant, BlockHave> = {
   ...editing<BlockWant, BlockHave>({
     name: 'block',
     pathOf: (id) => pathOf(id),
-    print: (_, parts) => eachMember(parts.map(({ id, want }) => findBlock(id, want))),
+    print: findBlocks,
     parse: parseShared,
     optionsOf,
     stepOf: (wants) => splicing(wants.map(spliceOf)),

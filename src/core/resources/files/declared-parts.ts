@@ -6,10 +6,15 @@ import { revealed } from '../../secrets/secret.ts'
 import { withUnmanaged } from '../unmanaged.ts'
 import { type IniWant, onlyRemoves, type Setting } from './ini-script.ts'
 
-export const markers = (marker: string) => ({
+export type Markers = Readonly<{ begin: string; end: string }>
+
+export const markers = (marker: string): Markers => ({
   begin: marker.replace('{mark}', 'BEGIN'),
   end: marker.replace('{mark}', 'END'),
 })
+
+/** A block, as block-file.awk and in-block.awk read it. */
+export const markerLines = ({ begin, end }: Markers): string => `begins ${begin}\nends ${end}`
 
 /** As ini-parts.awk has it. */
 export const traceOfValue = (value: Setting[1][number]): string =>
@@ -25,10 +30,7 @@ export const editsIn = cachedFor((resources: readonly Resource[]) =>
 
 /** The input of in-block.awk. */
 export const markersOf = (edits: readonly Resource[]): string =>
-  edits
-    .flatMap(({ type, want }) => (type.name === 'block' ? markers(want.marker) : []))
-    .map(({ begin, end }) => `begins ${begin}\nends ${end}`)
-    .join('\n')
+  edits.flatMap(({ type, want }) => (type.name === 'block' ? markerLines(markers(want.marker)) : [])).join('\n')
 
 const holding = (want: IniWant): readonly string[] => {
   if (onlyRemoves(want)) return []

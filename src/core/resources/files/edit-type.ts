@@ -1,7 +1,7 @@
 /** The probe and the apply of a type that edits a part of a shared file. Both handle all parts of one file at once. */
 import { type ApplyInput, type Resource, type ResourceType, Unknown } from '../../declare/resource.ts'
 import { consecutive } from '../../local/consecutive.ts'
-import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
+import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote } from '../../remote/shell.ts'
 import { fileProbe, groupProbe } from '../common/each.ts'
 import { unexpectedOutput } from '../common/observe.ts'
@@ -12,7 +12,10 @@ const sh = hostFunctions('resources/files/edit.sh')
 type Editor<Want, Have> = Readonly<{
   name: string
   pathOf: (id: string, want: Want) => string
-  /** A script that prints these parts of a file that exists, each with the end that `probe_member` gives it. */
+  /**
+   * A script that prints these parts of a file that exists. Each has the end `\n\0found\n`, or is the reason of a
+   * failure and `\0failed\n`.
+   */
   print: (path: string, parts: readonly Resource<Want>[]) => string
   /** True: `print` reads the file once for all parts, so a probe does not split them. */
   readsOnce?: boolean
@@ -24,12 +27,6 @@ type Editor<Want, Have> = Readonly<{
   /** The step that makes these edits of one file, in their order. */
   stepOf: (wants: readonly [Want, ...Want[]]) => string
 }>
-
-/** For `print`, from a script for each part. The failure of one leaves the others known. */
-export const eachMember = (scripts: readonly string[]): string =>
-  sequence(
-    ...scripts.flatMap((script) => [compose`print_member() {\n${script}\n}`, sh.call('probe_member', 'print_member')]),
-  )
 
 const probeOf = <Want, Have>({ name, pathOf, print, parse }: Editor<Want, Have>) => {
   type Parts = readonly Resource<Want>[]

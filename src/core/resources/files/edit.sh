@@ -1,26 +1,7 @@
 # shellcheck shell=dash
 # Edits the lines of a shared file: `begin_edit`, `write_filtered` or `write_step`, `end_edit`.
 . ./hand-over.sh
-
-# print_text FILE…
-# Prints the lines as patterns see them, without a UTF-8 byte order mark and without CR.
-print_text() { LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r$//' -- "$@"; }
-
-# search_text FILE ARGUMENT_OF_GREP…
-# Searches the lines of `print_text`. The variable `plain_file` may name a file that has them as they are.
-# A failure to print them is reported on descriptor 3.
-search_text() {
-  local file="$1"
-  shift
-  if [ "$file" = "${plain_file-}" ]; then
-    LC_ALL=C grep -aP "$@" <"$file"
-  else
-    { print_text "$file" || printf '\nfailed\n' >&3; } | LC_ALL=C grep -aP "$@"
-  fi
-}
-
-# note_if_plain FILE
-note_if_plain() { LC_ALL=C grep -aqP '^\xef\xbb\xbf|\r$' -- "$1" || [ $? != 1 ] || plain_file=$1; }
+. ./search.sh
 
 # is_utf16 FILE
 # Succeeds if it starts with such a byte order mark. Source: RFC 2781, 3.2
@@ -43,12 +24,6 @@ describe_shared() {
   else echo absent
   fi
   exit
-}
-
-# probe_member FUNCTION
-# Follows `describe_shared`. Prints the function's output or the reason of its failure, and a line that says which it is.
-probe_member() {
-  if "$1" 2>/dev/null; then printf '\n\0found\n'; else "$1" 2>&1 >/dev/null | tail -n 1; printf '\0failed\n'; fi
 }
 
 # begin_edit PATH ONLY_REMOVES
@@ -83,36 +58,31 @@ find_lines() {
   case $found in *failed*) fail_with 'the file cannot be searched' ;; esac
 }
 
-# splice_lines PRINT_LINES EDITS PATTERN…
-# A step that makes the EDITS of splice.awk. The function prints their new lines. Each PATTERN is searched once, in the old
+# splice_lines PRINT_LINES SEARCHES EDITS
+# A step that makes the EDITS of splice.awk. The first function prints their new lines. The SEARCHES run once, in the old
 # and the new lines together.
 splice_lines() {
   local room="${tmp%/*}" file="$edited" why ended status=0
   [ -f "$file" ] || file=/dev/null
   "$1" >"$room/lines"
-  shift
   why=$(print_text "$file" "$room/lines" 2>&1 >"$room/text") || fail_with "${why:-the file cannot be searched}"
   ended=$(wc -l <"$file")
-  print_splices "$room/text" "$@" |
-    file=$file lines=$room/lines LC_ALL=C awk -v ended="$ended" -f line-list.awk -f splice.awk >"$tmp" || status=$?
+  print_splices "$room/text" "$2" "$3" |
+    file=$file lines=$room/lines LC_ALL=C awk -v ended="$ended" -f line-list.awk -f searches.awk -f splice.awk >"$tmp" || status=$?
   case $status in
     3) exit 0 ;;
     4) fail_with 'its markers are not one BEGIN followed by one END' ;;
+    5) fail_with 'the file cannot be searched' ;;
   esac
   [ $status = 0 ] || exit $status
 }
 
-# print_splices TEXT EDITS PATTERN…
+# print_splices TEXT SEARCHES EDITS
 # Prints the input of splice.awk. It empties the file TEXT, whose space the result needs.
 print_splices() {
-  local text="$1" edits="$2" pattern
-  shift 2
-  for pattern; do
-    echo search
-    LC_ALL=C grep -anP -e "$pattern" <"$text" || [ $? = 1 ] || fail_with 'the file cannot be searched'
-  done
-  : >|"$text"
-  printf '%s\nend\n' "$edits"
+  search_plain "$1" "$2"
+  : >|"$1"
+  printf '%s\nend\n' "$3"
 }
 
 # write_step MODE STEP

@@ -1,5 +1,5 @@
 # Compares the file of ini-file.awk with each declaration. With the variable `report`, it prints the differences of each,
-# and the end that `probe_member` prints. Otherwise it prints the file after all of them. It then exits with 3 if nothing
+# and the end that edit-type.ts expects. Otherwise it prints the file after all of them. It then exits with 3 if nothing
 # differs and `closes` is not true, 4 for `repeated`, and 5 for a `like`. `ended` is the number of lines with a line end.
 #
 #   report   `differs N` and each `old N LINE` for the N-th key, or 0 for the section; `repeated`;

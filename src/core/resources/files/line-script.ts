@@ -1,11 +1,13 @@
 /** Finds and changes single lines. Source: grep(1), -P */
 
 import { type Change, creation, type PlanSoFar } from '../../declare/resource.ts'
-import { hostFunctions } from '../../local/host-script.ts'
+import { cachedFor } from '../../local/cached.ts'
+import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { hidden, isSecret, revealed, type Secret } from '../../secrets/secret.ts'
 import type { Validation } from '../common/replace.ts'
 import { type Anchor, forGrep, propertyIn, requireFile, type SharedFile } from './edit.ts'
 import { isPublic } from './old-content.ts'
+import { type Search, searchFor, searching } from './searches.ts'
 import { oneLine, placeOf, type Splice } from './splice.ts'
 
 const sh = hostFunctions('resources/files/line.sh')
@@ -34,19 +36,22 @@ export type LineWant = Validation &
 export type LineHave = 'absent' | (SharedFile & Readonly<{ lines: readonly string[]; isPrivate?: boolean }>)
 
 /** The line itself counts as a match, or a second run would add it again. */
-const patternOf = ({ match, exact }: LineWant): string => [match ?? [], exact ?? []].flat().join('|')
+export const searchOf = cachedFor(
+  ({ match, exact }: LineWant): Search => searchFor(...[match ?? [], exact ?? []].flat()),
+)
 
-/** The pattern whose matches come before the line itself. */
-const preferredOf = ({ match, line, asLineinfile }: LineWant): string | undefined =>
-  asLineinfile && typeof line === 'string' ? match : undefined
+/** The search whose matches come before the line itself. */
+const preferredOf = (want: LineWant): Search =>
+  want.asLineinfile && typeof want.line === 'string' && want.match !== undefined
+    ? searchFor(want.match)
+    : searchOf(want)
 
-export const prepareSearch = (path: string): string => sh.call('note_if_plain', path)
-
-export const findLines = (path: string, want: LineWant): string =>
-  sh.call('print_matches', path, patternOf(want), ...[preferredOf(want) ?? []].flat())
-
-/** A condition for the shell: the edit would add the line, and not replace one. */
-export const lacksLine = (path: string, want: LineWant): string => sh.call('lacks_line', path, patternOf(want))
+export const findLines = (path: string, wants: readonly LineWant[]): string => {
+  const members = wants.map((want) => [searchOf(want), preferredOf(want)])
+  const { definition, numberOf } = searching(members.flat())
+  const lines = members.map((searches) => `member ${searches.map(numberOf).join(' ')}`)
+  return sequence(definition, sh.call('print_matches', path, 'searches', lines.join('\n')))
+}
 
 const BESIDE = '\0'
 
@@ -73,10 +78,10 @@ export const lineChanges = (want: LineWant, have: LineHave, plan?: PlanSoFar): r
 
 export const lineSplice = (want: LineWant): Splice => {
   const { anchor, occurrence = 'last', alone, asLineinfile } = want
-  const [text, pattern] = [revealed(want.line) as string | undefined, patternOf(want)]
-  if (text === undefined) return { kind: 'remove', words: [{ pattern }] }
+  const [text, search] = [revealed(want.line) as string | undefined, searchOf(want)]
+  if (text === undefined) return { kind: 'remove', words: [search] }
   const isFirst = occurrence === 'first' || (asLineinfile && anchor?.[0] === forGrep(/^/))
   const [lines, place] = [oneLine(text), placeOf(isFirst ? 'first' : 'last', anchor)]
-  if (alone) return { kind: 'alone', lines, words: [{ pattern }, ...place] }
-  return { kind: 'line', lines, words: [{ pattern }, { pattern: preferredOf(want) ?? pattern }, occurrence, ...place] }
+  if (alone) return { kind: 'alone', lines, words: [search, ...place] }
+  return { kind: 'line', lines, words: [search, preferredOf(want), occurrence, ...place] }
 }

@@ -2,7 +2,6 @@ import { factory } from '../../declare/mistakes.ts'
 import { checkOptions, type OptionsOf, optional } from '../../declare/options.ts'
 import { declare, pathIdentity, type Resource, type ResourceType, writtenBy } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
-import { sequence } from '../../local/host-script.ts'
 import { isSecret, revealed } from '../../secrets/secret.ts'
 import { complementaryIn } from '../common/complementary.ts'
 import { checkFilePath, checkText, declarationError } from '../common/declared.ts'
@@ -11,16 +10,8 @@ import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { removesBlockOf } from './declared-parts.ts'
 import { anchorOf, editedAt, forGrep, literally, parseShared, sharedPaths } from './edit.ts'
-import { eachMember, editing } from './edit-type.ts'
-import {
-  findLines,
-  type LineHave,
-  type LineWant,
-  lineChanges,
-  lineSplice,
-  type Occurrence,
-  prepareSearch,
-} from './line-script.ts'
+import { editing } from './edit-type.ts'
+import { findLines, type LineHave, type LineWant, lineChanges, lineSplice, type Occurrence } from './line-script.ts'
 import { lineThings } from './parts.ts'
 import {
   closesFile,
@@ -62,7 +53,11 @@ export const lineType: ResourceType<Want, LineHave> = {
   ...editing<Want, LineHave>({
     name: 'line',
     pathOf: (_, { path }) => path,
-    print: (path, parts) => sequence(prepareSearch(path), eachMember(parts.map(({ want }) => findLines(path, want)))),
+    print: (path, parts) =>
+      findLines(
+        path,
+        parts.map(({ want }) => want),
+      ),
     parse: parseShared,
     optionsOf: (want) => ({ ...want, onlyRemoves: want.line === undefined, closes: closes(want) }),
     stepOf: (wants) => splicing(wants.map(lineSplice)),

@@ -1,7 +1,7 @@
 # Reads the results of finders whose labels are the numbers of `parts`, then `text`, and then the lines of their file.
 # After a failed run, the file may have the part of an earlier trace. So a part may have several results, of which the
 # first with ranges counts. Without the text, it prints the edits of splice.awk that remove all parts. With it, it prints
-# each part's result, its lines after `= `, and the end that `probe_member` prints.
+# each part's result, its lines after `= `, and the end that edit-type.ts expects.
 function note_ranges(part, result,   words, total, at, line) {
   total = split(result, words, " ")
   for (at = 1; at < total; at += 2) {

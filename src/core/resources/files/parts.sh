@@ -28,7 +28,7 @@ remove_parts() {
   results=$("$1")
   edits=$(printf '%s\n' "$results" | LC_ALL=C awk -f parts.awk)
   [ -n "$edits" ] || exit 0
-  splice_lines : "$edits"
+  splice_lines : : "$edits"
 }
 
 # print_missing_parts PATH FINDER
@@ -39,42 +39,30 @@ print_missing_parts() {
   "$2" | sed -n 's/:$//p'
 }
 
-# find_own_lines LENGTHS WANTED MARKERS
+# find_own_lines LENGTHS MARKERS SEARCHES WANTED
 # WANTED has a line for own-lines.awk for each, and LENGTHS has their bytes. Caravan has added each line once, and outside
-# of its blocks. Its pattern finds it after an edit.
+# of its blocks. Its search finds it after an edit.
 find_own_lines() {
-  local traced result found
+  local traced
   traced=$(
-    { printf '%s\ntext\n' "$3" && print_text "$edited"; } |
+    { printf '%s\ntext\n' "$2" && print_text "$edited"; } |
       LC_ALL=C awk -v lengths="$1" -f in-block.awk -f sized-lines.awk | print_traces
   ) || return
-  printf '%s\n' "$traced" "$2" | LC_ALL=C awk -f own-lines.awk | while IFS= read -r result; do
-    case ${result#*:} in
-      search*) find_lines "${result#*:search }" && echo "${result%%:*}:${found:+edited}" ;;
-      *) echo "$result" ;;
-    esac
-  done
+  printf '%s\n' "$traced" "$4" | judge_lines "$3"
 }
 
-begin_block_search() { note_if_plain "$edited"; }
+# find_matching_lines SEARCHES WANTED
+# Like `find_own_lines`, with only the searches.
+find_matching_lines() { printf '%s\n' "$2" | judge_lines "$1"; }
 
-# find_own_block LABEL TRACE BEGIN END
-# BEGIN and END are patterns.
-find_own_block() {
-  local found first sum
-  [ -s "$edited" ] || { echo "$1:"; return; }
-  find_lines "$3"
-  first=$found
-  find_lines "$4"
-  case $first:$found in
-    :) echo "$1:" ;;
-    :* | *: | *[!0-9:]*) echo "$1:edited" ;;
-    *)
-      sum=$(print_text "$edited" | sed -n "$first,${found}p" | sha256sum)
-      if [ "$(printf %.32s "$sum")" = "$2" ]; then echo "$1:$first $found"; else echo "$1:edited"; fi
-      ;;
-  esac
+# judge_lines SEARCHES
+judge_lines() {
+  { [ ! -s "$edited" ] || search_file "$edited" "$1" </dev/null; cat; } | LC_ALL=C awk -f searches.awk -f own-lines.awk
 }
+
+# find_own_blocks WANTED
+# WANTED has the lines for own-blocks.awk.
+find_own_blocks() { printf '%s\n' "$1" | LC_ALL=C awk -f block-file.awk -f own-blocks.awk - "$edited"; }
 
 # find_own_settings WISHES
 find_own_settings() {

@@ -1,17 +1,18 @@
 /** Lines, blocks and ini keys as things. A host's record has only their traces, by which parts.sh finds them again. */
 import { amended } from '../../declare/amended.ts'
 import { declare, pathIdentity, type Resource, type ResourceType, writtenBy } from '../../declare/resource.ts'
-import type { Thing } from '../../declare/thing.ts'
+import type { Noted, Thing } from '../../declare/thing.ts'
 import { type ThingKind, type ThingState, traceOf, wholeIdentity } from '../../declare/things.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { isSecret, revealed, type Secret } from '../../secrets/secret.ts'
-import { editsIn, holdsOf, markersOf, traceOfValue } from './declared-parts.ts'
+import { editsIn, holdsOf, type Markers, markerLines, markersOf, traceOfValue } from './declared-parts.ts'
 import { editedAt, literally, parseShared, sharedPaths } from './edit.ts'
 import { editing } from './edit-type.ts'
-import type { IniWant, Setting } from './ini-script.ts'
-import { type LineWant, lacksLine } from './line-script.ts'
+import { type IniWant, onlyRemoves, type Setting } from './ini-script.ts'
+import { type LineWant, searchOf } from './line-script.ts'
 import { isPublic } from './old-content.ts'
 import { ifEmpty, removalChanges, sharedFileThing } from './removal.ts'
+import { type Search, searchFor, searching } from './searches.ts'
 
 const sh = hostFunctions('resources/files/parts.sh')
 
@@ -22,20 +23,35 @@ type Trace = Readonly<{ finder: Finder; isSecret?: true }>
 
 type Sought = Readonly<{ label: string; values: readonly string[] }>
 
+type SoughtLine = Readonly<{ label: string; trace: string; search: Search | undefined }>
+
+/** Calls a finder of parts.sh whose last arguments are SEARCHES and WANTED. */
+const findingLines = (lines: readonly SoughtLine[], finder: string, ...values: readonly string[]): string => {
+  const { definition, numberOf } = searching(lines.flatMap(({ search }) => search ?? []))
+  const wanted = lines.map(({ label, trace, search }) => `own ${trace} ${search ? numberOf(search) : 0} ${label}`)
+  return sequence(definition, sh.call(finder, ...values, 'searches', wanted.join('\n')))
+}
+
+/** Records have a block's markers as patterns. */
+const lineMatching = (pattern: string): string => pattern.slice(1, -1).replaceAll(/\\(.)/g, '$1')
+
 /** Each gives a finder of parts.sh for many parts of one file. */
 const FINDERS = {
-  find_own_line: (all: readonly Sought[], declared: readonly Resource[]) =>
-    sh.call(
-      'find_own_lines',
-      [...new Set(all.map(({ values: [bytes] }) => bytes))].join(' '),
-      all.map(({ label, values: [, trace, pattern] }) => `${label} ${trace} ${pattern}`).join('\n'),
-      markersOf(declared),
-    ),
-  find_own_block: (all: readonly Sought[]) =>
-    sequence(
-      sh.call('begin_block_search'),
-      ...all.map(({ label, values }) => sh.call('find_own_block', label, ...values)),
-    ),
+  find_own_line: (all: readonly Sought[], declared: readonly Resource[]) => {
+    const lines = all.map(({ label, values: [bytes, trace = '', pattern] }) => ({
+      label,
+      bytes,
+      trace,
+      search: pattern ? searchFor(pattern) : undefined,
+    }))
+    const lengths = [...new Set(lines.map(({ bytes }) => bytes))].join(' ')
+    return findingLines(lines, 'find_own_lines', lengths, markersOf(declared))
+  },
+  find_own_block: (all: readonly Sought[]) => {
+    const wishesOf = ({ label, values: [trace, begin = '', end = ''] }: Sought) =>
+      `${markerLines({ begin: lineMatching(begin), end: lineMatching(end) })}\nown ${trace} ${label}`
+    return sh.call('find_own_blocks', all.map(wishesOf).join('\n'))
+  },
   find_own_setting: (all: readonly Sought[], declared: readonly Resource[]) => {
     const wishesOf = ({ label, values: [wishes, finds, choosers, traces] }: Sought) =>
       `${wishes}\nlabel ${label}\nfinds ${finds}\nchoosers ${choosers}\ntraces ${traces}`
@@ -44,24 +60,30 @@ const FINDERS = {
   },
 }
 
-/** Defines the function `find_parts`. `declared`: the current declarations of the file. */
-const finding = (name: Finder[0], all: readonly Sought[], declared: readonly Resource[] = []): string =>
-  compose`find_parts() {\n${all.length === 0 ? ':' : FINDERS[name](all, declared)}\n}`
+/** Defines the function `find_parts`. */
+const finding = (script: string): string => compose`find_parts() {\n${script}\n}`
 
-const printMissing: Thing['printMissing'] = (things) => {
-  const found = things.map(({ thing, note }) => ({
-    label: note,
-    finder: (JSON.parse(thing.trace ?? '') as Trace).finder,
-  }))
-  return sequence(
-    ...[...Map.groupBy(found, ({ finder }) => finder[0])].flatMap(([name, all]) => [
-      finding(
-        name,
-        all.map(({ label, finder: [, ...values] }) => ({ label, values })),
-      ),
-      sh.call('print_missing_parts', things[0]?.thing.path ?? '', 'find_parts'),
-    ]),
-  )
+/** The `printMissing` for the parts that one finder looks for. */
+const printMissingWith =
+  (scriptOf: (things: readonly Noted[]) => string): Thing['printMissing'] =>
+  (things) =>
+    sequence(finding(scriptOf(things)), sh.call('print_missing_parts', things[0]?.thing.path ?? '', 'find_parts'))
+
+const soughtOf = ({ thing, note }: Noted): Sought => ({
+  label: note,
+  values: (JSON.parse(thing.trace ?? '') as Trace).finder.slice(1),
+})
+
+const PRINT_MISSING: Readonly<Record<Finder[0], Thing['printMissing']>> = {
+  // an edit adds its line only if nothing matches, also within blocks
+  find_own_line: printMissingWith((things) =>
+    findingLines(
+      things.map(({ note, want }) => ({ label: note, trace: '-', search: searchOf(want as LineWant) })),
+      'find_matching_lines',
+    ),
+  ),
+  find_own_block: printMissingWith((things) => FINDERS.find_own_block(things.map(soughtOf))),
+  find_own_setting: printMissingWith((things) => FINDERS.find_own_setting(things.map(soughtOf), [])),
 }
 
 type Part = Pick<Thing, 'kind' | 'id' | 'identities' | 'keptBy' | 'claims' | 'isImplied'>
@@ -73,7 +95,7 @@ const partThing = (path: string, finder: Finder, hasSecret: boolean, part: Part)
   path,
   keptBy: [wholeIdentity(path), ...(part.keptBy ?? [])],
   trace: JSON.stringify({ finder, ...(hasSecret && { isSecret: true }) } satisfies Trace),
-  printMissing,
+  printMissing: PRINT_MISSING[finder[0]],
 })
 
 const createdFile = (path: string, create: string | undefined) => (create === undefined ? [] : [sharedFileThing(path)])
@@ -96,10 +118,8 @@ export const lineThings = (id: string, want: LineWant & { path: string }): reado
     keptBy: [settingOf('ini', path, text)],
     claims: [settingOf('line', path, text)],
   })
-  return [{ ...thing, printMissing: undefined, isMissing: () => lacksLine(path, want) }, ...createdFile(path, create)]
+  return [thing, ...createdFile(path, create)]
 }
-
-type Markers = Readonly<{ begin: string; end: string }>
 
 export const blockThings = (id: string, path: string, { begin, end }: Markers, content: string | Secret) => {
   const trace = traceOf(`${begin}\n${revealed(content)}${end}\n`.replaceAll('\r\n', '\n'))
@@ -157,11 +177,11 @@ const keyThing = (want: IniWant, setting: Setting): Thing => {
 }
 
 export const iniThings = (_: string, want: IniWant): readonly Thing[] => {
-  const { path, section, settings, keepOthers, absent, create } = want
+  const { path, section, settings, keepOthers, create } = want
   const set = settings.flatMap(([key, values]): readonly Setting[] =>
     keepOthers ? values.map((value) => [key, [value]]) : values.length > 0 ? [[key, values]] : [],
   )
-  if (absent || (set.length === 0 && settings.length > 0)) return []
+  if (onlyRemoves(want)) return []
   const id = iniId(want)
   const header = { kind: 'ini section', id, identities: [`ini section:${id}`], isImplied: true } as const
   return [
@@ -187,14 +207,12 @@ const stateOf = (have: Have): ThingState => {
 const hasSecret = ({ traces }: Want): boolean => traces.some(({ isSecret }) => isSecret)
 
 /** Each part has its number as the label. */
-const findingAll = (name: Finder[0], wants: readonly Want[]): string =>
-  finding(
-    name,
-    wants.flatMap(({ traces }, index) =>
-      traces.map(({ finder: [, ...values] }) => ({ label: `${index + 1}`, values })),
-    ),
-    wants[0]?.declared(),
+const findingAll = (name: Finder[0], wants: readonly Want[]): string => {
+  const all = wants.flatMap(({ traces }, index) =>
+    traces.map(({ finder: [, ...values] }) => ({ label: `${index + 1}`, values })),
   )
+  return finding(all.length === 0 ? ':' : FINDERS[name](all, wants[0]?.declared() ?? []))
+}
 
 const removalType = (name: string, finder: Finder[0]): ResourceType<Want, Have> => ({
   ...editing<Want, Have>({

@@ -1,8 +1,8 @@
 # Prints the environment's `file` after a series of edits. Each edit sees the result of those before it.
 #
 # The environment's `lines` is a file with the new lines of all edits. They are numbered after the file's own, of which
-# `ended` have a line end. The input has `search` and the output of `grep -n` for each pattern, then the edits, then
-# `end`. An edit starts with its kind and its number of new lines. It names a pattern by its number, or none with 0:
+# `ended` have a line end. The input is that of searches.awk, then the edits, then `end`. An edit starts with its kind
+# and its number of new lines. It names a pattern by the number of its search, or none with 0:
 #
 #   line N PATTERN PREFERRED first|last|all PLACE   in place of that match of PREFERRED, or else of PATTERN
 #   alone N PATTERN PLACE                           at the end, and all matches go
@@ -15,7 +15,7 @@
 # A replaced line keeps its end. An added line gets CRLF if both the first line and its neighbour have it. A last line
 # without an end gets one only if lines follow it.
 #
-# The exit status is 3 if there is nothing to write, and 4 for a block's wrong markers.
+# The exit status is 3 if there is nothing to write, 4 for a block's wrong markers, and 5 for a failed search.
 function stop(status) { stopped = status; exit }
 
 function read_from(path,   status) {
@@ -158,8 +158,7 @@ function print_all(   line, read) {
 
 BEGIN { ORS = ""; file = ENVIRON["file"]; read_files() }
 
-/^[0-9]/ { matches[patterns, ++match_count[patterns]] = substr($0, 1, index($0, ":") - 1) + 0; next }
-$1 == "search" { patterns++; next }
+has_failure { stop(5) }
 $1 == "end" { is_whole = 1; if (is_edited) print_all(); next }
 
 $1 == "line" { edit_line() }

@@ -1,6 +1,7 @@
 import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { escapeField } from '../../remote/shell.ts'
 import { type EditOptions, editScript, literally } from '../files/edit.ts'
+import { searchFor } from '../files/searches.ts'
 import { oneLine, placeOf, splicing } from '../files/splice.ts'
 import { fstabLine } from './mounts.ts'
 
@@ -51,7 +52,7 @@ export const lineScript = (fields: readonly string[]): string => {
       {
         kind: 'line',
         lines: oneLine(fstabLine(fields)),
-        words: [{ pattern }, { pattern }, 'last', ...placeOf('last')],
+        words: [searchFor(pattern), searchFor(pattern), 'last', ...placeOf('last')],
       },
     ]),
   )
@@ -61,5 +62,5 @@ export const lineScript = (fields: readonly string[]): string => {
 export const removalScript = (path: string): string =>
   sequence(
     `[ ! -L ${FSTAB} ] || only_root ${FSTAB}`,
-    editFstab(splicing([{ kind: 'remove', words: [{ pattern: patternOf(path) }] }]), { onlyRemoves: true }),
+    editFstab(splicing([{ kind: 'remove', words: [searchFor(patternOf(path))] }]), { onlyRemoves: true }),
   )

@@ -65,6 +65,7 @@ list_locale() {
 }
 
 # The line takes the place of its comment.
-splice_locale() { splice_lines print_new_locale 'line 1 1 1 last last 0 0' "^#\\s*\\Q$locale_entry\\E\\s*\$"; }
+search_locale() { search_together 'start 1' "^#\\s*\\Q$locale_entry\\E\\s*\$"; }
+splice_locale() { splice_lines print_new_locale search_locale 'line 1 1 1 last last 0 0'; }
 
 print_new_locale() { printf '%s\n' "$locale_entry"; }

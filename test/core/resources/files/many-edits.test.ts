@@ -116,7 +116,7 @@ for (const kind of ['a line', 'a section', 'a block'])
 test('removes ranges that overlap', async (t) => {
   const at = sandbox(t)
   writeFileSync(`${at}/conf`, '1\n2\n3\n4\n5\n')
-  const step = hostFunctions('resources/files/edit.sh').call('splice_lines', ':', 'range 0 1 3\nrange 0 3 4')
+  const step = hostFunctions('resources/files/edit.sh').call('splice_lines', ':', ':', 'range 0 1 3\nrange 0 3 4')
   t.like(await fragment(`edited=${at}/conf tmp=${at}/new\n${step}`), { code: 0 })
   t.is(readFileSync(`${at}/new`, 'utf8'), '5\n')
 })
