@@ -47,7 +47,8 @@ for (const [kind, finder, parts] of [
     const removals = things.flatMap(
       ({ id, trace = '' }) => removal?.({ kind, id, path, role: 'web', keys: ['0'], traces: [trace] }, []) ?? [],
     )
-    const counting = `sha256sum() { echo >>${at('sums')}; command sha256sum; }`
+    writeFileSync(at('sha256sum'), `#!/bin/sh\necho >>${at('sums')}\nexec /usr/bin/sha256sum`, { mode: 0o755 })
+    const counting = `PATH=${at('.')}:$PATH`
     t.like(await fragment(`${counting}\n${removals[0]?.type.probe(removals)}`), { code: 0 })
     t.is(readFileSync(at('sums')).length, NAMES.length * (parts === 'peers' ? 2 : 1))
   })

@@ -11,7 +11,7 @@ test('copies each want only a few times when a thing has many declarations', (t)
     copies += one.length + other.length
     return [...one, ...other]
   }
-  const type = { name: 'list', owners: { merge } } as ResourceType<readonly number[], unknown>
+  const type = { name: 'list', owners: { merge } } as unknown as ResourceType<readonly number[], unknown>
   const numbers = Array.from({ length: 1023 }, (_, index) => index + 1)
   const later = numbers.map((number) => ({ resource: declare(type, 'a', [number]) }))
   t.deepEqual(mergeLater(declare(type, 'a', [0]), later).merged.want, [0, ...numbers])

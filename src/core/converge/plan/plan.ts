@@ -73,6 +73,8 @@ export type Plan = Map<string, HostPlan>
 
 type Progress = {
   planned: Planned[]
+  /** The indices in `planned`, by thing. */
+  places: Map<string, number[]>
   problems: CaravanError[]
   hiding: Set<string>
   unchanged: number
@@ -87,6 +89,8 @@ type Progress = {
   creates: Set<string>
   /** The identities of the files of which they change a part. */
   wholes: Set<string>
+  /** The identities of the files from which they remove a block. It may have a line that another part has found. */
+  losingBlocks: Set<string>
 }
 
 /**
@@ -113,6 +117,7 @@ export const planHost = (state: HostState, earlier = false): HostPlan =>
 
 const newProgress = (): Progress => ({
   planned: [],
+  places: new Map(),
   problems: [],
   unchanged: 0,
   foreign: [],
@@ -123,6 +128,7 @@ const newProgress = (): Progress => ({
   installs: false,
   creates: new Set(),
   wholes: new Set(),
+  losingBlocks: new Set(),
 })
 
 type Before = Readonly<{ changes: boolean; replaces: boolean; creates: ReadonlySet<string> }>
@@ -173,14 +179,22 @@ const markIfPrivate = (planned: Planned, state: HostState): Planned => {
   return [planned, ...read].some((entry) => writesPrivateFile(entry, state)) ? { ...planned, isPrivate: true } : planned
 }
 
+const append = (planned: Planned, { planned: all, places }: Progress): void => {
+  const own = places.get(thingOf(planned.resource)) ?? []
+  own.push(all.length)
+  places.set(thingOf(planned.resource), own)
+  all.push(planned)
+}
+
 const addPlanned = (planned: Planned, progress: Progress): void => {
-  progress.planned.push(planned)
+  append(planned, progress)
   for (const { path, becomes } of writtenBy(planned.resource)) if (becomes === 'a mount') progress.hiding.add(path)
   if (planned.kind === 'wait') return
   const { identity, changes, resource } = planned
   progress.changed.set(identity, changes).set(thingOf(resource), changes)
   const whole = wholeOf(resource)
   if (whole !== undefined) progress.wholes.add(whole)
+  if (whole !== undefined && resource.removes && resource.type.name === 'block') progress.losingBlocks.add(whole)
   for (const name of namesCreatedBy(resource)) progress.creates.add(name)
   const installs = resource.type.order?.installs?.(changes)
   progress.replaces ||= installs !== undefined
@@ -201,7 +215,7 @@ const addChangesAfterInstall = (planned: Planned, progress: Progress): Planned =
 /** An up-to-date resource may need changes after an earlier install. This alone restarts no service. */
 const addUpToDate = (entry: Entry, have: unknown, replaced: boolean, progress: Progress): void => {
   const changes = changesAfterInstall(entry, have, progress)
-  if (changes.length > 0) progress.planned.push({ ...entry, kind: 'provisional', changes, have })
+  if (changes.length > 0) append({ ...entry, kind: 'provisional', changes, have }, progress)
   else if (entry.resource.step === undefined && entry.resource.type.inquires !== 'with its part') progress.unchanged++
   // its new reply may declare more
   if (entry.resource.type.inquires === 'after changes' && progress.changed.size > 0) progress.creates.add(ANYTHING)
@@ -209,15 +223,19 @@ const addUpToDate = (entry: Entry, have: unknown, replaced: boolean, progress: P
 }
 
 /** An earlier step that does this one's work too may turn out to be needless, if it follows a provisional change. */
-const mayInheritWork = ({ resource }: Entry, { planned }: Progress): boolean =>
-  earlierStepsOf(resource, planned).length > 0 && planned.some(({ kind }) => kind === 'provisional')
+const mayInheritWork = ({ resource }: Entry, progress: Progress): boolean =>
+  placesOfSteps(resource, progress).length > 0 && progress.planned.some(({ kind }) => kind === 'provisional')
 
-const earlierStepsOf = (step: Resource, planned: readonly Planned[]) =>
-  (step.step === undefined ? [] : planned).flatMap(({ resource, changes }, index) =>
-    thingOf(resource) === thingOf(step)
-      ? [{ resource, changes, followedBy: planned.slice(index + 1).map((later) => later.resource) }]
-      : [],
-  )
+const placesOfSteps = (step: Resource, { places }: Progress): readonly number[] =>
+  step.step === undefined ? [] : (places.get(thingOf(step)) ?? [])
+
+const earlierStepsOf = (step: Resource, progress: Progress) =>
+  placesOfSteps(step, progress).map((place) => ({
+    ...(progress.planned[place] as Planned),
+    get followedBy() {
+      return progress.planned.slice(place + 1).map((later) => later.resource)
+    },
+  }))
 
 /** `earlier`: any change precedes the resource. `replaced`: such a change replaces the program that it queries. */
 type Situation = Readonly<{ earlier: boolean; replaced: boolean; before: Before }> &
@@ -253,7 +271,7 @@ const planEntry = (
       triggersRestart,
       // few types ask, and thousands of removals may be steps of one thing
       get earlierSteps() {
-        return earlierStepsOf(entry.resource, planned)
+        return earlierStepsOf(entry.resource, progress)
       },
       nothingBefore: !earlier,
       nothingBeforePlay: !before.changes,
@@ -296,8 +314,8 @@ const changeOfPath = ({ resource }: Entry, planned: readonly Planned[]): string 
 const wholeOf = ({ type, id }: Resource): string | undefined => type.owners?.partOf?.(id)
 
 /** Whether an earlier change creates the thing: another step of it, or another part of its file. */
-const isBegunEarlier = (resource: Resource, { planned, wholes }: Progress): boolean =>
-  earlierStepsOf(resource, planned).length > 0 || wholes.has(wholeOf(resource) ?? '')
+const isBegunEarlier = (resource: Resource, progress: Progress): boolean =>
+  placesOfSteps(resource, progress).length > 0 || progress.wholes.has(wholeOf(resource) ?? '')
 
 const RECHECK: Change = { property: 'state', from: '(as declared, before the changes above)', to: 'checked again' }
 
@@ -308,12 +326,14 @@ const planRecheck = (
   entry: Entry,
   have: unknown,
   followsChange: boolean,
-  { planned }: Progress,
+  { planned, losingBlocks }: Progress,
 ): Planned | undefined => {
   const { type, want } = entry.resource
   const { rechecks, outdatedBy } = type.order ?? {}
   const isOutdated =
-    (followsChange && rechecks?.(want)) || (outdatedBy && followsIn(planned)((earlier) => outdatedBy(want, earlier)))
+    (followsChange && rechecks?.(want)) ||
+    (type.name !== 'block' && !entry.resource.removes && losingBlocks.has(wholeOf(entry.resource) ?? '')) ||
+    (outdatedBy && followsIn(planned)((earlier) => outdatedBy(want, earlier)))
   return isOutdated ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true } : undefined
 }
 

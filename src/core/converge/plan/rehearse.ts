@@ -23,18 +23,28 @@ export const rehearsalAt = async (index: number, changes: readonly Planned[], th
   const { resource, kind, have, changes: own } = changes[index] as Planned
   const rehearse = kind === 'firm' ? resource.type.guards?.rehearse : undefined
   if (rehearse === undefined) return undefined
-  const before = changes.slice(0, index)
   const input = { id: resource.id, want: resource.want, have, changes: own }
-  const earlier = {
-    later: changes.slice(index + 1).map((work) => work.resource),
-    all: before.map((work) => work.resource),
-    others: before.filter((_, at) => !stagedIn(changes)[at]),
-  }
   // most need no rehearsal, and staging is slow
-  if (rehearse(input, { ...earlier, staged: '' }, thorough) === undefined) return undefined
-  const script = rehearse(input, { ...earlier, staged: await staging(before.filter(isStaged)) }, thorough)
+  if (rehearse(input, surroundingsOf(index, changes, ''), thorough) === undefined) return undefined
+  const staged = await staging(changes.slice(0, index).filter(isStaged))
+  const script = rehearse(input, surroundingsOf(index, changes, staged), thorough)
   return `unshare -m ${unseenShell(`set -e\n${script}\n${onSuccess}`)}`
 }
+
+/** Most types need none of the lists, which each have the size of the plan. */
+const surroundingsOf = (index: number, changes: readonly Planned[], staged: string) => ({
+  staged,
+  get later() {
+    return changes.slice(index + 1).map((work) => work.resource)
+  },
+  get all() {
+    return changes.slice(0, index).map((work) => work.resource)
+  },
+  get others() {
+    const isStagedAt = stagedIn(changes)
+    return changes.slice(0, index).filter((_, at) => !isStagedAt[at])
+  },
+})
 
 export const isStaged = ({ resource, kind }: Planned): boolean => {
   const written = writtenBy(resource)

@@ -53,7 +53,3 @@ const holding = (want: IniWant): readonly string[] => {
 /** The wishes of ini-parts.awk for each `ini` declaration. */
 export const holdsOf = (edits: readonly Resource[]): readonly string[] =>
   edits.flatMap(({ type, want }) => (type.name === 'ini' ? holding(want) : []))
-
-/** For `order.outdatedBy`. A dropped block may have the line that a declaration has found. */
-export const removesBlockOf = ({ path }: Readonly<{ path: string }>, earlier: Resource): boolean =>
-  earlier.removes !== undefined && earlier.type.name === 'block' && earlier.want.path === path

@@ -10,7 +10,6 @@ import { checkFilePath, declarationError } from '../common/declared.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
 import { withUnmanaged } from '../unmanaged.ts'
-import { removesBlockOf } from './declared-parts.ts'
 import { editedAt, sharedPaths } from './edit.ts'
 import { editing } from './edit-type.ts'
 import {
@@ -97,7 +96,6 @@ export const iniType: ResourceType<IniWant, IniHave> = {
   },
   restarts: { reverts: writtenBy, nonDisruptive: () => true, inputs: (_, { path }) => [path] },
   order: {
-    outdatedBy: removesBlockOf,
     ifInstalled: (want, have) =>
       have === 'absent' && onlyRemoves(want)
         ? [{ property: 'state', from: '(a package may bring it)', to: 'absent' }]

@@ -8,7 +8,6 @@ import { checkFilePath, checkText, declarationError } from '../common/declared.t
 import { needPath } from '../common/need.ts'
 import { VALIDATION, type Validation } from '../common/replace.ts'
 import { checkValidation } from '../common/validation.ts'
-import { removesBlockOf } from './declared-parts.ts'
 import { anchorOf, editedAt, forGrep, literally, parseShared, sharedPaths } from './edit.ts'
 import { editing } from './edit-type.ts'
 import { findLines, type LineHave, type LineWant, lineChanges, lineSplice, type Occurrence } from './line-script.ts'
@@ -90,7 +89,6 @@ export const lineType: ResourceType<Want, LineHave> = {
   },
   restarts: { reverts: writtenBy, nonDisruptive: () => true, inputs: (_, { path }) => [path] },
   order: {
-    outdatedBy: removesBlockOf,
     ifInstalled: ({ line }) =>
       line === undefined ? [{ property: 'line', from: '(a package may bring it)', to: 'absent' }] : [],
   },

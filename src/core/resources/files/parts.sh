@@ -3,15 +3,7 @@
 # part is missing, `edited` if it differs, and `full` if it holds more. Otherwise it has `FROM TO` for each range of its lines.
 . ./edit.sh
 
-# Prints `traced TRACE WORD TEXT` for each line `WORD TEXT` of stdin. `traceOf` of declare/things.ts gives the same trace.
-print_traces() {
-  local line sum
-  while IFS= read -r line; do
-    [ -n "$line" ] || continue
-    sum=$(printf %s "${line#* }" | sha256sum) || return
-    printf 'traced %.32s %s\n' "$sum" "$line"
-  done
-}
+print_traces() { LC_ALL=C awk -f traces.awk; }
 
 # probe_parts PATH COUNT FINDER
 # Follows `describe_shared`. The labels of the FINDER are the numbers up to COUNT.

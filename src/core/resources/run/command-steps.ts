@@ -1,7 +1,7 @@
 /** A command with `on` runs at its declaration, and again in each later role that writes to its inputs. */
-import { identityOf, type Placed, stampOf, writtenBy } from '../../declare/resource.ts'
+import { identityOf, type Placed, stampOf } from '../../declare/resource.ts'
 import { directoriesOf } from '../../declare/stamps.ts'
-import { placesAfter, withLaterRoles, withWant } from '../../declare/steps.ts'
+import { placesAfter, withLaterRoles, withWant, writersOf } from '../../declare/steps.ts'
 import { pathsOf } from '../systemd/observe.ts'
 import { writersIn } from '../systemd/steps.ts'
 import { type CommandWant, following } from './command-script.ts'
@@ -53,9 +53,7 @@ const stepsLike = (first: Step, declarations: readonly Step[], site: readonly Pl
 const writersAfter = ({ resource: { want }, position }: Step, site: readonly Placed[]): readonly Placed[] => {
   const paths = pathsOf(want.on ?? [])
   const inputs = new Set(want.on?.map(identityOf))
-  const ofFiles = site
-    .slice(position)
-    .filter(({ resource }) => writtenBy(resource).some(({ path }) => paths.includes(path)))
+  const ofFiles = writersOf(paths, site)
   return [...ofFiles, ...writersIn(directoriesOf(want.on), site)].filter(
     (writer) => writer.position > position && !inputs.has(identityOf(writer.resource)),
   )

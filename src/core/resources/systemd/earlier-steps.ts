@@ -30,8 +30,9 @@ export const isPlannedEarlier = ({ property }: Change, plan: PlanSoFar): boolean
 
 /** The inputs that change after the unit last reads them. */
 export const unreadInputs = (verb: Verb, inputs: readonly Resource[], plan: PlanSoFar): readonly Resource[] => {
-  const changedSince = lastStepWith(READS[verb], plan)?.followedBy.map(thingOf)
-  return inputs.filter((input) => plan.triggersRestart(input) && (changedSince?.includes(thingOf(input)) ?? true))
+  const reading = lastStepWith(READS[verb], plan)
+  const changedSince = reading && new Set(reading.followedBy.map(thingOf))
+  return inputs.filter((input) => plan.triggersRestart(input) && (changedSince?.has(thingOf(input)) ?? true))
 }
 
 /** Whether this step leaves a failed start to the next one. A unit that was not installed has no old files. */

@@ -6,6 +6,7 @@
 import { hash } from 'node:crypto'
 import { dirname } from 'node:path/posix'
 import { isDirectoryInput, STAMPS } from '../../declare/stamps.ts'
+import { cachedFor } from '../../local/cached.ts'
 
 export type Verb = 'restart' | 'reload'
 
@@ -29,8 +30,10 @@ export type Files = ReadonlyMap<string, Readonly<{ ctime: number; hash: string }
 /** The input paths of each declaration of a unit, and those of them that are declared as links. */
 export type Watched = Readonly<Record<Verb, readonly (readonly string[])[]> & { links: readonly string[] }>
 
-export const watchedPaths = (watched: Watched, verb: Verb): readonly string[] =>
-  [...new Set(watched[verb].flat())].sort()
+// all steps of a unit share these lists
+const unionOf = cachedFor((lists: Watched[Verb]): readonly string[] => [...new Set(lists.flat())].sort())
+
+export const watchedPaths = (watched: Watched, verb: Verb): readonly string[] => unionOf(watched[verb])
 
 /** `marker`: only that of the running invocation. */
 export type Evidence = Readonly<{ marker: Marker | undefined; startedAt: number | undefined; files: Files }>
@@ -54,12 +57,13 @@ export const judgeInputs = (verb: Verb, paths: readonly string[], watched: Watch
   const { files } = evidence
   const unitPaths = watchedPaths(watched, verb)
   const outdated = outdatedPaths(verb, watched, evidence)
+  const own = new Set(paths)
   const times = paths.map((path) => ({ path, ctime: files.get(path)?.ctime ?? 0 }))
   return {
     digest: digestOf(unitPaths, files),
     directoriesDigest: digestOf(unitPaths.filter(isDirectoryInput), files),
     outdated,
-    isStale: outdated.some((path) => paths.includes(path)),
+    isStale: outdated.some((path) => own.has(path)),
     newest: times.sort((first, second) => second.ctime - first.ctime)[0],
     isWhole: counted(paths, files).every((path) => files.has(path)),
   }
@@ -92,9 +96,9 @@ export const watchedKeys = (watched: Watched, verb: Verb): readonly string[] =>
 
 /** A marker without any of the present inputs is that of another playbook. */
 const hasDroppedInput = ({ records }: Marker, watched: Watched, verb: Verb): boolean => {
-  const former = records.get(verb)?.split(',') ?? []
-  const kept = watchedKeys(watched, verb).filter((key) => former.includes(key))
-  return kept.length > 0 && kept.length < former.length
+  const former = new Set(records.get(verb)?.split(','))
+  const kept = watchedKeys(watched, verb).filter((key) => former.has(key))
+  return kept.length > 0 && kept.length < former.size
 }
 
 const hashOf = (path: string, files: Files): string => files.get(path)?.hash ?? 'absent'

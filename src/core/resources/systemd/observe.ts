@@ -3,7 +3,16 @@ import { inputsOf } from '../../declare/stamps.ts'
 import { ProbeError } from '../../errors.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { probeFaults, probeHungJobs } from './faults.ts'
-import { type Files, type Inputs, judgeInputs, type Marker, parseMarker, type Verb, type Watched } from './marker.ts'
+import {
+  type Files,
+  type Inputs,
+  judgeInputs,
+  type Marker,
+  parseMarker,
+  type Verb,
+  type Watched,
+  watchedPaths,
+} from './marker.ts'
 import type { ServiceWant } from './options.ts'
 import { type Neighbours, type Override, overridesOf, parseOverrides, probeOverrides } from './overrides.ts'
 import { type Properties, parseShown, parseTimestamp } from './properties.ts'
@@ -58,8 +67,10 @@ export const watchedOf = (want: ServiceWant): Watched => want.watched ?? watched
 
 /** The sorted inputs of these units, also those that other roles declare. */
 export const allPaths = (services: readonly Pick<Started, 'want'>[]): readonly string[] => {
-  const lists = services.map(({ want }) => watchedOf(want)).flatMap(({ restart, reload }) => [...restart, ...reload])
-  return [...new Set(lists.flat())].sort()
+  const lists = services
+    .map(({ want }) => watchedOf(want))
+    .flatMap((watched) => [watchedPaths(watched, 'restart'), watchedPaths(watched, 'reload')])
+  return [...new Set([...new Set(lists)].flat())].sort()
 }
 
 const unitsOf = (services: readonly Started[]): readonly string[] => [...new Set(services.map(({ id }) => id))]

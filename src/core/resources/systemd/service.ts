@@ -110,20 +110,21 @@ export const serviceType: ResourceType<Want, Have> = {
     foreign: (_, { overrides }) => overrides.map(({ path, does }) => ({ property: path, from: '(absent)', to: does })),
   },
   guards: {
-    rehearse: ({ want: { validate, running, restartOn = [], reloadOn = [] }, changes }, { staged, others }) => {
-      const inputs = [...restartOn, ...reloadOn].map(identityOf)
-      // the validator may need what another change makes
-      const isBlind = others.some(
-        ({ resource, kind, changes: theirs }) =>
-          kind === 'provisional' ||
-          inputs.includes(identityOf(resource)) ||
-          theirs.some(creates) ||
-          !(resource.type === serviceType || resource.type.restarts?.nonDisruptive?.(theirs)),
-      )
+    rehearse: ({ want: { validate, running, restartOn = [], reloadOn = [] }, changes }, earlier) => {
       const starts = changes.some(
         ({ property }) => ['restart', 'reload'].includes(property) || (property === 'running' && running !== false),
       )
-      return validate === undefined || isBlind || !starts ? undefined : rehearsal(staged, validate)
+      if (validate === undefined || !starts) return undefined
+      const inputs = new Set([...restartOn, ...reloadOn].map(identityOf))
+      // the validator may need what another change makes
+      const isBlind = earlier.others.some(
+        ({ resource, kind, changes: theirs }) =>
+          kind === 'provisional' ||
+          inputs.has(identityOf(resource)) ||
+          theirs.some(creates) ||
+          !(resource.type === serviceType || resource.type.restarts?.nonDisruptive?.(theirs)),
+      )
+      return isBlind ? undefined : rehearsal(earlier.staged, validate)
     },
   },
   restarts: {
@@ -169,8 +170,9 @@ const unitsIn = cachedFor((resources: readonly Resource[]): readonly string[] =>
   resources.flatMap(({ type, id }) => (type === serviceType ? id : [])),
 )
 
-const inputDirectories = (want: Want): readonly string[] =>
-  want.running === false ? [] : allPaths([{ want }]).filter(isDirectoryInput)
+const inputDirectories = cachedFor((want: Want): readonly string[] =>
+  want.running === false ? [] : allPaths([{ want }]).filter(isDirectoryInput),
+)
 
 /** Seconds. @throws DeclarationError */
 const withinOf = (name: string, { within = '600s' }: Pick<ServiceOptions, 'within'>): number =>

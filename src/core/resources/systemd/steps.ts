@@ -108,10 +108,10 @@ const inputsAt = (step: Step, wants: readonly Want[], site: readonly Placed[]): 
   const inputsFor = (list: 'restartOn' | 'reloadOn'): readonly Resource[] => {
     const declared = step.resource.want[list] ?? []
     const ofUnit = wants.flatMap((want) => want[list] ?? [])
-    const files = pathsOf(ofUnit).filter((path) => !isDirectoryInput(path) && !path.startsWith(RECORDS))
+    const files = new Set(pathsOf(ofUnit).filter((path) => !isDirectoryInput(path) && !path.startsWith(RECORDS)))
     const identities = new Set(ofUnit.filter(({ watchedStamp }) => watchedStamp === undefined).map(identityOf))
     const isInput = (resource: Resource) =>
-      identities.has(identityOf(resource)) || inputsOf(resource).some((path) => files.includes(path))
+      identities.has(identityOf(resource)) || inputsOf(resource).some((path) => files.has(path))
     const isWritten = (input: Resource) =>
       writersIn(directoriesOf([input]), site).some((writer) => inRole.includes(writer))
     const inputs = [...declared, ...inRole.map(({ resource }) => resource).filter(isInput), ...ofUnit.filter(isWritten)]
