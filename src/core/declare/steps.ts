@@ -2,9 +2,8 @@
  * Several declarations of one thing are usually merged, and applied at the first. A type with `owners.steps` is applied
  * at several places instead, such as a service that is reloaded after the files of each role.
  */
-import { cachedFor } from '../local/cached.ts'
 import { amended } from './amended.ts'
-import { identityOf, type Placed, type Resource, writtenBy } from './resource.ts'
+import { identityOf, type Placed, type Resource } from './resource.ts'
 
 /** The selected steps of a host in their order. `mergedOf` returns the merged declarations of an identity. */
 export const inSteps = (site: readonly Placed[], mergedOf: (identity: string) => Resource): readonly Placed[] =>
@@ -37,19 +36,6 @@ export const withoutRepeats = <Want>(
     .filter(({ resource }, index, selected) =>
       selected.slice(0, index).every((earlier) => !repeats(resource.want, earlier.resource.want)),
     )
-
-const writersByPath = cachedFor((site: readonly Placed[]) =>
-  Map.groupBy(
-    site.flatMap((placed) => writtenBy(placed.resource).map(({ path }) => ({ path, placed }))),
-    ({ path }) => path,
-  ),
-)
-
-/** The declarations of these paths, in their order. */
-export const writersOf = (paths: readonly string[], site: readonly Placed[]): readonly Placed[] => {
-  const all = paths.flatMap((path) => writersByPath(site).get(path) ?? []).map(({ placed }) => placed)
-  return [...new Set(all)].sort((first, second) => first.position - second.position)
-}
 
 /** The place before each writer's next wait, or else at the end of its role, unless a declaration comes first. */
 export const placesAfter = (
