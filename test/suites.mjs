@@ -75,6 +75,8 @@ const SLOWER = [
   'ansible/jinja/limits',
   'core/resources/files/line',
   'core/resources/files/many-edits',
+  'core/resources/files/searches',
+  'core/resources/cron/many-entries',
   'roles/optional',
   'core/converge/early-packages',
   'commands/reboot',

@@ -50,8 +50,8 @@ const twinsOf = (paths: readonly string[], { hostRun: { site, haves } }: Compari
 
 /** Finds the files among these paths that a resource writes under another path, as through a link. */
 const aliasesOf = (paths: readonly string[], resources: readonly Resource[]) => {
-  const files = resources.flatMap(writtenBy).filter(({ becomes }) => becomes === 'a file')
-  const declared = paths.length === 0 ? [] : [...new Set(files.map(({ path }) => path))]
+  const written = paths.length === 0 ? [] : resources.flatMap(writtenBy)
+  const declared = [...new Set(written.flatMap(({ path, becomes }) => (becomes === 'a file' ? path : [])))]
   const among = (answers: Haves): ReadonlySet<string> => {
     const real = (path: string) => answers.get(identityOf(realPath(path)))
     const names = Map.groupBy(declared, real)
