@@ -1,4 +1,5 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'ava'
 import { block, ini, json, line, type Resource } from '../../../src/core/index.ts'
 import { partKind } from '../../../src/core/resources/files/parts.ts'
@@ -73,4 +74,17 @@ test('removes many json keys with the round trips of one, and keeps an object wi
     return roundTrips
   }
   t.is(await removing(NAMES), await removing(['one']))
+})
+
+test('puts no checksum of a dropped part into the arguments of a program', async (t) => {
+  const { run, at, toy } = project(t)
+  const path = at('conf')
+  writeFileSync(path, '')
+  await run({ web: Object.values(PARTS).map((declare, index) => declare(path, `name${index}`)) })
+  const logging = `#!/bin/sh\ncat /proc/$PPID/cmdline >>${at('commands')}\nexec /usr/bin/sha256sum "$@"`
+  mkdirSync(join(toy.dir, 'bin'), { recursive: true })
+  writeFileSync(join(toy.dir, 'bin/sha256sum'), logging, { mode: 0o755 })
+  t.like(await run({ web: [] }), { exit: 0, errors: [] })
+  t.regex(readFileSync(at('commands'), 'utf8'), /sha256sum/)
+  t.notRegex(readFileSync(at('commands'), 'utf8'), /[0-9a-f]{32}/)
 })

@@ -54,7 +54,13 @@ judge_lines() {
 
 # find_own_blocks WANTED
 # WANTED has the lines for own-blocks.awk.
-find_own_blocks() { printf '%s\n' "$1" | LC_ALL=C awk -f block-file.awk -f own-blocks.awk - "$edited"; }
+find_own_blocks() {
+  local found recorded result results
+  results=$(printf '%s\n' "$1" | LC_ALL=C awk -f block-file.awk -f own-blocks.awk - "$edited") || return
+  printf '%s\n' "$results" | while read -r found recorded result; do
+    if [ "$found" = "$recorded" ]; then echo "$result"; else echo "${result%%:*}:edited"; fi
+  done
+}
 
 # find_own_settings WISHES
 find_own_settings() {
