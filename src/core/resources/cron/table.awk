@@ -123,8 +123,8 @@ END {
   for (entry = 1; entry <= entries; entry++) {
     compare()
     if (mode == "report") printf "entry\n%s%s", old, differs ? "differs\n" : ""
-    else if (mode == "missing") { if (differs && old == "") print wish[entry, "note"] }
     else if (!((entry, "was") in wish) || old == "old " wish[entry, "was"] "\n") commit()
+    if (mode == "missing" && differs && old == "") print wish[entry, "note"]
   }
   if (mode == "edit") for (at = next_of(0); at != LAST; at = next_of(at)) print lines[at]
 }

@@ -48,3 +48,9 @@ test('installs a crontab once for the consecutive jobs of its user', async (t) =
   const { type } = all[0] as Resource
   t.like(await type.batches?.applyAll?.(all as never), [{ count: 3 }, { count: 1 }])
 })
+
+test('notes the second of two equal jobs as new if the first takes over a line without a name', async (t) => {
+  const both = ['a', 'b'].map((name) => `job ${name}\nline @daily x\nnote ${name}`).join('\n')
+  const script = `has_users=0 table_text='@daily x\n'\n${sh.call('run_table', 'missing', both)}`
+  t.is((await fragment(script)).stdout, 'b\n')
+})
