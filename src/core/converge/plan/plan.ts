@@ -4,7 +4,7 @@
  * | name          | the resource is    | an earlier change may            | the plan shows       |
  * |---------------|--------------------|----------------------------------|----------------------|
  * | `provisional` | unknown or differs | bring or replace its program     | a provisional change |
- * | `mayAppear`   | absent, or a part  | bring it with a package          | a firm change        |
+ * | `mayAppear`   | absent, down, part | bring it, or start it            | a firm change        |
  * | `ifInstalled` | known              | start or enable it by a package  | a provisional change |
  * | `isRecheck`   | up to date         | make its guard fail              | "checked again"      |
  * | `unconfirmed` | up to date         | replace the program that answers | nothing              |
@@ -41,7 +41,7 @@ export type Planned = Entry &
     kind: 'firm' | 'provisional' | 'wait'
     changes: readonly Change[]
     have: unknown
-    /** The resource is absent or a part of a file, and an earlier package or role may give it other content. */
+    /** The resource is absent, down or a part of a file, and an earlier change may start it or give it other content. */
     mayAppear?: true
     /** The resource is up to date now, but an earlier change of its role may outdate it. */
     isRecheck?: true
@@ -252,6 +252,8 @@ const planUnknown = (entry: Entry, have: Unknown, earlier: Earlier): Planned | u
   return planUnobserved(entry, { from: `(cannot be observed yet: ${have.why})`, was: 'unknown' }, have)
 }
 
+const IS_DOWN: readonly Change['was'][] = ['uninstalled', 'stopped', 'failed']
+
 const planEntry = (
   entry: Entry,
   have: unknown,
@@ -284,9 +286,12 @@ const planEntry = (
     // a new part takes its form from the rest of its file
     const addsPart = wholeOf(entry.resource) !== undefined && changes.some(({ was }) => was === 'absent')
     // a package may edit a shared file, as those of PAM do
-    const mayAppear = installs
+    const mayBeBrought = installs
       ? isNew || wholeOf(entry.resource) !== undefined
       : (isNew || addsPart) && isBegunEarlier(entry.resource, progress)
+    // a package, a command or another unit may start a program before its files are written
+    const mayBeStarted = progress.creates.has(ANYTHING) && changes.some(({ was }) => IS_DOWN.includes(was))
+    const mayAppear = mayBeBrought || mayBeStarted
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }
   } catch (error) {

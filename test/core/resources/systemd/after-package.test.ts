@@ -12,13 +12,15 @@ const STARTED = {
   InactiveExitTimestamp: 'Sun 2020-01-05 20:00:00.5 UTC',
 }
 
-for (const [list, starts, isLaterPlay] of [
+for (const [list, starts, isLaterPlay, running] of [
   ['restartOn', true, false],
   ['reloadOn', true, false],
   ['restartOn', true, true],
+  ['restartOn', true, true, true],
+  ['reloadOn', true, true, true],
   ['restartOn', false, false],
 ] as const)
-  test(`${list} ${starts ? 'reaches a unit that' : 'does not start a unit unless'} a new package starts${isLaterPlay ? ' in an earlier play' : ' it'}`, async (t) => {
+  test(`${list} ${starts ? 'reaches a unit that' : 'does not start a unit unless'} a new package starts${isLaterPlay ? ' in an earlier play' : ' it'}${running ? ', and that must run' : ''}`, async (t) => {
     const host = toyHost(t)
     const [path, seen] = [join(host.dir, 'config'), join(host.dir, 'seen')]
     systemctlIn(join(host.dir, 'bin'), { 'toy.service': { [list.slice(0, -2)]: `cp ${path} ${seen}` } })
@@ -28,7 +30,7 @@ for (const [list, starts, isLaterPlay] of [
     ])
     const install = [bringer(join(host.dir, 'package'), Object.fromEntries(state))]
     const config = note(path, 'ours')
-    const configure = [config, service('toy', { [list]: [config] })]
+    const configure = [config, service('toy', { [list]: [config], ...(running && { running }) })]
     const roles = isLaterPlay
       ? { install: () => install, configure: () => configure }
       : { both: () => [...install, ...configure] }
