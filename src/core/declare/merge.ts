@@ -13,7 +13,6 @@ export const mergeResources = (first: Resource, second: Resource): Resource | un
   return want === undefined ? undefined : amended(first, { want })
 }
 
-/** Merges by halves, because each merge may copy both wants. */
 const mergeAll = (all: readonly Resource[]): Resource | undefined => {
   if (all.length === 1) return all[0]
   const [first, second] = halvesOf(all).map(mergeAll)
@@ -25,12 +24,13 @@ const halvesOf = <Item>(all: readonly Item[]) => {
   return [all.slice(0, half), all.slice(half)] as const
 }
 
-/** Adds later declarations of a thing to `known`. `contradicting` are those that contradict an earlier one. */
+/** Adds one or more later declarations of a thing to `known`. `contradicting` are those that contradict an earlier one. */
 export const mergeLater = <Later extends Readonly<{ resource: Resource }>>(
   known: Resource,
   later: readonly Later[],
 ): Readonly<{ merged: Resource; contradicting: readonly Later[] }> => {
-  const merged = mergeAll([known, ...later.map(({ resource }) => resource)])
+  const isAtOnce = later.length === 1 || known.type.owners?.mergesByHalves
+  const merged = isAtOnce ? mergeAll([known, ...later.map(({ resource }) => resource)]) : undefined
   if (merged !== undefined) return { merged, contradicting: [] }
   if (later.length === 1) return { merged: known, contradicting: later }
   const [first, second] = halvesOf(later)

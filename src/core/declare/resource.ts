@@ -342,11 +342,10 @@ type Owners<Want, Have> = Readonly<{
   identity?: (id: string) => string
   /** The identity of the whole that contains this part. Parts may share it, but conflict with an owner of the whole. */
   partOf?: (id: string) => string
-  /**
-   * Merges two wants, or returns undefined if they conflict. Either may be the result of a merge. Default: only equal
-   * wants merge.
-   */
+  /** Merges two wants, or returns undefined if they conflict. Default: only equal wants merge. */
   merge?: (one: Want, other: Want) => Want | undefined
+  /** @internal True: `merge` is associative, so a want that grows is not copied for each declaration. */
+  mergesByHalves?: true
   /**
    * The places at which the thing is applied, in their order and each with its want. `site` has all declarations of the
    * host. Undefined: the merged want, at the first selected declaration.

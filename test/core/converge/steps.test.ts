@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { command, directory, group, line, type Resource, ready, service, user } from '../../../src/core/index.ts'
+import { command, directory, group, json, line, type Resource, ready, service, user } from '../../../src/core/index.ts'
 import { engineOn } from '../../../src/testing/laws/engine.ts'
 import { privateMachine } from '../../../src/testing/laws/private-machine.ts'
 import { NEIGHBOURS } from '../../laws/subject.ts'
@@ -255,3 +255,9 @@ for (const input of ['file', 'directory'])
       t.deepEqual(await converge(roles(2, 2), ['wiki']), ['blog2 wiki2'])
       t.deepEqual(await converge(roles(2, 2)), [])
     })
+
+test('names the two roles that contradict each other among several that declare a thing', async (t) => {
+  const setting = (merge: Record<string, number>) => () => [json('/etc/a.json', { merge })]
+  const roles = { other: setting({ a: 1 }), blog: setting({ b: 1 }), wiki: setting({ b: 2 }) }
+  t.regex((await toyRun([toyHost(t)], roles)).errors.join(), /role blog.*role wiki.*contradict each other/)
+})

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { mergeLater } from '../../../src/core/declare/merge.ts'
 import { declare, type ResourceType } from '../../../src/core/declare/resource.ts'
-import { json } from '../../../src/core/index.ts'
+import { json, user } from '../../../src/core/index.ts'
 
 const keyOf = (key: string, value: number) => ({ resource: json('/etc/a.json', { merge: { [key]: value } }) })
 
@@ -11,7 +11,10 @@ test('copies each want only a few times when a thing has many declarations', (t)
     copies += one.length + other.length
     return [...one, ...other]
   }
-  const type = { name: 'list', owners: { merge } } as unknown as ResourceType<readonly number[], unknown>
+  const type = { name: 'list', owners: { merge, mergesByHalves: true } } as unknown as ResourceType<
+    readonly number[],
+    unknown
+  >
   const numbers = Array.from({ length: 1023 }, (_, index) => index + 1)
   const later = numbers.map((number) => ({ resource: declare(type, 'a', [number]) }))
   t.deepEqual(mergeLater(declare(type, 'a', [0]), later).merged.want, [0, ...numbers])
@@ -26,4 +29,9 @@ test('returns exactly the declarations that contradict an earlier one', (t) => {
     contradicting.map((one) => later.indexOf(one)),
     [1, 4],
   )
+})
+
+test('merges the declarations of a user in their order', (t) => {
+  const later = [{ system: true }, { createHome: true }, {}].map((options) => ({ resource: user('a', options) }))
+  t.deepEqual(mergeLater(user('a', { system: true }), later).contradicting, later.slice(-1))
 })

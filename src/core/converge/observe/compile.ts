@@ -2,7 +2,7 @@ import { amended } from '../../declare/amended.ts'
 import { isBuiltIn, markBuiltIn } from '../../declare/built-in.ts'
 import type { Host, HostWithFacts } from '../../declare/host.ts'
 import type { Pass, Replies } from '../../declare/inquiry.ts'
-import { mergeLater, namedBy } from '../../declare/merge.ts'
+import { mergeLater, mergeResources, namedBy } from '../../declare/merge.ts'
 import { declaredIn, type Play, playsOfHost } from '../../declare/play.ts'
 import { ifAvailable } from '../../declare/private-network.ts'
 import { noProviders, type Providers } from '../../declare/providers.ts'
@@ -64,6 +64,9 @@ export type Site = Readonly<{
 
 export const NO_SITE: Site = { placed: [], readingReplies: new Set(), isComplete: false }
 
+/** Further conflicts name the first declaration of their thing, because the search for the right one reads them all. */
+const MOST_TRACED = 20
+
 /** A host's resources, one per identity. Conflicts are checked across all plays. @throws ConflictError */
 export const compile = (...given: Parameters<typeof compileSite>): readonly Entry[] => compileSite(...given).entries
 
@@ -102,7 +105,11 @@ export const compileSite = (
     const first = merged.get(identity) as Entry
     const { merged: resource, contradicting } = mergeLater(first.resource, later)
     merged.set(identity, { ...first, resource })
-    conflicts.push(...contradicting.map((entry) => conflictError(host.name, first, entry)))
+    for (const entry of contradicting) {
+      const earlier = conflicts.length < MOST_TRACED ? [first, ...later.slice(0, later.indexOf(entry))] : []
+      const rival = earlier.find((other) => mergeResources(other.resource, entry.resource) === undefined)
+      conflicts.push(conflictError(host.name, rival ?? first, entry))
+    }
   }
   conflicts.push(...misplaced(host.name, [...merged.values()]))
   if (conflicts.length > 0) throw joinConflicts(conflicts)

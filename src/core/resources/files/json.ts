@@ -105,6 +105,7 @@ export const jsonType: ResourceType<JsonWant, JsonHave> = {
   things: (path, want) => jsonThings(path, patchIn(want), want.stamp),
   owners: {
     identity: pathIdentity,
+    mergesByHalves: true,
     merge: (one, other) => {
       const merge = unitePatches(patchIn(one), patchIn(other))
       const { owner, group, mode } = { ...one, ...other }
