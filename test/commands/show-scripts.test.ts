@@ -9,8 +9,9 @@ import { probe } from '../../src/core/converge/observe/probe.ts'
 import type { Host } from '../../src/core/declare/host.ts'
 import { noProviders } from '../../src/core/declare/providers.ts'
 import { type Resource, Unknown } from '../../src/core/declare/resource.ts'
-import { command, file, json, line, postgresUser, Secret, service, timer, user } from '../../src/core/index.ts'
+import { command, cron, file, json, line, postgresUser, Secret, service, timer, user } from '../../src/core/index.ts'
 import type { Fleet } from '../../src/core/remote/ssh.ts'
+import { cronKind } from '../../src/core/resources/cron/cron-type.ts'
 import { handles } from '../../src/core/secrets/handles.ts'
 import { isGiven, makeSecret } from '../../src/core/secrets/kinds.ts'
 import { parseCommandLine, SHOWS_SCRIPTS } from '../../src/core/terminal/cli.ts'
@@ -25,7 +26,7 @@ const inventory = inventoryOf(
 const [server, , , , client] = inventory.hosts as [Host, Host, Host, Host, Host]
 
 /** The probe and the applies of these resources. The fleet gets no secret to search for, and nothing runs. */
-const scriptsOf = async (resources: readonly Resource[]) => {
+const scriptsOf = async (resources: readonly Resource[], have: unknown = new Unknown('new')) => {
   const [sent, shown]: [string[], string[]] = [[], []]
   const run = async (script: string) => {
     sent.push(script)
@@ -35,7 +36,7 @@ const scriptsOf = async (resources: readonly Resource[]) => {
   const transport = showingScripts(fleet, (text) => void shown.push(text)).transport(server)
   await probe(server, transport, resources).catch(() => {})
   for (const { deadMan: _, ...resource } of resources) {
-    const work = { resource, identity: resource.id, role: 'role', play: 0, have: new Unknown('new'), changes: [] }
+    const work = { resource, identity: resource.id, role: 'role', play: 0, have, changes: [] }
     await apply('run', [{ ...work, kind: 'firm' }], transport, () => {}).catch(() => {})
   }
   const withoutNonces = (script: string) => script.replaceAll(/caravan-[0-9a-f]{24}/g, 'nonce')
@@ -92,6 +93,15 @@ test('prints the same scripts when a short, quoted or hashed secret changes', as
   const [first, second] = [await scriptsOf(declared("'a'")), await scriptsOf(declared('"b"'))]
   t.is(first.shown.length, declared('c').length + 1)
   t.deepEqual(linesOnlyIn(first.shown, second.shown), [])
+})
+
+test('leaves out the removal of a cron entry, which has its old line', async (t) => {
+  const { type, id, want } = cron.variable('A', { value: Secret.of('word', 'sesame') })
+  const traces = type.things?.(id, want).map(({ trace = '' }) => trace)
+  const removal = cronKind('variable').removal?.({ kind: 'cron variable', id, role: 'web', keys: ['0'], traces }, [])
+  const { sent, shown } = await scriptsOf([removal as Resource], { table: [], entry: ['old A="sesame"', 'differs'] })
+  t.regex(sent.join(''), /sesame/)
+  t.notRegex(shown.join(''), /sesame/)
 })
 
 test('hides a password among the options of a command', async (t) => {

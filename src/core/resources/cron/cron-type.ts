@@ -174,6 +174,8 @@ const stateOf = (have: CronHave, { traces = [] }: Traced): ThingState => {
 const removalType: ResourceType<CronWant & Traced, CronHave> = {
   ...(cronType as ResourceType<CronWant & Traced, CronHave>),
   diff: (want, have, plan) => removalChanges(stateOf(have, want), plan),
+  // its script has the old line
+  sensitive: () => true,
   ...applying<CronWant & Traced>((inputs) => {
     const [{ want: first }] = inputs
     const entries = inputs.flatMap(({ want, have }) =>
