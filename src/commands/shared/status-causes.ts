@@ -2,6 +2,7 @@
 
 import { type Health, isUnanswered, problemOf } from '../../core/converge/health/examine.ts'
 import type { HealthCheck } from '../../core/declare/health.ts'
+import { wasDown } from '../../core/declare/resource.ts'
 import type { ErrorEvent, PlannedEvent } from '../../core/events/schema.ts'
 import { stoppedRollout } from './status-rollout.ts'
 
@@ -161,8 +162,7 @@ export const refusedChanges = ({ errors }: Seen): readonly Found[] =>
 const wordingOf = ({ changes }: PlannedEvent, wordings: Readonly<Record<string, string>>): string | undefined =>
   changes.flatMap(({ was = '' }) => wordings[was] ?? [])[0]
 
-const startsService = ({ changes }: PlannedEvent): boolean =>
-  changes.some(({ was = '' }) => ['failed', 'stopped', 'uninstalled'].includes(was))
+const startsService = ({ changes }: PlannedEvent): boolean => changes.some(wasDown)
 
 /** Stopped and crashing services. A service is omitted if a role that it depends on is also stopped. */
 const stopped = (seen: Seen): readonly Found[] =>

@@ -45,6 +45,10 @@ export const creation = (to = 'present', property = 'state'): Change => ({
 /** For compatibility, a type that does not set `was` can report a missing thing with the reserved word `absent`. */
 export const creates = ({ was, from }: Change): boolean => (was ?? from) === 'absent'
 
+/** Whether the change is to a program that does not run. */
+export const wasDown = ({ was }: Readonly<{ was?: string | undefined }>): boolean =>
+  was === 'uninstalled' || was === 'stopped' || was === 'failed'
+
 /**
  * What a change affects, which decides whether its host can go back to earlier files.
  *

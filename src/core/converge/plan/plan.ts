@@ -22,6 +22,7 @@ import {
   type Resource,
   thingOf,
   Unknown,
+  wasDown,
   writtenBy,
 } from '../../declare/resource.ts'
 import type { Thing } from '../../declare/thing.ts'
@@ -252,8 +253,6 @@ const planUnknown = (entry: Entry, have: Unknown, earlier: Earlier): Planned | u
   return planUnobserved(entry, { from: `(cannot be observed yet: ${have.why})`, was: 'unknown' }, have)
 }
 
-const IS_DOWN: readonly Change['was'][] = ['uninstalled', 'stopped', 'failed']
-
 const planEntry = (
   entry: Entry,
   have: unknown,
@@ -290,7 +289,7 @@ const planEntry = (
       ? isNew || wholeOf(entry.resource) !== undefined
       : (isNew || addsPart) && isBegunEarlier(entry.resource, progress)
     // a package, a command or another unit may start a program before its files are written
-    const mayBeStarted = progress.creates.has(ANYTHING) && changes.some(({ was }) => IS_DOWN.includes(was))
+    const mayBeStarted = progress.creates.has(ANYTHING) && changes.some(wasDown)
     const mayAppear = mayBeBrought || mayBeStarted
     const kind = type.waits ? 'wait' : replaced ? 'provisional' : 'firm'
     return { ...entry, kind, changes, have, ...(mayAppear && { mayAppear }) }

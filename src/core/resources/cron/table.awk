@@ -78,14 +78,18 @@ function set_job(marker,   found, total, at, job, is_done) {
   if (!is_done) add_job(marker)
 }
 
-# The same job without a name would run twice. `passed` counts the copies that are known to have a name.
-function add_job(marker,   term, job) {
-  term = term_of(wanted)
-  for (job = LAST; job == LAST && passed[term] < indexed_count[term]; passed[term]++) {
+# The first line with this term that has no name, or LAST. `passed` counts those that are known to have one.
+function unnamed_copy(term,   job) {
+  for (; passed[term] < indexed_count[term]; passed[term]++) {
     job = indexed[term, passed[term] + 1]
-    if (!(job in dropped) && !is_marker(lines[previous_of(job)])) break
-    job = LAST
+    if (!(job in dropped) && !is_marker(lines[previous_of(job)])) return job
   }
+  return LAST
+}
+
+# The same job without a name would run twice.
+function add_job(marker,   job) {
+  job = unnamed_copy(term_of(wanted))
   if (job != LAST) replace(job, "")
   add_before(job, marker)
   add_before(job, wanted)
