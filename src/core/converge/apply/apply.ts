@@ -8,7 +8,7 @@ import type { Entry } from '../observe/compile.ts'
 import { onlyRoot } from '../paths/root-alone.ts'
 import { isChange, type Planned } from '../plan/plan.ts'
 import { noteCreatedScript } from '../removal/noting.ts'
-import { arm, confirmed } from '../script/dead-man.ts'
+import { arm, confirmed, deadManOf, isSameSwitch } from '../script/dead-man.ts'
 import { frameReader, newNonce, prelude } from '../script/frames.ts'
 import type { Guarded } from '../undo/guarded.ts'
 import { detailsOf, failure } from './apply-failure.ts'
@@ -43,10 +43,6 @@ export const workOf = (play: number, entries: readonly Entry[], planned: readonl
   }
   return works
 }
-
-const deadManOf = ({ resource, have }: Work) => resource.deadMan ?? resource.type.guards?.deadMan?.(resource.want, have)
-
-const isSameSwitch = (first: Work, next: Work): boolean => deadManOf(first) === deadManOf(next)
 
 /**
  * Applies changes on one host in one round trip; a dead-man switch needs two more. Before the first change, the host

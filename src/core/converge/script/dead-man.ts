@@ -1,5 +1,6 @@
 import { dirname } from 'node:path/posix'
 import type { DeadMan } from '../../declare/dead-man.ts'
+import type { Resource } from '../../declare/resource.ts'
 import { ApplyError, ConnectError } from '../../errors.ts'
 import { poll } from '../../local/poll.ts'
 import { stretched } from '../../local/slow.ts'
@@ -12,6 +13,14 @@ const directory = '/run/caravan/dead-man'
 
 /** Seconds that the restore may take before the host counts as lost. */
 const RESTORE_SECONDS = 30
+
+type Work = Readonly<{ resource: Resource; have: unknown }>
+
+export const deadManOf = ({ resource, have }: Work): DeadMan | undefined =>
+  resource.deadMan ?? resource.type.guards?.deadMan?.(resource.want, have)
+
+/** A switch has a script of its own, and so has the work after it. */
+export const isSameSwitch = (first: Work, next: Work): boolean => deadManOf(first) === deadManOf(next)
 
 const secondsOf = ({ within = 60 }: DeadMan): number => stretched(within)
 

@@ -4,6 +4,7 @@ import { markingLogs } from '../health/logs.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
 import { isChange, type Planned } from '../plan/plan.ts'
+import { isSameSwitch } from '../script/dead-man.ts'
 import { awaitedBy, hasLog, isWorking, sharesCopy } from './effects.ts'
 import type { Guarded } from './guarded.ts'
 import { isEmpty, note } from './journal.ts'
@@ -69,8 +70,7 @@ export const withUndo = (
   const stored = new Set<string>()
   let isOpen = false
   return guarded.map((work, index) => {
-    // a dead-man switch has a script of its own, and so has the work after it
-    isOpen &&= work.resource.deadMan === undefined
+    isOpen &&= isSameSwitch(works[index - 1] as Planned, work)
     if (work.resource.deadMan) return work
     const shares = { before: sharesCopy(works[index - 1], work), after: sharesCopy(work, works[index + 1]) }
     const { change, programs } = note(work, shares.before, hostRun, input)

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
-import type { Resource } from '../../../../src/core/declare/resource.ts'
+import { declare, type Resource } from '../../../../src/core/declare/resource.ts'
 import * as c from '../../../../src/core/index.ts'
 import { fileNeeds } from '../../../programs/needs.ts'
-import { toyHost, toyRun } from '../toy.ts'
+import { noteType, toyHost, toyRun } from '../toy.ts'
 import { inDirectory, program, undosIn } from './toy-program.ts'
 
 const test = fileNeeds('root')
@@ -47,6 +47,17 @@ for (const [type, inputs] of Object.entries(INPUTS))
       for (const place of ['etc', 'loaded']) t.is(inDirectory(`${dir}/${place}`, SNAPSHOT), before)
       t.deepEqual([ran.exit, readdirSync(`${dir}/lib/undo`)], [1, []])
     })
+
+test("undoes the changes on both sides of a type's own dead-man switch, as that of an exclusive key", async (t) => {
+  const { dir, etc, run, before } = host(t)
+  writeFileSync(`${dir}/bin/systemd-run`, '#!/bin/sh\ncase $* in *--on-active*) ;; *) exit 1 ;; esac\n')
+  const deadMan = { name: 'toy', save: ':', restore: ':' }
+  const key = declare({ ...noteType, effect: 'none', guards: { deadMan: () => deadMan } }, `${dir}/key`, { text: '1' })
+  const [first, second] = [c.file(`${etc}/conf`, { content: '2' }), c.file(`${etc}/env`, { content: '2' })]
+  const ran = await run(program(dir, [first, key, second], 'false'))
+  t.is(inDirectory(etc, SNAPSHOT), before)
+  t.like(undosIn(ran), [{ end: 'working' }])
+})
 
 test('keeps the rejected file for root, and no copy after a good change', async (t) => {
   const { dir, etc, run } = host(t)
