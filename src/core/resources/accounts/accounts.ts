@@ -102,7 +102,7 @@ export const accountThing = (kind: 'user' | 'group', name: string): Thing => ({
   kind,
   id: name,
   identities: [`${kind}:${name}`],
-  isMissing: () => `! timeout 10 getent ${kind === 'user' ? 'passwd' : 'group'} -- ${name}`,
+  isMissing: () => `getent ${kind === 'user' ? 'passwd' : 'group'} -- ${name}; [ $? = 2 ]`,
 })
 
 export const accountKind = (factory: 'user' | 'group', absent: (name: string) => Resource): ThingKind => ({

@@ -18,6 +18,25 @@ probe_keys() {
   print_key_files "$user" "$blobs"
 }
 
+# find_missing_users USER…
+# Returns them in `caravan_missing`, between spaces. It is '' if the lookup fails, or answers with another name, as a
+# directory service that ignores case does.
+find_missing_users() {
+  local entries name
+  caravan_missing=" $* "
+  entries=$(timeout 10 getent passwd -- "$@" 2>/dev/null) || [ $? = 2 ] || caravan_missing=''
+  for name in ${entries:+$(printf '%s\n' "$entries" | cut -d : -f 1)}; do
+    case $caravan_missing in
+      *" $name "*) caravan_missing="${caravan_missing%%" $name "*} ${caravan_missing#*" $name "}" ;;
+      *) caravan_missing='' ;;
+    esac
+  done
+}
+
+# is_missing_user USER
+# Follows `find_missing_users`.
+is_missing_user() { case $caravan_missing in *" $1 "*) ;; *) return 1 ;; esac; }
+
 # print_key_files USER BLOBS
 # Follows `find_key_files`.
 print_key_files() {
@@ -35,8 +54,9 @@ print_key_files() {
 # has_key_lines USER BLOB LINES
 # Succeeds if exactly these lines of the user's files have the key. Each starts with `line:`.
 has_key_lines() {
-  local found
-  load_sshd_settings "$1" && found=$(find_key_files "$1" && { lacks_key_files || print_key_files "$1" "$2"; }) || return
+  local found=''
+  load_sshd_settings "$1" && find_key_files "$1" || return
+  lacks_key_files || found=$(print_key_files "$1" "$2") || return
   [ "${found:+$(printf '%s\n' "$found" | tr -d '\r' | sed -n '/^line:/p')}" = "$3" ]
 }
 
@@ -124,7 +144,7 @@ print_unsafe() {
 # apply_key USER BLOB LINES UNCHANGED KEY_FILE…
 # Empty LINES remove the key. KEY_FILE is a further line of `key_files`. It prints UNCHANGED if no file was changed.
 apply_key() {
-  local user="$1" blob="$2" lines="$3" unchanged="$4" uid gid home settings key_files changed
+  local user="$1" blob="$2" lines="$3" unchanged="$4" changed
   shift 4
   find_key_files "$user"
   [ -z "$lines" ] || require_key_target "$user" "$uid" "$home" "$key_files"
@@ -135,7 +155,7 @@ apply_key() {
 # keep_only_keys USER BLOBS IN_ONE_FILE
 # A file that other users share stays as it is.
 keep_only_keys() {
-  local user="$1" blobs="$2" in_one_file="$3" uid gid home settings key_files use path
+  local user="$1" blobs="$2" in_one_file="$3" use path
   find_key_files "$user"
   printf '%s\n' "$key_files" | while read -r use path; do
     case $use:$in_one_file in target:* | read:false) ;; *) continue ;; esac
@@ -146,7 +166,7 @@ keep_only_keys() {
 # save_key_files USER
 # Copies them to the working directory. The file `paths` has the name of each copy, and its path.
 save_key_files() {
-  local user="$1" uid gid home settings key_files use path copy=0
+  local user="$1" use path copy=0
   find_key_files "$user"
   printf '%s\n' "$key_files" | while read -r use path; do
     case $use in target | read) copy=$((copy + 1)) ;; *) continue ;; esac

@@ -29,7 +29,17 @@ import { unexpectedOutput } from '../common/observe.ts'
 import { removalChanges, type Traced } from '../files/removal.ts'
 import { checkName } from './accounts.ts'
 import { deadManFor, isKeyOf, removalsIn, withDeclaredKeys } from './exclusive-keys.ts'
-import { askSshd, blobOf, editKeys, hasKeyLines, type KeyWant, readKeys, removeOtherKeys } from './key-script.ts'
+import {
+  askSshd,
+  blobOf,
+  editKeys,
+  findMissingUsers,
+  hasKeyLines,
+  ifMissing,
+  type KeyWant,
+  readKeys,
+  removeOtherKeys,
+} from './key-script.ts'
 
 const AUTHORIZED_KEY_OPTIONS = {
   /**
@@ -92,12 +102,11 @@ const parseHave = (output: string): Have => {
 
 type Keys = readonly Resource<KeyWant>[]
 
-const probeUser = (user: string, keys: Keys): string =>
-  readKeys(
-    user,
-    keys.map(({ want }) => (want.only ? '' : want.blob)),
-    keys.some(({ want }) => want.lines.length === 0),
-  )
+const probeUser = (user: string, keys: Keys) => {
+  const blobs = keys.map(({ want }) => (want.only ? '' : want.blob))
+  const removes = keys.some(({ want }) => want.lines.length === 0)
+  return { text: readKeys(user, blobs, removes), ...(!removes && { known: ifMissing(user) }) }
+}
 
 const parseUser = (output: string, { want: keys }: Resource<Keys>): readonly (Have | Unknown)[] => {
   const have = parseHave(output)
@@ -240,7 +249,10 @@ export const authorizedKeyType: ResourceType<KeyWant, Have> = {
   name: 'authorizedKey',
   effect: 'none',
   batches: { sharesMemo: true },
-  probe: (keys) => sequence(askSshd(keys[0]?.want.user ?? ''), byUser.probe(keys)),
+  probe: (keys) => {
+    const users = [...new Set(keys.map(({ want }) => want.user))]
+    return sequence(askSshd(users[0] ?? ''), findMissingUsers(users), byUser.probe(keys))
+  },
   parse: byUser.parse,
   diff: (want, have, plan) => {
     if (want.lines.length > 0) checkTarget(want.user, have, plan)

@@ -14,9 +14,12 @@ CARAVAN_ACCOUNT
 }
 
 # find_key_files USER
+# Sets the variables of `find_account` and `list_key_files`. A fragment finds them once, for its note and its edit.
 find_key_files() {
+  [ "${caravan_key_user-}" != "$1" ] || return 0
   find_account "$1"
   list_key_files "$1"
+  caravan_key_user=$1
 }
 
 # list_key_files USER

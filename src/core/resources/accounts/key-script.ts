@@ -28,6 +28,12 @@ export const readKeys = (user: string, blobs: readonly string[], removes: boolea
 /** Precedes the probes of several users, so that they share sshd's answer if they can. */
 export const askSshd = (user: string): string => `${sh.call('load_sshd_settings', user)} 2>/dev/null || :`
 
+/** Also precedes them, and looks all users up at once. */
+export const findMissingUsers = (users: readonly string[]): string => sh.call('find_missing_users', ...users)
+
+/** What `readKeys` prints for one of those users, unless it removes a key. */
+export const ifMissing = (user: string) => ({ condition: sh.call('is_missing_user', user), output: 'gone yes\n' })
+
 /** A condition for the shell. */
 export const hasKeyLines = (user: string, blob: string, lines: readonly string[]): string =>
   sh.call('has_key_lines', user, blob, lines.map((line) => `line:${line}`).join('\n'))

@@ -18,7 +18,9 @@
 # way. A link never changes the user, because its owner could then choose anybody.
 # Source: namei(1), path_resolution(7), inode(7)
 writers_of() {
-  LC_ALL=C namei -l -- "$@" | awk -v me="$(id -un)" -f writers.awk
+  local me=''
+  [ -O / ] || me=$(id -un)
+  LC_ALL=C namei -l -- "$@" | awk -v me="$me" -f writers.awk
 }
 
 # refuse_path REASON

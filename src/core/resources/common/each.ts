@@ -8,14 +8,24 @@ const sh = hostFunctions('resources/common/each.sh')
 
 const TAKE_FUNCTIONS = 'eval "$caravan_functions"; unset caravan_functions'
 
+/** `known`: its output while a condition of the shell holds. The script then does not run. */
+type Script = Readonly<{ text: string; known?: Readonly<{ condition: string; output: string }> }>
+
+const unlessKnown = ({ known }: Script, observing: string): string => {
+  if (known === undefined) return observing
+  const line = `${Buffer.from(`${known.output}  0`).toString('base64')} `
+  return compose`if ${known.condition}; then echo ${quote(line)}; else ${observing}\nfi`
+}
+
 /** Each script has its own shell, so the functions are sent once and passed on in the environment. */
-const observeEach = (scripts: readonly string[]): string => {
-  const observe = (script: string) => `${sh.call('observe_with')} ${unseenShell(stretching() + script)}`
-  const { functions, bodies } = hoistFunctions(scripts)
-  if (functions === '' || scripts.length === 1) return sequence(...scripts.map(observe))
+const observeEach = (scripts: readonly Script[]): string => {
+  const observe = (script: Script, text = script.text) =>
+    unlessKnown(script, `${sh.call('observe_with')} ${unseenShell(stretching() + text)}`)
+  const { functions, bodies } = hoistFunctions(scripts.map(({ text }) => text))
+  if (functions === '' || scripts.length === 1) return sequence(...scripts.map((script) => observe(script)))
   return sequence(
     `export caravan_functions=${quote(functions)}`,
-    ...bodies.map((body) => observe(`${TAKE_FUNCTIONS}\n${body}`)),
+    ...scripts.map((script, index) => observe(script, `${TAKE_FUNCTIONS}\n${bodies[index]}`)),
   )
 }
 
@@ -28,10 +38,10 @@ const observeInSubshells = (scripts: readonly string[]): string =>
   )
 
 const probeWith =
-  (observe: (scripts: readonly string[]) => string) =>
+  <Given>(observe: (scripts: readonly Given[]) => string) =>
   <Want, Have>(
     type: string,
-    scriptOf: (id: string, want: Want, purpose?: Purpose) => string,
+    scriptOf: (id: string, want: Want, purpose?: Purpose) => Given,
     haveOf: (output: string, resource: Resource<Want>) => Have | Unknown,
   ): Pick<ResourceType<Want, Have>, 'probe' | 'parse'> => ({
     probe: (all, purpose) => observe(all.map(({ id, want }) => scriptOf(id, want, purpose))),
@@ -55,7 +65,9 @@ const probeWith =
  * The probe for a type that observes each resource with a script of its own, for at most 60 s. A script that fails
  * makes the state unknown, with its last line on stderr as the reason.
  */
-export const eachProbe = probeWith(observeEach)
+export const eachProbe = probeWith((scripts: readonly (string | Script)[]) =>
+  observeEach(scripts.map((script) => (typeof script === 'string' ? { text: script } : script))),
+)
 
 /** Like `eachProbe`, for scripts that only read a regular file. They need no shell and no time limit of their own. */
 export const fileProbe = probeWith(observeInSubshells)

@@ -1,5 +1,5 @@
-# Reads the output of `namei -l`, and prints the lines of `writers_of`. `me` is the name of the current user.
-# The user "," stands for several users.
+# Reads the output of `namei -l`, and prints the lines of `writers_of`. `me` is the name of the current user,
+# or "" if that is the owner of /. The user "," stands for several users.
 
 # "" for a group without members, such as staff, to which Debian gave /usr/local
 function member_of(group,   query, line, field, gid, found) {
@@ -49,6 +49,7 @@ function print_verdict() {
 {
   name = $0
   sub(/^[^ ]+ +[^ ]+ +[^ ]+ +/, "", name)
+  if (me == "" && name == "/") me = $2
   is_users = $2 != "root" && $2 != me
 }
 

@@ -1,4 +1,5 @@
 import type { ExecutionContext } from 'ava'
+import { Unknown } from '../../../../src/core/declare/resource.ts'
 import { authorizedKey } from '../../../../src/core/resources/accounts/authorized-key.ts'
 import { user } from '../../../../src/core/resources/accounts/user.ts'
 import { file } from '../../../../src/core/resources/files/file.ts'
@@ -53,6 +54,22 @@ echo '${key}' >authorized_keys2`)
   t.false(await logsIn())
   t.is(await run('cat /var/ada/.ssh/*'), others)
   t.is(await run("stat -c '%U:%G %a' /var/ada/.ssh/*"), 'ada.l:adm 600\nroot:root 644\n')
+})
+
+withSshd('tells missing users from the others in one probe, also if the lookup ignores case or fails', async (t) => {
+  const { world, run, key } = await hostWith(t)
+  const areMissing = async (...names: readonly string[]) => {
+    const keys = names.map((name) => authorizedKey(name, key))
+    return (await observe(keys, world.options)).map((have) => Unknown.is(have) && have.why.includes('no user'))
+  }
+  const wrapGetent = (script: string) =>
+    run(`printf '%s\\n' '#!/bin/sh' '${script}' >/usr/local/bin/getent; chmod 755 /usr/local/bin/getent`)
+  t.deepEqual(await areMissing('ada', 'ada.l', 'ada.l2', 'root'), [true, false, true, false])
+  await wrapGetent('exec /usr/bin/getent $(echo "$@" | tr A-Z a-z)')
+  t.deepEqual(await areMissing('Ada.L', 'ada'), [false, true])
+  t.deepEqual(await areMissing('ada.l', 'Ada.L'), [false, false])
+  await wrapGetent('[ $# -le 3 ] && exec /usr/bin/getent "$@"')
+  t.deepEqual(await areMissing('ada.l', 'ada'), [false, true])
 })
 
 withSshd('accepts the space that Ansible leaves after a key without a comment', async (t) => {
