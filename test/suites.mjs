@@ -111,6 +111,7 @@ const SLOWER = [
   'core/terminal/ui',
   'core/resources/run/ready',
   'core/resources/files/old-content',
+  'core/converge/long-script',
 ]
 
 // These need more than `npm test` has, such as swap or procps, and do not import needs.ts themselves.

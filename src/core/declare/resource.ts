@@ -458,6 +458,8 @@ type Batches<Want, Have> = Readonly<{
    * `$caravan_memo.*`, in which they keep a slow answer.
    */
   sharesMemo?: true
+  /** @internal Lines that an apply script has once before all fragments, such as a long list that each would repeat. */
+  shared?: (want: Want) => string
   /** @internal Resources with the same key count as one when a probe is split, because each fragment would read the same. */
   sharesProbe?: (id: string, want: Want) => string
   /** The requests that the fragment always sends. A probe sends those of all types at once, each only once. */

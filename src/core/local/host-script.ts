@@ -71,7 +71,8 @@ export const hoistFunctions = (scripts: readonly string[]) => {
   const bodyOf = (script: string): string => {
     const [blank = '', name = ''] = /^\n*(?=(\w+)\(\) )/.exec(script) ?? []
     const text = emitted.get(name)
-    if (text === undefined || !script.startsWith(text, blank.length)) return script
+    // much faster than `startsWith` for a long text
+    if (text === undefined || script.slice(blank.length, blank.length + text.length) !== text) return script
     functions.add(text)
     return bodyOf(script.slice(blank.length + text.length))
   }

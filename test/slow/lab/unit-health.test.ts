@@ -130,6 +130,10 @@ test('a service does not run while its part has failed or is stopped', async (t)
   ends(t, site(grouped('good', { toy: { enabled: true } })), 1, /would not start at boot/)
 })
 
+test('a failed part does not fail the start of its service when the part has its own declaration', (t) => {
+  ends(t, site(grouped('bad', { 'toy@main': { running: false } })), 0)
+})
+
 test('status fails until the job of a timer has succeeded, and a run does not', async (t) => {
   const units = { timers: { toy: 'cat /etc/toy.input' }, services: { toy: { running: false } } }
   ends(t, site(units), 0)

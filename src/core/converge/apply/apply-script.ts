@@ -3,7 +3,8 @@ import { FIRST_CHANGE } from '../../declare/stamps.ts'
 import { hoistFunctions, hostFunctions } from '../../local/host-script.ts'
 import { FLUSH } from '../../remote/flush.ts'
 import { checkLease } from '../../remote/lease.ts'
-import { quote } from '../../remote/shell.ts'
+import { heredoc, quote } from '../../remote/shell.ts'
+import { stretching } from '../../remote/time-limits.ts'
 import { pathUsers } from '../paths/path-users.ts'
 import { isChange, type Planned } from '../plan/plan.ts'
 import { prelude } from '../script/frames.ts'
@@ -31,7 +32,7 @@ export const applyScript = (
 ): string => {
   const { functions, bodies } = hoistFunctions([pathUsers(), ...fragments.map(({ text }) => text)])
   const [shared, ...texts] = bodies
-  return [
+  const start = [
     prelude(nonce),
     "trap '' PIPE HUP",
     'mkdir -p -m 0700 /run/caravan || exit 71',
@@ -43,17 +44,38 @@ export const applyScript = (
     sh.define('has_only_line'),
     functions,
     shared,
+    ...new Set(fragments.flatMap(({ works }) => works.flatMap(sharedLinesOf))),
     approvedCheck(approved),
     // the files of an earlier undo may hold the former secret
     ...(fragments.some(({ works }) => works.some(writesSecret)) ? [`rm -rf -- ${quote(REJECTED)}`] : []),
-    ...fragments.flatMap((fragment, index) => [
+  ].join('\n')
+  const steps = fragments.map(({ works }, index) =>
+    [
       ...lockFor(fragments, index, run),
       ...memoFor(fragments, index),
-      framed(index, texts[index] as string, fragment.works, run),
-    ]),
-    'finish',
-  ].join('\n')
+      framed(index, texts[index] as string, works, run),
+    ].join('\n'),
+  )
+  return inBlocks([start, ...steps, 'finish'])
 }
+
+const BLOCK_LENGTH = 500_000
+
+/**
+ * A shell holds all that it has parsed, and the time of each fork grows with that. So the shell that has received the whole
+ * script passes it to a new one, which parses one block at a time.
+ */
+const inBlocks = (steps: readonly string[]): string => {
+  const blocks = ['']
+  for (const step of steps) {
+    if ((blocks.at(-1) as string).length > BLOCK_LENGTH) blocks.push('')
+    blocks[blocks.length - 1] += `${step}\n`
+  }
+  const text = blocks.map((block) => `{\n${block}} </dev/null`).join('\n')
+  return `exec sh -s ${heredoc(stretching() + text)}`
+}
+
+const sharedLinesOf = ({ resource: { type, want } }: Planned) => type.batches?.shared?.(want) ?? []
 
 const writesSecret = (work: Planned): boolean =>
   isChange(work) && work.resource.type.sensitive?.(work.resource.want) === true

@@ -68,9 +68,11 @@ export const withUndo = (
   const { blames, beside, readsLogs } = guarding
   const guarded = works.map((work) => withProofs(work, hostRun, guarding, input.id))
   const stored = new Set<string>()
+  const variables = new Map<string, string>()
   let isOpen = false
   return guarded.map((work, index) => {
     isOpen &&= isSameSwitch(works[index - 1] as Planned, work)
+    if (!isOpen) variables.clear()
     if (work.resource.deadMan) return work
     const shares = { before: sharesCopy(works[index - 1], work), after: sharesCopy(work, works[index + 1]) }
     const { change, programs } = note(work, shares.before, hostRun, input)
@@ -82,7 +84,9 @@ export const withUndo = (
     const first = isOpen
       ? []
       : [opening(work.role, guarding, input), beside ? refusing(input.id, 'beside', changedToo(beside)) : '']
-    const noting = programs.filter(({ name }) => !stored.has(name)).map((program) => notingProgram(input.id, program))
+    const noting = programs
+      .filter(({ name }) => !stored.has(name))
+      .map((program) => notingProgram(input.id, program, variables))
     isOpen = true
     Object.assign(hostRun.undo, { state: 'open', isGuarded: guarding.goesBackAlone })
     const marking = readsLogs && hasLog(work) ? quietly(markingLogs(input.id, work.resource.id)) : ''

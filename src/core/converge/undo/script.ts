@@ -1,6 +1,6 @@
 /** The scripts that keep the journal on a host. undo.sh describes its records. */
 import { describe, NOT_NEEDED } from '../../declare/resource.ts'
-import { hostFunctions, sequence } from '../../local/host-script.ts'
+import { hoistFunctions, hostFunctions, sequence } from '../../local/host-script.ts'
 import { stretched } from '../../local/slow.ts'
 import { leaseSeconds } from '../../remote/lease.ts'
 import { quote, words } from '../../remote/shell.ts'
@@ -58,13 +58,27 @@ export const optOutOf = ({ resource }: Entry): string => `${describe(resource)} 
 
 export const changedToo = ({ resource }: Entry): string => `${describe(resource)} has changed too`
 
-/** Stores the scripts of a program, and its present state. */
-export const notingProgram = (run: string, { name, entry, scripts }: NotedProgram): string => {
+/**
+ * Stores the scripts of a program, and its present state. Most of their text is the same for all programs, so an apply
+ * script has that once. `variables` has the name of each such text that it has set so far, and gets the new ones.
+ */
+export const notingProgram = (run: string, program: NotedProgram, variables: Map<string, string>): string => {
+  const { name, entry, scripts } = program
   if (scripts === undefined) return refusing(run, name, optOutOf(entry))
-  const stored = (['save', 'refusal', 'withdraw', 'recover', 'release'] as const).map((part) =>
-    scripts[part] === undefined ? ':' : [stretching(), pathUsers(), scripts[part]].join('\n'),
-  )
-  return orRefusing(run, name, entry, words(['note_program', `${directoryOf(run)}/${name}.d`, ...stored]))
+  const assignments: string[] = []
+  const wordOf = (script: string): string => {
+    const { functions, bodies } = hoistFunctions([pathUsers(), script])
+    const head = `${stretching()}\n${functions}`
+    if (!variables.has(head)) {
+      variables.set(head, `caravan_head_${variables.size}`)
+      assignments.push(`${variables.get(head)}=${quote(head)}`)
+    }
+    return `"$${variables.get(head)}"${quote(bodies.join('\n'))}`
+  }
+  const { save, refusal, withdraw, recover, release } = scripts
+  const stored = [save, refusal, withdraw, recover, release].map((one) => (one === undefined ? ':' : wordOf(one)))
+  const noting = `note_program ${quote(`${directoryOf(run)}/${name}.d`)} ${stored.join(' ')}`
+  return [...assignments, orRefusing(run, name, entry, noting)].join('\n')
 }
 
 export const notingStart = (run: string, { name, scripts }: NotedProgram): string =>

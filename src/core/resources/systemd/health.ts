@@ -12,7 +12,7 @@ type Want = Readonly<{
   ownHealth?: boolean
   mayEnd?: true
   /** The host's declared units. Their own declarations decide about them. */
-  declared?: readonly string[]
+  declared?: ReadonlySet<string>
 }>
 
 /** Seconds in which a program with a bad setting usually ends. */
@@ -24,8 +24,8 @@ export const isRunning = (state: string): boolean => ['active', 'activating', 'r
 
 export const mayBeInactive = ({ mayEnd }: Want, { own }: States): boolean => mayEnd === true && own.cannotStay
 
-const undeclared = (units: readonly UnitState[], { declared = [] }: Want): readonly UnitState[] =>
-  units.filter(({ id }) => !declared.includes(id))
+const undeclared = (units: readonly UnitState[], { declared }: Want): readonly UnitState[] =>
+  units.filter(({ id }) => !declared?.has(id))
 
 /** The parts that should run and do not. */
 export const stoppedParts = (want: Want, { parts }: States): readonly UnitState[] =>

@@ -48,7 +48,7 @@ export type ServiceOptions = WritableOptionsOf<typeof SERVICE_OPTIONS>
 export type ServiceWant = ServiceOptions &
   Readonly<{
     /** The host's other declared units. Their own declarations decide about them. */
-    declared?: readonly string[]
+    declared?: ReadonlySet<string>
     /** Whether its declared file lacks an [Install] section. */
     lacksInstall?: boolean
     /** True: `enabled` does not unmask it, as with Ansible. */

@@ -1,6 +1,7 @@
 import { type OptionsOf, required } from '../../declare/options.ts'
 import { NOT_NEEDED } from '../../declare/resource.ts'
 import { isDirectoryInput, STAMPS } from '../../declare/stamps.ts'
+import { cachedFor } from '../../local/cached.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote, words } from '../../remote/shell.ts'
 import { type Inputs, recordKey, type Verb, type Watched, watchedKeys, watchedPaths } from './marker.ts'
@@ -45,7 +46,6 @@ export type ServiceWork = Readonly<{
     running?: boolean
     masked?: boolean
     mayEnd?: true
-    declared?: readonly string[]
   }>
 }>
 
@@ -81,6 +81,11 @@ export const serviceScript = (work: ServiceWork): string => {
   )
 }
 
+/** Precedes such fragments. */
+export const declaringUnits = cachedFor(
+  (units: ReadonlySet<string>) => `caravan_declared=${quote([...units].join(' '))}`,
+)
+
 const digestCall = (paths: readonly string[]): string => `$(digest_inputs ${words([STAMPS, ...paths])})`
 
 const recordCall = (verb: Verb, paths: readonly string[]): string =>
@@ -107,7 +112,7 @@ const activateAndMark = (verb: Verb, work: ServiceWork): string => {
     validate === undefined ? '' : sh.call('validate_unit', unit, validate),
     verb === 'restart' ? restart(work) : reload(work),
     `write_unit_marker ${quote(unit)} "$restart" "$reload" "$records"`,
-    want.running || verb === 'restart' ? sh.call('refuse_failed_parts', unit, ...(want.declared ?? [])) : '',
+    want.running || verb === 'restart' ? sh.call('refuse_failed_parts', unit) : '',
   )
 }
 

@@ -324,13 +324,13 @@ write_unit_marker() (
   mv -f -T -- "$new" "$marker"
 )
 
-# refuse_failed_parts UNIT DECLARED_UNIT…
-# A unit that only groups others, such as postgresql.service, starts although they fail.
+# refuse_failed_parts UNIT
+# A unit that only groups others, such as postgresql.service, starts although they fail. The units of `caravan_declared`
+# are left to their own declarations.
 refuse_failed_parts() {
   local unit="$1" part
-  shift
   for part in $(unit_property "$unit" ConsistsOf); do
-    case " $* " in *" $part "*) continue ;; esac
+    case " ${caravan_declared-} " in *" $part "*) continue ;; esac
     case " $(unit_property "$unit" Wants) $(unit_property "$unit" Requires) " in *" $part "*) ;; *) continue ;; esac
     [ "$(unit_property "$part" ActiveState)" != failed ] || fail_with_journal "$part" "its part $part has failed"
   done

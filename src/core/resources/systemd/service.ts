@@ -16,6 +16,7 @@ import {
 import { isDirectoryInput, mayWriteIn } from '../../declare/stamps.ts'
 import { DeclarationError, ProbeError } from '../../errors.ts'
 import { cachedFor } from '../../local/cached.ts'
+import { sequence } from '../../local/host-script.ts'
 import { callSite } from '../../text/call-site.ts'
 import { checkInputs, declarationError, nameOf } from '../common/declared.ts'
 import { need } from '../common/need.ts'
@@ -30,7 +31,7 @@ import { DISABLED_AFTER_MASK, isMasked, isUnmaskedEarlier, masking, startingOpti
 import { allPaths, type ServiceHave as Have, parseServices, probeServices, watchedOf } from './observe.ts'
 import { SERVICE_OPTIONS, type ServiceOptions, type ServiceWant as Want } from './options.ts'
 import { serviceProgram } from './program.ts'
-import { rehearsal, serviceScript } from './script.ts'
+import { declaringUnits, rehearsal, serviceScript } from './script.ts'
 import { mergeServices, serviceSteps } from './steps.ts'
 import { serviceThings } from './things.ts'
 
@@ -84,8 +85,13 @@ export const serviceType: ResourceType<Want, Have> = {
   health: serviceHealth,
   things: serviceThings,
   inImage: (resource) => [amended(resource, { type: imageServiceType }) as Resource],
+  batches: { shared: ({ declared }) => (declared === undefined ? '' : declaringUnits(declared)) },
   program: serviceProgram((id, want, have, property) =>
-    applyService({ id, want, have, changes: [{ property, from: '', to: '' }] }),
+    sequence(
+      // an undo has scripts of its own, and goes back to the parts that were observed
+      declaringUnits(new Set(have.states.parts.flatMap((part) => (want.declared?.has(part.id) ? part.id : [])))),
+      applyService({ id, want, have, changes: [{ property, from: '', to: '' }] }),
+    ),
   ),
   faults: ({ enabled, lacksInstall }, { unitFile, states }) =>
     enabled && (lacksInstall ?? unitFile === 'static') && !states.isStartedByOthers
@@ -166,8 +172,9 @@ export const service = factory((name: string, options: ServiceOptions): Resource
   })
 })
 
-const unitsIn = cachedFor((resources: readonly Resource[]): readonly string[] =>
-  resources.flatMap(({ type, id }) => (type === serviceType ? id : [])),
+const unitsIn = cachedFor(
+  (resources: readonly Resource[]): ReadonlySet<string> =>
+    new Set(resources.flatMap(({ type, id }) => (type === serviceType ? id : []))),
 )
 
 const inputDirectories = cachedFor((want: Want): readonly string[] =>
@@ -226,14 +233,14 @@ const daemonReload = (have: Have): readonly Change[] =>
     : []
 
 const enablement = (want: Want, have: Have, plan: PlanSoFar): readonly Change[] => {
-  const { enabled, declared = [] } = want
+  const { enabled, declared } = want
   const { unitFile, loaded, unlinked } = have
   // Ansible masks first, and then takes the unit for disabled
   if (enabled === undefined || (want.masked && want.keepsMask)) return []
   if (!enabled && losesMask(want, have, plan)) return [DISABLED_AFTER_MASK]
   // systemctl enables and disables an `indirect` unit through the units of its `Also=`
   const also = (state: string) =>
-    have.states.also.flatMap(({ id, unitFile }) => (unitFile === state && !declared.includes(id) ? [id] : []))
+    have.states.also.flatMap(({ id, unitFile }) => (unitFile === state && !declared?.has(id) ? [id] : []))
   if (!enabled) {
     const isOn = ['enabled', 'enabled-runtime'].includes(unitFile) || also('enabled').length > 0
     return isOn ? [{ property: 'enabled', from: 'yes', to: 'no' }] : []
