@@ -2,8 +2,10 @@
 export type Program<Want, Have, Resource, Change> = Readonly<{
   /** Whether it runs, and is meant to keep running. Its `health` says whether it works. */
   runs: (id: string, want: Want, have: Have) => boolean
-  /** Whether it reads what this earlier resource changes. */
-  reads: (want: Want, earlier: Resource, have: Have) => boolean
+  /** The paths that it reads, as `inputPathsOf` gives them. */
+  inputs?: (want: Want) => readonly string[]
+  /** In place of `inputs`, if no list can say it: whether it reads what this earlier resource changes. */
+  reads?: (want: Want, earlier: Resource, have: Have) => boolean
   /** A script that creates its containers, and does not start them. */
   create?: (want: Want) => string
   /** A script that prints its latest error or line of log. */

@@ -54,9 +54,23 @@ export const mayWriteIn = (directories: readonly string[], resource: Resource): 
   return writesIn(directories, resource) || directories.some((directory) => runsProgram || surrounds(directory))
 }
 
+/** The paths that show a change of these inputs. */
+export const inputPathsOf = (inputs: readonly Resource[]): readonly string[] =>
+  inputs.flatMap((input) => [input, ...(input.relays ?? [])]).flatMap(inputsOf)
+
+const directoriesAbove = (path: string): readonly string[] =>
+  [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1))
+
+/** The input paths that a change of the resource changes. */
+export const changedInputsOf = (resource: Resource): ReadonlySet<string> =>
+  new Set([
+    ...inputsOf(resource),
+    ...(resource.stampsToRenew ?? []),
+    ...writtenBy(resource).flatMap(({ path }) => directoriesAbove(path)),
+  ])
+
 /** Whether a change of the resource changes one of these inputs. */
 export const isInputOf = (inputs: readonly Resource[], resource: Resource): boolean => {
-  const changed = [...inputsOf(resource), ...(resource.stampsToRenew ?? [])]
-  const all = inputs.flatMap((input) => [input, ...(input.relays ?? [])])
-  return all.flatMap(inputsOf).some((path) => changed.includes(path)) || writesIn(directoriesOf(all), resource)
+  const changed = changedInputsOf(resource)
+  return inputPathsOf(inputs).some((path) => changed.has(path))
 }

@@ -99,11 +99,13 @@ const FAILURE_WORD = /\b(invalid|cannot|could not|unable|failed|not (re)?loaded)
 /** `FILE:3`, or a word and a number beside the file, such as `Zeile 3 in Konfigurationsdatei FILE` */
 const POSITION = /FILE\W?:\d|FILE\W{0,3} (\p{L}+ ){1,2}\d+\b(?! \p{L})|\p{L} \d+ (\p{L}+ ){1,4}\W{0,2}FILE/u
 
+/** The words by which a log may name these files. */
+export const namesOfFiles = (files: readonly Readonly<{ path: string }>[]): ReadonlySet<string> =>
+  new Set(files.flatMap(({ path }) => (basename(path).includes('.') ? [path, basename(path)] : path)))
+
 /** Whether it names one of the files, with a line in it or a word for an error. */
-export const blamesFile = ({ message, level }: LogLine, files: readonly string[]): boolean => {
+export const blamesFile = ({ message, level }: LogLine, isFile: (word: string) => boolean): boolean => {
   if (level === 'warning' || /deprecated|obsolete/i.test(message) || new RegExp(ADDRESS).test(message)) return false
-  const isFile = (word: string) =>
-    files.some((path) => word === path || (word.includes('.') && word === basename(path)))
   const marked = message.replaceAll(/[\w@./+-]*[./][\w@/+-]+/g, (word) => (isFile(word) ? 'FILE' : 'PATH'))
   return marked.includes('FILE') && [ERROR_WORD, FAILURE_WORD, POSITION].some((form) => form.test(marked))
 }

@@ -7,8 +7,8 @@ const sh = hostFunctions('converge/health/logs.sh')
 
 export type Reading = Readonly<{
   unit: string
-  /** The paths of its changed files. */
-  files: readonly string[]
+  /** Whether a word names one of its changed files. */
+  isFile: (word: string) => boolean
   /** Lines with one of these texts do not count. */
   ignored: readonly string[]
   /** Returns a line without what may be secret. */
@@ -48,8 +48,8 @@ export const newLinesIn = (output: string, unit: string): readonly LogLine[] => 
   return lines.filter((line) => !isAboutClient(line) && !hasEnded(line))
 }
 
-export const isError = (line: LogLine, { files, ignored, isNew }: Reading): boolean =>
-  (line.level === 'error' || blamesFile(line, files)) &&
+export const isError = (line: LogLine, { isFile, ignored, isNew }: Reading): boolean =>
+  (line.level === 'error' || blamesFile(line, isFile)) &&
   !(isNew && isAboutPeer(line)) &&
   !ignored.some((text) => line.text.includes(text))
 

@@ -95,16 +95,15 @@ const ofHealth = async (answers: readonly Health[], { plays: turn, input }: Chec
   })
 }
 
-const ofFinding = (finding: Found, { hostRun, works, plays }: Checked): CheckResult => {
+/** `made`: the changes of its resource in this turn. */
+const ofFinding = (finding: Found, made: readonly Planned[], { works, plays }: Checked): CheckResult => {
   const { play, resource } = finding.entry
   const result = resultOfFinding(finding)
   const isOfTurn = plays.includes(play)
-  const made = hostRun.made.filter(
-    (work) => plays.includes(work.play) && describe(work.resource) === describe(resource),
-  )
   const change = made.length === 0 ? undefined : made.some(startsNewUnit) ? 'installed' : 'renewed'
+  const { waits } = resource.type
   // no script has waited for the check of another role
-  const ofWait = !isOfTurn && works.some(isDisruptive) ? (resource.type.waits?.seconds?.(resource.want) ?? 0) : 0
+  const ofWait = waits && !isOfTurn && works.some(isDisruptive) ? (waits.seconds?.(resource.want) ?? 0) : 0
   return {
     ...result,
     source: { ...result.source, isOfTurn, change },
@@ -112,10 +111,14 @@ const ofFinding = (finding: Found, { hostRun, works, plays }: Checked): CheckRes
   }
 }
 
-const resultsOf = async (answers: readonly Health[], haves: Haves, { entries }: Checks, checked: Checked) => [
-  ...(await ofHealth(answers, checked)),
-  ...findingsOf(entries, haves).map((finding) => ofFinding(finding, checked)),
-]
+const resultsOf = async (answers: readonly Health[], haves: Haves, { entries }: Checks, checked: Checked) => {
+  const ofTurn = checked.hostRun.made.filter(({ play }) => checked.plays.includes(play))
+  const made = Map.groupBy(ofTurn, ({ resource }) => describe(resource))
+  return [
+    ...(await ofHealth(answers, checked)),
+    ...findingsOf(entries, haves).map((one) => ofFinding(one, made.get(describe(one.entry.resource)) ?? [], checked)),
+  ]
+}
 
 /** Takes the resources as they were last observed, so only health checks cost a round trip. */
 export const lastSeen = async (checks: Checks, checked: Checked): Promise<readonly CheckResult[]> => {

@@ -5,11 +5,13 @@ import { describe, writtenBy } from '../../declare/resource.ts'
 import { asCaravanError, type CaravanError } from '../../errors.ts'
 import { stretched } from '../../local/slow.ts'
 import { type CheckResult, resultOfProof } from '../health/check-result.ts'
+import { namesOfFiles } from '../health/log-line.ts'
 import { loggedErrors } from '../health/logs.ts'
 import { active, type HostRun, type RunInput } from '../host-run.ts'
 import { type Entry, originOf } from '../observe/compile.ts'
 import type { Planned } from '../plan/plan.ts'
-import { hasLog, pathsToSave, ranAtStart, reads } from '../undo/effects.ts'
+import { hasLog, pathsToSave, ranAtStart } from '../undo/effects.ts'
+import { readBy } from '../undo/readers.ts'
 import { whole } from '../undo/script.ts'
 import type { Checked } from './checks.ts'
 import { policyOf } from './policy.ts'
@@ -70,15 +72,14 @@ export const checkLogs = async (checked: Checked, rejects = true): Promise<reado
   const programs = [...new Map(candidates.filter(hasLog).map((entry) => [describe(entry.resource), entry])).values()]
   if (!policy.readsLogs || programs.length === 0) return []
   await awaitReloads(checked)
-  const changed = made.flatMap((work) => pathsToSave(work) ?? [])
+  const changed = namesOfFiles(made.flatMap((work) => pathsToSave(work) ?? []))
   const readingOf = (program: Entry) => {
     const { type, id, want } = program.resource
-    const inputs = entries
-      .filter((entry) => reads(program, entry, haves))
-      .flatMap(({ resource }) => writtenBy(resource))
-    const files = [...changed, ...inputs].map(({ path }) => path)
+    const inputs = readBy(program, entries, haves).flatMap(({ resource }) => writtenBy(resource))
+    const own = namesOfFiles(inputs)
+    const isFile = (word: string) => changed.has(word) || own.has(word)
     const { ignored, redact = String } = type.program?.log ?? {}
-    return { unit: id, files, ignored: ignored?.(want) ?? [], redact, isNew: !ranAtStart(program, hostRun) }
+    return { unit: id, isFile, ignored: ignored?.(want) ?? [], redact, isNew: !ranAtStart(program, hostRun) }
   }
   const run = async (script: string) => (await transport.run(whole(script), { timeout: 600 })).stdout.toString()
   const errors = await loggedErrors(programs.map(readingOf), [input.id, ...undo.left.map(({ name }) => name)], run)

@@ -1,7 +1,6 @@
 /** What a planned change affects, and which programs read it. Only the members of its type decide. */
 import { isDeepStrictEqual } from 'node:util'
 import { creates, type Effect, thingOf, Unknown } from '../../declare/resource.ts'
-import { cachedFor } from '../../local/cached.ts'
 import type { HostRun } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
 import type { Planned } from '../plan/plan.ts'
@@ -35,7 +34,7 @@ export const forbidsUndo = (effect: Effect): boolean => effect === 'code' || eff
 export const isAmong = (entries: readonly Entry[], { identity }: Entry): boolean =>
   entries.some((entry) => entry.identity === identity)
 
-const knownHave = ({ identity }: Entry, haves: HostRun['haves']): unknown => {
+export const knownHave = ({ identity }: Entry, haves: HostRun['haves']): unknown => {
   const have = haves.get(identity)
   return Unknown.is(have) ? undefined : have
 }
@@ -71,25 +70,6 @@ export const isWorking = (entry: Entry, haves: HostRun['haves']): boolean => {
 export const hasOwnState = (entry: Entry, haves: HostRun['haves']): boolean => {
   const have = knownHave(entry, haves)
   return have !== undefined && entry.resource.type.program?.hasOwnState?.(entry.resource.want, have) === true
-}
-
-export const reads = (program: Entry, input: Entry, haves: HostRun['haves']): boolean => {
-  const { type, want, deadMan } = program.resource
-  if (type.program === undefined || deadMan) return false
-  const have = knownHave(program, haves)
-  return have !== undefined && type.program.reads(want, input.resource, have)
-}
-
-const indexOf = cachedFor((entries: readonly Entry[]) => ({
-  positions: new Map(entries.map(({ identity }, position) => [identity, position])),
-  programs: entries.filter(({ resource }) => resource.type.program),
-}))
-
-/** The programs after a change that read it, in their order. */
-export const readersOf = (change: Entry, { entries, haves }: HostRun): readonly Entry[] => {
-  const index = indexOf(entries)
-  const positionOf = ({ identity }: Entry) => index.positions.get(identity) ?? -1
-  return index.programs.filter((program) => positionOf(program) > positionOf(change) && reads(program, change, haves))
 }
 
 /** The programs that a wait is about: those that it names, or those of its play since the wait before them. */

@@ -7,7 +7,8 @@ import type { Play } from '../../declare/play.ts'
 import type { HostRun, NotedChange, NotedProgram, RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
 import type { Planned } from '../plan/plan.ts'
-import { effectOf, forbidsUndo, hasOwnState, isWorking, readersOf, reads } from './effects.ts'
+import { effectOf, forbidsUndo, hasOwnState, isWorking } from './effects.ts'
+import { positionOf, readBy, readersOf, reads } from './readers.ts'
 
 /** The names sort as their numbers do. */
 const nameOf = (kind: string, number: number): string => `${kind}${String(number).padStart(6, '0')}`
@@ -17,10 +18,9 @@ export const undoOf = ({ resource: { type, id, want }, identity, play }: Entry, 
 
 const noteProgram = (entry: Entry, hostRun: HostRun, input: RunInput): NotedProgram => {
   const { undo, entries, haves } = hostRun
-  const position = entries.findIndex(({ identity }) => identity === entry.identity)
   const noted = undo.programs.get(entry.identity) ?? {
     entry,
-    name: nameOf('program', position + 1),
+    name: nameOf('program', positionOf(entry, entries) + 1),
     scripts: undoOf(entry, hostRun, input),
     hasWorked: isWorking(entry, haves),
   }
@@ -91,9 +91,8 @@ export const movePoint = (hostRun: HostRun, place: 'within the turn' | 'end of t
   const { kept = [], changes = [] } = Object.groupBy(undo.changes.values(), ({ name }) =>
     names.has(name) ? 'kept' : 'changes',
   )
-  const programs = [...undo.programs.values()].filter(
-    ({ entry }) => !kept.some(({ work, effect }) => effect === 'files' && reads(entry, work, haves)),
-  )
+  const keptFiles = kept.flatMap(({ work, effect }) => (effect === 'files' ? work : []))
+  const programs = [...undo.programs.values()].filter(({ entry }) => readBy(entry, keptFiles, haves).length === 0)
   for (const { work } of changes) undo.changes.delete(work.identity)
   for (const { entry } of programs) undo.programs.delete(entry.identity)
   return [...new Set([...changes, ...programs].map(({ name }) => name))]

@@ -1,13 +1,27 @@
 /** What the plan says about the undo. */
 import { describe } from '../../declare/resource.ts'
+import { cachedFor } from '../../local/cached.ts'
 import { active, type HostRun, type RunInput } from '../host-run.ts'
 import { undoRecordsOf } from '../observe/probe.ts'
 import type { Planned } from '../plan/plan.ts'
 import { REJECTED } from '../script/undos.ts'
-import { effectOf, isWorking, reads } from './effects.ts'
+import { effectOf, forbidsUndo, isWorking } from './effects.ts'
 import { undoOf } from './journal.ts'
 import { keyOfChange } from './keys.ts'
+import { positionOf, readBy } from './readers.ts'
 import { optOutOf } from './script.ts'
+
+const isCertain = ({ changes, isRecheck }: Planned): boolean => changes.length > 0 && !isRecheck
+
+/** The approved changes that forbid an undo. Of each play and effect, only the first certain one and the last can be named. */
+const obstaclesIn = cachedFor((approved: HostRun['approved']) => {
+  const all = [...approved.values()].filter((work) => forbidsUndo(effectOf(work)))
+  const deciding = [...Map.groupBy(all, (work) => `${work.play} ${effectOf(work)}`).values()].flatMap((same) => [
+    ...same.filter(isCertain).slice(0, 1),
+    ...same.slice(-1),
+  ])
+  return { all, deciding }
+})
 
 /** Why a failure of this planned program would not be undone. Undefined: it would be, or it does not run. */
 export const limitOf = (program: Planned, hostRun: HostRun, input: RunInput): string | undefined => {
@@ -16,11 +30,14 @@ export const limitOf = (program: Planned, hostRun: HostRun, input: RunInput): st
   const undo = undoOf(program, hostRun, input)
   if (undo === undefined) return `because ${optOutOf(program)}`
   const turn = input.plays[program.play]?.turn
-  const isRead = (work: Planned) => reads(program, work, haves)
   const isInTurn = ({ play }: Planned) => play === program.play || (turn && input.plays[play]?.turn === turn)
-  const works = [...approved.values()].filter((work) => isInTurn(work) || isRead(work))
+  const { all, deciding } = obstaclesIn(approved)
+  const read = readBy(program, all, haves)
+  const works = [...deciding.filter(isInTurn), ...read].sort(
+    (one, other) => positionOf(one, all) - positionOf(other, all),
+  )
   const { code = [], data = [] } = Object.groupBy(works, effectOf)
-  const certain = [...code, ...data.filter(isRead)].find(({ changes, isRecheck }) => changes.length > 0 && !isRecheck)
+  const certain = [...code, ...read].find(isCertain)
   if (certain !== undefined) return `because ${describe(certain.resource)} changes too`
   const conditions = [
     ...data.slice(-1).map(({ resource }) => `the checks do not pass after ${describe(resource)}`),

@@ -1,6 +1,6 @@
 /** A service in a rollout. */
 import type { ResourceType } from '../../declare/resource.ts'
-import { isInputOf } from '../../declare/stamps.ts'
+import { inputPathsOf } from '../../declare/stamps.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { isRunning } from './health.ts'
 import { withoutSecrets } from './journal.ts'
@@ -35,7 +35,7 @@ const LOG: NonNullable<NonNullable<Type['program']>['log']> = {
 export const serviceProgram = (activation: Activation): NonNullable<Type['program']> => ({
   runs: (id, { running }, { active }) =>
     running !== false && isRunning(active) && /\.(service|target|socket)$/.test(id),
-  reads: ({ restartOn = [], reloadOn = [] }, earlier) => isInputOf([...restartOn, ...reloadOn], earlier),
+  inputs: ({ restartOn = [], reloadOn = [] }) => inputPathsOf([...restartOn, ...reloadOn]),
   lastError: (id) => sh.call('print_last_log', id),
   hasCrashed: (id, _, changes) =>
     sh.call(

@@ -1,12 +1,15 @@
 import test from 'ava'
+import { namesOfFiles } from '../../../../src/core/converge/health/log-line.ts'
 import { loggedErrors, type Reading } from '../../../../src/core/converge/health/logs.ts'
 
 const FILES = ['/etc/postgresql/15/main/pg_hba.conf', '/etc/shop.conf', '/etc/bind/db.shop', '/etc/ssh/sshd_config']
 
+const isFile = (word: string) => namesOfFiles(FILES.map((path) => ({ path }))).has(word)
+
 /** The host prints `recent`, and `former` if it is asked again. Process 7 runs, and process 8 has ended. */
 const errorIn = async (recent: readonly string[], former: readonly string[] = [], more: Partial<Reading> = {}) => {
   const outputs = [['processes 7,8, 7,', ...recent], former]
-  const reading = { unit: 'nginx.service', files: FILES, ignored: [], redact: String, isNew: false, ...more }
+  const reading = { unit: 'nginx.service', isFile, ignored: [], redact: String, isNew: false, ...more }
   return (await loggedErrors([reading], ['run'], async () => `${outputs.shift()?.join('\n')}\nend\n`))[0]
 }
 

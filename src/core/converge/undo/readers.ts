@@ -1,0 +1,63 @@
+/** Which programs read which changes. A host may have thousands of both, so they are looked up by their paths. */
+import type { Resource } from '../../declare/resource.ts'
+import { changedInputsOf } from '../../declare/stamps.ts'
+import { cachedFor } from '../../local/cached.ts'
+import type { HostRun } from '../host-run.ts'
+import type { Entry } from '../observe/compile.ts'
+import { knownHave } from './effects.ts'
+
+type Haves = HostRun['haves']
+
+/** Undefined: it is not a program, or has no such list. */
+const listedInputsOf = cachedFor(({ type, want }: Resource) => type.program?.inputs?.(want))
+
+const changedBy = cachedFor(changedInputsOf)
+
+export const reads = (program: Entry, { resource: input }: Entry, haves: Haves): boolean => {
+  const { type, want, deadMan } = program.resource
+  if (type.program === undefined || deadMan) return false
+  const have = knownHave(program, haves)
+  if (have === undefined) return false
+  const listed = listedInputsOf(program.resource)
+  return listed?.some((path) => changedBy(input).has(path)) ?? type.program.reads?.(want, input, have) ?? false
+}
+
+/** Returns a search for the entries with any of some keys, in their order. */
+const indexBy = <Item extends Entry>(entries: readonly Item[], keysOf: (resource: Resource) => Iterable<string>) => {
+  const pairs = entries.flatMap(({ resource }, position) => [...keysOf(resource)].map((key) => ({ key, position })))
+  const byKey = Map.groupBy(pairs, ({ key }) => key)
+  return (keys: readonly string[]): readonly Item[] => {
+    const positions = new Set(keys.flatMap((key) => byKey.get(key) ?? []).map(({ position }) => position))
+    return [...positions].sort((one, other) => one - other).map((position) => entries[position] as Item)
+  }
+}
+
+/** The key of the programs that do not list their inputs. */
+const UNLISTED = ''
+
+const programsIn = cachedFor((entries: readonly Entry[]) =>
+  indexBy(entries, (resource) => (resource.type.program ? (listedInputsOf(resource) ?? [UNLISTED]) : [])),
+)
+
+const changesIn = cachedFor((entries: readonly Entry[]) => indexBy(entries, changedBy))
+
+const positionsIn = cachedFor(
+  (entries: readonly Entry[]) => new Map(entries.map(({ identity }, position) => [identity, position])),
+)
+
+/** -1: it is not among them. */
+export const positionOf = ({ identity }: Entry, entries: readonly Entry[]): number =>
+  positionsIn(entries).get(identity) ?? -1
+
+/** The programs after a change that read it, in their order. */
+export const readersOf = (change: Entry, { entries, haves }: HostRun): readonly Entry[] =>
+  programsIn(entries)([UNLISTED, ...changedBy(change.resource)]).filter(
+    (program) => positionOf(program, entries) > positionOf(change, entries) && reads(program, change, haves),
+  )
+
+/** The entries that a program reads, in their order. */
+export const readBy = <Item extends Entry>(program: Entry, entries: readonly Item[], haves: Haves): readonly Item[] => {
+  const listed = listedInputsOf(program.resource)
+  const candidates = listed === undefined ? entries : (changesIn(entries)(listed) as readonly Item[])
+  return candidates.filter((entry) => reads(program, entry, haves))
+}
