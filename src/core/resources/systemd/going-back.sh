@@ -46,7 +46,7 @@ note_unit() {
 # note_unit_and_parts UNIT
 note_unit_and_parts() {
   local unit listens
-  [ "$(unit_property "$1" LoadState)" != not-found ] || ! unit_is_missing "$1" || return 0
+  ! unit_is_missing "$1" || return 0
   for unit in $(print_unit_and_parts "$1"); do
     if unit_listens "$unit"; then listens=true; else listens=false; fi
     {
@@ -65,7 +65,7 @@ unit_has_started() {
 }
 
 # unit_is_as_noted UNIT
-unit_is_as_noted() { ! unit_has_started "$1" && [ "$(unit_property "$1" ActiveState)" != failed ]; }
+unit_is_as_noted() { ! unit_has_started "$1" && ! property_is "$1" ActiveState failed; }
 
 # unit_has_data UNIT
 unit_has_data() { [ -n "$(print_data_places "$1" | print_possible_data)" ]; }

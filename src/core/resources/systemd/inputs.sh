@@ -49,21 +49,20 @@ hash_input() {
   fi
 }
 
-# digest_inputs STAMPS PATH…
-# A missing path below the directory STAMPS does not count. Must match `digestOf` in marker.ts.
-digest_inputs() {
-  local stamps="$1" path
+# read_inputs STAMPS [KEY PATH]…
+# Returns their digest in `input_digest`, and their records in `input_records`. A missing path below the directory STAMPS
+# does not count in the digest. Must match `digestOf` in marker.ts.
+read_inputs() {
+  local stamps="$1" sum sums='' nl='
+'
   shift
-  for path; do
-    case $path in "$stamps"/*) [ -f "$path" ] || continue ;; esac
-    hash_input "$path"
-  done | print_digest
-}
-
-# record_inputs [KEY PATH]…
-record_inputs() {
+  input_records=''
   while [ $# -gt 0 ]; do
-    printf ' %s=%s' "$1" "$(hash_input "$2")"
+    sum=$(hash_input "$2") || :
+    input_records="$input_records $1=$sum"
+    case $sum:$2 in absent:"$stamps"/*) ;; *) sums=$sums$sum$nl ;; esac
     shift 2
   done
+  input_digest=$(printf %s "$sums" | sha256sum)
+  input_digest=${input_digest%% *}
 }

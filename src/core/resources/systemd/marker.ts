@@ -106,7 +106,7 @@ const hashOf = (path: string, files: Files): string => files.get(path)?.hash ?? 
 const counted = (paths: readonly string[], files: Files): readonly string[] =>
   paths.filter((path) => files.has(path) || !path.startsWith(STAMPS))
 
-// Must match the shell function `digest_inputs`.
+// Must match the shell function `read_inputs`.
 const digestOf = (paths: readonly string[], files: Files): string => {
   const lines = counted(paths, files).map((path) => `${hashOf(path, files)}\n`)
   return hash('sha256', lines.join(''))

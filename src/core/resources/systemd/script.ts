@@ -3,7 +3,7 @@ import { NOT_NEEDED } from '../../declare/resource.ts'
 import { isDirectoryInput, STAMPS } from '../../declare/stamps.ts'
 import { cachedFor } from '../../local/cached.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
-import { quote, words } from '../../remote/shell.ts'
+import { quote } from '../../remote/shell.ts'
 import { type Inputs, recordKey, type Verb, type Watched, watchedKeys, watchedPaths } from './marker.ts'
 
 const sh = hostFunctions('resources/systemd/service.sh')
@@ -86,28 +86,31 @@ export const declaringUnits = cachedFor(
   (units: ReadonlySet<string>) => `caravan_declared=${quote([...units].join(' '))}`,
 )
 
-const digestCall = (paths: readonly string[]): string => `$(digest_inputs ${words([STAMPS, ...paths])})`
-
-const recordCall = (verb: Verb, paths: readonly string[]): string =>
-  paths.length === 0 ? '' : `$(record_inputs ${words(paths.flatMap((path) => [recordKey(verb, path), path]))})`
+const readInputs = (verb: Verb, paths: readonly string[]): string =>
+  sh.call('read_inputs', STAMPS, ...paths.flatMap((path) => [recordKey(verb, path), path]))
 
 /** A plan cannot list what a package or command writes to a directory, so the host compares it with the probe. */
 const ifDirectoryChanged = (verb: Verb, work: ServiceWork): string => {
   const directories = watchedPaths(work.watched, verb).filter(isDirectoryInput)
   if (directories.length === 0 || work.observed === undefined) return ''
-  const hasChanged = `[ "${digestCall(directories)}" != ${work.observed[verb].directoriesDigest} ]`
-  const wasRead = `${sh.call('unit_has_read', work.unit)} "${recordCall(verb, directories)}"`
-  return compose`if ${hasChanged} && ! ${wasRead}; then\n${activateAndMark(verb, work)}\nexit 0\nfi`
+  const hasChanged = `[ "$input_digest" != ${work.observed[verb].directoriesDigest} ]`
+  const wasRead = `${sh.call('unit_has_read', work.unit)} "$input_records"`
+  return sequence(
+    readInputs(verb, directories),
+    compose`if ${hasChanged} && ! ${wasRead}; then\n${activateAndMark(verb, work)}\nexit 0\nfi`,
+  )
 }
 
 const activateAndMark = (verb: Verb, work: ServiceWork): string => {
   const { unit, want, validate, watched } = work
   return sequence(
-    sh.define('digest_inputs', 'record_inputs', 'print_unit_records', 'write_unit_marker'),
+    sh.define('print_unit_records', 'write_unit_marker'),
     want.running === undefined ? `${sh.call('unit_is_running', unit)} || exit 0` : '',
     // hash before the start, so that the next run detects any change in between
-    `restart=${digestCall(watchedPaths(watched, 'restart'))}`,
-    `reload=${digestCall(watchedPaths(watched, 'reload'))}`,
+    ...(['restart', 'reload'] as const).flatMap((list) => [
+      readInputs(list, watchedPaths(watched, list)),
+      `${list}=$input_digest ${list}_records=$input_records`,
+    ]),
     `records="${recordsAfter(verb, work)}"`,
     validate === undefined ? '' : sh.call('validate_unit', unit, validate),
     verb === 'restart' ? restart(work) : reload(work),
@@ -119,7 +122,7 @@ const activateAndMark = (verb: Verb, work: ServiceWork): string => {
 /** The records of other playbooks stay. After a reload, so does a restart that another role's inputs still require. */
 const recordsAfter = (verb: Verb, { unit, watched, observed }: ServiceWork): string => {
   const [restarted, reloaded] = (['restart', 'reload'] as const).map(
-    (list) => ` ${list}=${watchedKeys(watched, list).join()}${recordCall(list, watchedPaths(watched, list))}`,
+    (list) => ` ${list}=${watchedKeys(watched, list).join()}$${list}_records`,
   )
   const existing = `$(print_unit_records ${quote(unit)})`
   const owed = (observed?.restart.outdated ?? []).map((path) => ` ${recordKey('restart', path)}=outdated`)

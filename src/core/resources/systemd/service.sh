@@ -15,18 +15,32 @@ read_unit() {
 
 forget_unit() { known_unit=''; }
 
-# unit_property UNIT NAME
-unit_property() {
-  local value nl='
+# find_property UNIT NAME
+# Returns it in `property`.
+find_property() {
+  local nl='
 '
-  value=$nl${known_properties-}
-  case ${known_unit-}:$value in
+  property=$nl${known_properties-}
+  case ${known_unit-}:$property in
     "$1":*"$nl$2="*)
-      value=${value#*"$nl$2="}
-      printf '%s\n' "${value%%"$nl"*}"
+      property=${property#*"$nl$2="}
+      property=${property%%"$nl"*}
       ;;
-    *) systemctl show -p "$2" --value -- "$1" ;;
+    *) property=$(systemctl show -p "$2" --value -- "$1") ;;
   esac
+}
+
+# unit_property UNIT NAME
+unit_property() { find_property "$@" && printf '%s\n' "$property"; }
+
+# property_is UNIT NAME VALUE…
+# Succeeds for any of these values.
+property_is() {
+  local property value
+  find_property "$1" "$2" || :
+  shift 2
+  for value; do [ "$property" != "$value" ] || return 0; done
+  return 1
 }
 
 # with_properties FUNCTION UNIT ARGUMENT…
@@ -42,20 +56,10 @@ change_units() { forget_unit && systemctl "$@"; }
 
 # unit_is_missing UNIT
 # There may be no unit to switch off, because its package was not installed or has none.
-unit_is_missing() {
-  case $(unit_property "$1" LoadState):$(unit_property "$1" ActiveState) in
-    not-found:inactive | not-found:failed) ;;
-    *) return 1 ;;
-  esac
-}
+unit_is_missing() { property_is "$1" LoadState not-found && property_is "$1" ActiveState inactive failed; }
 
 # unit_is_running UNIT
-unit_is_running() {
-  case $(unit_property "$1" ActiveState) in
-    active | activating | reloading | refreshing) ;;
-    *) return 1 ;;
-  esac
-}
+unit_is_running() { property_is "$1" ActiveState active activating reloading refreshing; }
 
 # print_drop_ins UNIT
 # They may be the cause of a failure, and the journal never names them.
@@ -86,7 +90,7 @@ control_unit() {
 # Source: systemd, src/core/unit.c, unit_need_daemon_reload and unit_set_slice
 definition_is_outdated() {
   local unit="$1" drop_in
-  case $(unit_property "$unit" LoadState):$(unit_property "$unit" NeedDaemonReload) in *error* | *yes*) return 0 ;; esac
+  if property_is "$unit" LoadState error || property_is "$unit" NeedDaemonReload yes; then return 0; fi
   for drop_in in "/etc/systemd/system/$unit.d/"*.conf; do
     [ ! -f "$drop_in" ] || unit_property "$unit" DropInPaths | grep -qF -- "$drop_in" || return 0
   done
@@ -103,16 +107,16 @@ load_definition() { if read_unit "$1" && definition_is_outdated "$1"; then chang
 forget_last_run() {
   local timer="$1" seconds="$2"
   rm -f -- "/var/lib/systemd/timers/stamp-$timer"
-  if unit_is_running "$timer" && [ "$(unit_property "$timer" LoadState)" = loaded ]; then
+  if unit_is_running "$timer" && property_is "$timer" LoadState loaded; then
     control_unit "$timer" "$seconds" restart
   fi
 }
 
 # mask_unit UNIT
-mask_unit() { [ "$(unit_property "$1" UnitFileState)" = masked ] || change_units mask -- "$1"; }
+mask_unit() { property_is "$1" UnitFileState masked || change_units mask -- "$1"; }
 
 # unit_is_masked UNIT
-unit_is_masked() { case $(unit_property "$1" LoadState):$(unit_property "$1" UnitFileState) in *masked*) ;; *) return 1 ;; esac }
+unit_is_masked() { property_is "$1" LoadState masked || property_is "$1" UnitFileState masked masked-runtime; }
 
 # unmask_unit UNIT
 unmask_unit() {
@@ -126,7 +130,7 @@ unmask_unit() {
 enable_unit() {
   local unit="$1"
   unmask_unit "$unit"
-  if [ "$(unit_property "$unit" UnitFileState)" = enabled ]; then
+  if property_is "$unit" UnitFileState enabled; then
     add_missing_links "$unit"
   elif "${2:-false}"; then
     link_unit "$unit"
@@ -155,7 +159,7 @@ load_links() { [ ! -e /run/caravan/.new-links ] || { change_units daemon-reload 
 # add_missing_links UNIT
 add_missing_links() {
   if systemctl show -p Id,FragmentPath,DropInPaths -- "$1" | with_missing_links | grep -q ^Unlinked= &&
-    [ "$(unit_property "$1" UnitFileState)" = enabled ]; then
+    property_is "$1" UnitFileState enabled; then
     change_units enable -- "$1"
   fi
 }
@@ -195,7 +199,7 @@ print_awaited_caller() {
   local own='' line queued seen='' next unit
   [ -z "${SSH_CONNECTION-}" ] || return 0
   while read -r line; do case $line in 0::*.service | *:name=systemd:*.service) own=${line##*/} ;; esac; done </proc/self/cgroup
-  [ -n "$own" ] && [ "$own" != "$1" ] && [ "$(unit_property "$own" ActiveState)" = activating ] || return 0
+  [ -n "$own" ] && [ "$own" != "$1" ] && property_is "$own" ActiveState activating || return 0
   queued=" $(systemctl list-jobs --no-legend --plain | awk '{ printf "%s ", $2 }')"
   while [ $# -gt 0 ]; do
     next=$(systemctl show -p After --value -- "$@")
@@ -211,17 +215,17 @@ print_awaited_caller() {
 # print_why_inactive UNIT
 # Prints nothing, unless the unit has not failed and cannot stay active.
 print_why_inactive() {
-  [ "$(unit_property "$1" ActiveState)" = inactive ] || return 0
+  property_is "$1" ActiveState inactive || return 0
   # systemd forgets both for a unit that no other unit refers to
-  if [ "$(unit_property "$1" ConditionResult)" = no ] && [ -n "$(unit_property "$1" ConditionTimestamp)" ]; then
+  if property_is "$1" ConditionResult no && [ -n "$(unit_property "$1" ConditionTimestamp)" ]; then
     echo 'one of its conditions is not met'
-  elif [ "$(unit_property "$1" Type)" = oneshot ]; then
+  elif property_is "$1" Type oneshot; then
     echo 'it is a oneshot unit without RemainAfterExit'
   fi
 }
 
 # unit_is_activated UNIT restart|reload FORMER_INVOCATION
-unit_is_activated() { unit_is_running "$1" && { [ "$2" != restart ] || [ "$(unit_property "$1" InvocationID)" != "$3" ]; }; }
+unit_is_activated() { unit_is_running "$1" && { [ "$2" != restart ] || ! property_is "$1" InvocationID "$3"; }; }
 
 # activate_unit UNIT MAY_END SECONDS restart|reload [OPTION…]
 # Waits until the unit runs. After a restart, that must be a new invocation.
@@ -230,9 +234,10 @@ activate_unit() {
   local tries_while_stopping=$(($3 * 4 * ${CARAVAN_SLOW:-1}))
   shift 2
   [ "${known_unit-}" = "$unit" ] || read_unit "$unit"
-  before=$(unit_property "$unit" InvocationID)
+  find_property "$unit" InvocationID
+  before=$property
   # a unit that has never run has no failures and no starts to forget
-  [ "$before:$(unit_property "$unit" ActiveState)" = :inactive ] || change_units reset-failed -- "$unit" 2>/dev/null || :
+  if [ -n "$before" ] || ! property_is "$unit" ActiveState inactive; then change_units reset-failed -- "$unit" 2>/dev/null || :; fi
   caller=$(print_awaited_caller "$unit")
   if [ -n "$caller" ] && [ "$verb" = restart ]; then
     [ "${3-}" = --no-block ] || { echo "$unit starts only after $caller, which waits for this run: set noBlock: true"; exit 1; }
@@ -244,7 +249,7 @@ activate_unit() {
     reason=$(print_why_inactive "$unit")
     [ "$may_end" = false ] || [ -z "$reason" ] || exit 0
     # with --no-block, the old invocation may still be finishing its requests
-    if [ $tries_while_stopping -gt 0 ] && [ "$(unit_property "$unit" ActiveState)" = deactivating ]; then
+    if [ $tries_while_stopping -gt 0 ] && property_is "$unit" ActiveState deactivating; then
       tries_while_stopping=$((tries_while_stopping - 1))
     elif [ $tries -gt 0 ]; then
       tries=$((tries - 1))
@@ -262,7 +267,7 @@ succeeds_silently() { (set +e; eval "set --; $1") >/dev/null 2>&1; }
 # Reloads, and waits until the script CHECK succeeds. Does nothing if the script NEEDLESS succeeds.
 reload_before_restart() {
   local unit="$1" seconds="$2" check="$3" needless="$4" left=$(($2 * ${CARAVAN_SLOW:-1}))
-  if [ "$(unit_property "$unit" ActiveState)" != active ] || succeeds_silently "$needless"; then return 0; fi
+  if ! property_is "$unit" ActiveState active || succeeds_silently "$needless"; then return 0; fi
   change_units reload -- "$unit" || fail_with_journal "$unit" "systemctl reload $unit failed, so it was not restarted"
   until succeeds_silently "$check"; do
     [ $left -gt 0 ] ||
@@ -329,9 +334,10 @@ write_unit_marker() (
 # are left to their own declarations.
 refuse_failed_parts() {
   local unit="$1" part
-  for part in $(unit_property "$unit" ConsistsOf); do
+  find_property "$unit" ConsistsOf || :
+  for part in $property; do
     case " ${caravan_declared-} " in *" $part "*) continue ;; esac
     case " $(unit_property "$unit" Wants) $(unit_property "$unit" Requires) " in *" $part "*) ;; *) continue ;; esac
-    [ "$(unit_property "$part" ActiveState)" != failed ] || fail_with_journal "$part" "its part $part has failed"
+    ! property_is "$part" ActiveState failed || fail_with_journal "$part" "its part $part has failed"
   done
 }
