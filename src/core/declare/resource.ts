@@ -445,6 +445,10 @@ type Order<Want, Have> = Readonly<{
   rechecks?: (want: Want) => boolean
   /** Like `rechecks`, for a change of this earlier resource in any play. */
   outdatedBy?: (want: Want, earlier: Resource) => boolean
+  /** @internal These two are false where `outdatedBy` is for all pairs, so that a plan need not try each. */
+  canBeOutdated?: (want: Want) => boolean
+  /** @internal */
+  mayOutdate?: (earlier: Resource) => boolean
 }>
 
 type Eventually<T> = T | Promise<T>

@@ -33,6 +33,7 @@ import { NEEDS_ROOT, NO_SYSTEMD } from '../observe/local-limits.ts'
 import { writesPrivateFile } from '../observe/private-files.ts'
 import { type Haves, heldSecretIn, placesIn } from '../observe/probe.ts'
 import { refuseObstacles } from '../paths/obstacles.ts'
+import { isOutdatedIn } from './outdating.ts'
 import { withoutPrivateText } from './private-text.ts'
 import { cannotObserve, type Earlier, mayBecomeObservable } from './unobserved.ts'
 
@@ -333,11 +334,10 @@ const planRecheck = (
   { planned, losingBlocks }: Progress,
 ): Planned | undefined => {
   const { type, want } = entry.resource
-  const { rechecks, outdatedBy } = type.order ?? {}
   const isOutdated =
-    (followsChange && rechecks?.(want)) ||
+    (followsChange && type.order?.rechecks?.(want)) ||
     (type.name !== 'block' && !entry.resource.removes && losingBlocks.has(wholeOf(entry.resource) ?? '')) ||
-    (outdatedBy && followsIn(planned)((earlier) => outdatedBy(want, earlier)))
+    isOutdatedIn(planned, entry.resource)
   return isOutdated ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true } : undefined
 }
 

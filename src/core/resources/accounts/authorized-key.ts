@@ -157,6 +157,8 @@ const checkTarget = (user: string, { files, homeless }: Have, plan: PlanSoFar): 
 const configuresSshd = (resource: Resource): boolean =>
   writtenBy(resource).some(({ path }) => path.startsWith('/etc/ssh/sshd_config') || path === '/etc/default/ssh')
 
+const declaresHome = ({ type, want }: Resource): boolean => type.name === 'user' && 'home' in want
+
 /** The options that decide whether sshd uses a line, or tries the next one. Source: sshd(8), "AUTHORIZED_KEYS FILE FORMAT" */
 const selectorOf = (line: string): string =>
   ((readKey(line) as LoginKey).options.match(/[\w-]+="(\\"|[^"])*"/g) ?? [])
@@ -290,8 +292,8 @@ export const authorizedKeyType: ResourceType<KeyWant, Have> = {
   restarts: { nonDisruptive: () => true, inputs: stamped },
   order: {
     followsLaterChange: (_, later) => later.some(configuresSshd),
-    outdatedBy: ({ user }, earlier) =>
-      configuresSshd(earlier) || (earlier.type.name === 'user' && earlier.id === user && 'home' in earlier.want),
+    mayOutdate: (earlier) => declaresHome(earlier) || configuresSshd(earlier),
+    outdatedBy: ({ user }, earlier) => (declaresHome(earlier) ? earlier.id === user : configuresSshd(earlier)),
   },
 }
 

@@ -119,6 +119,7 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
   order: {
     asksProgram: true,
     rechecks: ({ after, on }) => after === undefined || directoriesOf(on).length > 0,
+    canBeOutdated: ({ on }) => directoriesOf(on).length > 0,
     outdatedBy: ({ on }, earlier) => mayWriteIn(directoriesOf(on), earlier),
   },
   batches: { requests: (_, { unless }) => requestsOf(unless) },

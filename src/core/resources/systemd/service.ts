@@ -142,6 +142,7 @@ export const serviceType: ResourceType<Want, Have> = {
   order: {
     // a link in a directory may lead to any file of the role
     rechecks: (want) => inputDirectories(want).length > 0,
+    canBeOutdated: (want) => inputDirectories(want).length > 0,
     outdatedBy: (want, earlier) => mayWriteIn(inputDirectories(want), earlier),
     ifInstalled: (want, have) => [
       ...(want.enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
