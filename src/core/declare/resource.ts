@@ -445,9 +445,9 @@ type Order<Want, Have> = Readonly<{
   rechecks?: (want: Want) => boolean
   /** Like `rechecks`, for a change of this earlier resource in any play. */
   outdatedBy?: (want: Want, earlier: Resource) => boolean
-  /** @internal These two are false where `outdatedBy` is for all pairs, so that a plan need not try each. */
+  /** @internal False: `outdatedBy` is false for each earlier resource, so a plan need not ask. */
   canBeOutdated?: (want: Want) => boolean
-  /** @internal */
+  /** @internal False: `outdatedBy` is false for each want. */
   mayOutdate?: (earlier: Resource) => boolean
 }>
 
