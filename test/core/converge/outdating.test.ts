@@ -1,15 +1,14 @@
 import test from 'ava'
 import { isOutdatedIn } from '../../../src/core/converge/plan/outdating.ts'
-import type { Planned } from '../../../src/core/converge/plan/plan.ts'
 import type { Resource } from '../../../src/core/declare/resource.ts'
 import { authorizedKey, file, user } from '../../../src/core/index.ts'
 
 const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA'
 
 test('a key is outdated by the later changes of a growing plan: the home of its user, and sshd_config', (t) => {
-  const planned: Planned[] = []
+  const planned: { kind: string; resource: Resource }[] = []
   const outdatedAfter = (resource: Resource) => {
-    planned.push({ kind: 'firm', resource } as Planned)
+    planned.push({ kind: 'firm', resource })
     return ['ada', 'bob'].filter((name) => isOutdatedIn(planned, authorizedKey(name, KEY)))
   }
   t.deepEqual(outdatedAfter(file('/etc/motd', { content: '' })), [])

@@ -1,7 +1,8 @@
 /** Whether a change of the plan so far outdates a resource that is up to date. */
 import type { Resource } from '../../declare/resource.ts'
 import { cachedFor } from '../../local/cached.ts'
-import type { Planned } from './plan.ts'
+
+type Planned = Readonly<{ kind: string; resource: Resource }>
 
 /** A plan only grows, so each type looks at each of its changes once. */
 const siftedIn = cachedFor((_: readonly Planned[]) =>
