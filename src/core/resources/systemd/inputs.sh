@@ -49,6 +49,18 @@ hash_input() {
   fi
 }
 
+# hash_files_among [KEY PATH]…
+# Prints a line for each file. It replaces the shell.
+hash_files_among() {
+  local left=$#
+  while [ $left -gt 0 ]; do
+    [ ! -f "$2" ] || set -- "$@" "$2"
+    shift 2
+    left=$((left - 2))
+  done
+  [ $# = 0 ] || exec sha256sum -- "$@"
+}
+
 # read_inputs STAMPS [KEY PATH]…
 # Returns their digest in `input_digest`, and their records in `input_records`. A missing path below the directory STAMPS
 # does not count in the digest. Must match `digestOf` in marker.ts.
@@ -58,11 +70,14 @@ read_inputs() {
   shift
   input_records=''
   while [ $# -gt 0 ]; do
-    sum=$(hash_input "$2") || :
+    # a backslash marks a name that sha256sum has escaped
+    if [ -f "$2" ]; then read -r sum _ && sum=${sum#\\}; else sum=$(hash_input "$2" </dev/null); fi || :
     input_records="$input_records $1=$sum"
     case $sum:$2 in absent:"$stamps"/*) ;; *) sums=$sums$sum$nl ;; esac
     shift 2
-  done
+  done <<CARAVAN_SUMS
+$(hash_files_among "$@")
+CARAVAN_SUMS
   input_digest=$(printf %s "$sums" | sha256sum)
   input_digest=${input_digest%% *}
 }
