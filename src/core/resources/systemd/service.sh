@@ -230,7 +230,7 @@ unit_is_activated() { unit_is_running "$1" && { [ "$2" != restart ] || ! propert
 # activate_unit UNIT MAY_END SECONDS restart|reload [OPTION…]
 # Waits until the unit runs. After a restart, that must be a new invocation.
 activate_unit() {
-  local unit="$1" may_end="$2" verb="$4" before caller reason tries=20
+  local unit="$1" may_end="$2" verb="$4" property before caller reason tries=20
   local tries_while_stopping=$(($3 * 4 * ${CARAVAN_SLOW:-1}))
   shift 2
   [ "${known_unit-}" = "$unit" ] || read_unit "$unit"
@@ -333,7 +333,7 @@ write_unit_marker() (
 # A unit that only groups others, such as postgresql.service, starts although they fail. The units of `caravan_declared`
 # are left to their own declarations.
 refuse_failed_parts() {
-  local unit="$1" part
+  local unit="$1" property part
   find_property "$unit" ConsistsOf || :
   for part in $property; do
     case " ${caravan_declared-} " in *" $part "*) continue ;; esac

@@ -57,6 +57,8 @@ const applyService = ({ id, want, have, changes, isImported, untilNext }: Applyi
     within: withinOf(id, want),
   })
 
+const followsDirectory = (want: Want): boolean => inputDirectories(want).length > 0
+
 /** Restarts are state, not events: a marker records the files that the running invocation started with. */
 export const serviceType: ResourceType<Want, Have> = {
   name: 'service',
@@ -141,8 +143,8 @@ export const serviceType: ResourceType<Want, Have> = {
   },
   order: {
     // a link in a directory may lead to any file of the role
-    rechecks: (want) => inputDirectories(want).length > 0,
-    canBeOutdated: (want) => inputDirectories(want).length > 0,
+    rechecks: followsDirectory,
+    canBeOutdated: followsDirectory,
     outdatedBy: (want, earlier) => mayWriteIn(inputDirectories(want), earlier),
     ifInstalled: (want, have) => [
       ...(want.enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
