@@ -62,13 +62,13 @@ withSshd('tells missing users from the others in one probe, also if the lookup i
     const keys = names.map((name) => authorizedKey(name, key))
     return (await observe(keys, world.options)).map((have) => Unknown.is(have) && have.why.includes('no user'))
   }
-  const wrapGetent = (script: string) =>
-    run(`printf '%s\\n' '#!/bin/sh' '${script}' >/usr/local/bin/getent; chmod 755 /usr/local/bin/getent`)
+  await run('cp /usr/bin/getent /mnt/getent; cp /mnt/getent /mnt/wrapper; mount --bind /mnt/wrapper /usr/bin/getent')
+  const wrapGetent = (script: string) => run(`printf '%s\\n' '#!/bin/sh' '${script}' >/mnt/wrapper`)
   t.deepEqual(await areMissing('ada', 'ada.l', 'ada.l2', 'root'), [true, false, true, false])
-  await wrapGetent('exec /usr/bin/getent $(echo "$@" | tr A-Z a-z)')
+  await wrapGetent('exec /mnt/getent $(echo "$@" | tr A-Z a-z)')
   t.deepEqual(await areMissing('Ada.L', 'ada'), [false, true])
   t.deepEqual(await areMissing('ada.l', 'Ada.L'), [false, false])
-  await wrapGetent('[ $# -le 3 ] && exec /usr/bin/getent "$@"')
+  await wrapGetent('[ $# -le 3 ] && exec /mnt/getent "$@"')
   t.deepEqual(await areMissing('ada.l', 'ada'), [false, true])
 })
 
