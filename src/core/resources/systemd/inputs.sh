@@ -49,35 +49,27 @@ hash_input() {
   fi
 }
 
-# hash_files_among [KEY PATH]…
-# Prints a line for each file. It replaces the shell.
-hash_files_among() {
-  local left=$#
-  while [ $left -gt 0 ]; do
-    [ ! -f "$2" ] || set -- "$@" "$2"
-    shift 2
-    left=$((left - 2))
+# print_input_records STAMPS KEY=PATH…
+# Prints " KEY=SUM" for each, and each sum that counts in their digest to the descriptor 3.
+print_input_records() {
+  local stamps="$1" input path sum
+  shift
+  for input; do [ ! -f "${input#*=}" ] || printf '%s\0' "${input#*=}"; done | xargs -0r sha256sum -- | for input; do
+    path=${input#*=}
+    # a backslash marks a name that sha256sum has escaped
+    if [ -f "$path" ]; then read -r sum _ && sum=${sum#\\}; else sum=$(hash_input "$path" </dev/null); fi || :
+    printf ' %s=%s' "${input%%=*}" "$sum"
+    case $sum:$path in absent:"$stamps"/*) ;; *) echo "$sum" >&3 ;; esac
   done
-  [ $# = 0 ] || exec sha256sum -- "$@"
 }
 
-# read_inputs STAMPS [KEY PATH]…
+# read_inputs STAMPS KEY=PATH…
 # Returns their digest in `input_digest`, and their records in `input_records`. A missing path below the directory STAMPS
 # does not count in the digest. Must match `digestOf` in marker.ts.
 read_inputs() {
-  local stamps="$1" sum sums='' nl='
-'
-  shift
-  input_records=''
-  while [ $# -gt 0 ]; do
-    # a backslash marks a name that sha256sum has escaped
-    if [ -f "$2" ]; then read -r sum _ && sum=${sum#\\}; else sum=$(hash_input "$2" </dev/null); fi || :
-    input_records="$input_records $1=$sum"
-    case $sum:$2 in absent:"$stamps"/*) ;; *) sums=$sums$sum$nl ;; esac
-    shift 2
-  done <<CARAVAN_SUMS
-$(hash_files_among "$@")
-CARAVAN_SUMS
-  input_digest=$(printf %s "$sums" | sha256sum)
+  local both
+  both=$({ { print_input_records "$@" 3>&1 >&4; printf : >&4; } | sha256sum; } 4>&1)
+  input_records=${both%:*}
+  input_digest=${both##*:}
   input_digest=${input_digest%% *}
 }

@@ -26,13 +26,18 @@ print_unit_markers() {
   done
 }
 
+# print_files_among PATH…
+print_files_among() {
+  local path
+  for path; do [ ! -f "$path" ] || printf '%s\0' "$path"; done
+}
+
 # print_unit_inputs PATH…
 # Prints the index of each file, then their times, then their checksums. A directory or a link to one has them on one line.
 print_unit_inputs() {
   local path index=0
   for path; do
     if [ -f "$path" ]; then
-      set -- "$@" "$path"
       echo $index
     elif is_directory_input "$path"; then
       echo "$index $(last_change_in "$path") $(hash_directory "$path")"
@@ -41,10 +46,9 @@ print_unit_inputs() {
     fi
     index=$((index + 1))
   done
-  shift $index
   echo '=files'
-  [ $# -gt 0 ] || return 0
   # the stat of the Rust coreutils prints this time in whole seconds
-  LC_ALL=C find -L "$@" -maxdepth 0 -printf '%C@\n'
-  LC_ALL=C sha256sum -- "$@"
+  # shellcheck disable=SC2016 # the inner shell expands it
+  print_files_among "$@" | LC_ALL=C xargs -0r sh -c 'exec find -L "$@" -maxdepth 0 -printf "%C@\n"' sh
+  print_files_among "$@" | LC_ALL=C xargs -0r sha256sum --
 }

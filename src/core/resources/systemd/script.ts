@@ -87,7 +87,7 @@ export const declaringUnits = cachedFor(
 )
 
 const readInputs = (verb: Verb, paths: readonly string[]): string =>
-  sh.call('read_inputs', STAMPS, ...paths.flatMap((path) => [recordKey(verb, path), path]))
+  sh.call('read_inputs', STAMPS, ...paths.map((path) => `${recordKey(verb, path)}=${path}`))
 
 /** A plan cannot list what a package or command writes to a directory, so the host compares it with the probe. */
 const ifDirectoryChanged = (verb: Verb, work: ServiceWork): string => {

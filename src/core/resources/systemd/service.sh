@@ -301,9 +301,14 @@ validate_planned_files() {
 # print_unit_records UNIT
 # Prints the records of its marker, if that belongs to the running invocation.
 print_unit_records() {
-  local invocation records
-  [ -f "/run/caravan/$1" ] && read -r invocation _ _ _ records <"/run/caravan/$1" || return 0
-  [ "$invocation" != "$(unit_property "$1" InvocationID)" ] || printf ' %s' "$records"
+  local line
+  [ -f "/run/caravan/$1" ] || return 0
+  # not with `read`, which takes one byte at a time
+  line=$(cut -d ' ' -f 1,5- -- "/run/caravan/$1")
+  case $line in
+    ' '*) ;; # written while the unit did not run
+    "$(unit_property "$1" InvocationID) "*) printf ' %s' "${line#* }" ;;
+  esac
 }
 
 # unit_has_read UNIT RECORDS
@@ -319,10 +324,8 @@ unit_has_read() {
 # The first record of each key counts. marker.ts describes the format.
 write_unit_marker() (
   umask 077
-  marker="/run/caravan/$1" new="/run/caravan/.$1.new" kept=''
-  for record in $4; do
-    case $kept in *" ${record%%=*}="*) ;; *) kept="$kept $record" ;; esac
-  done
+  marker="/run/caravan/$1" new="/run/caravan/.$1.new"
+  kept=$(printf '%s' "$4" | awk -v 'RS= ' -F = '$0 != "" && !seen[$1]++ { printf " %s", $0 }')
   printf '%s %s %s %s%s\n' "$(unit_property "$1" InvocationID)" "$2" "$3" "$(date +%s.%N)" "$kept" >"$new"
   # mv cannot replace a directory
   [ ! -d "$marker" ] || rm -rf -- "$marker"

@@ -30,7 +30,7 @@ test('the apply script names a unit, and has the functions of its undo, as often
 test('the marker has the checksum of each input, also after a missing one and one with an escaped name', async (t) => {
   const host = toyHost(t)
   systemctlIn(join(host.dir, 'bin'), { 'toy.service': {} })
-  const paths = ['a', 'b-missing', 'c\\ d', 'e'].map((name) => join(host.dir, name))
+  const paths = ['a', 'b-missing', 'c\\ d', 'e=f:g'].map((name) => join(host.dir, name))
   const inputs = paths.map((path) => (path.endsWith('missing') ? absent(path) : file(path, { content: `${path}\n` })))
   await toyRun([host], { app: () => [...inputs, service('toy', { running: true, restartOn: inputs })] })
   const marker = parseMarker(readFileSync(join(host.dir, 'run/toy.service'), 'utf8').trim())
