@@ -2,7 +2,7 @@
 import { resolve } from 'node:path/posix'
 import type { Resource } from '../../core/declare/resource.ts'
 import { creation, declare, type ResourceType, stamped } from '../../core/declare/resource.ts'
-import { writesIn } from '../../core/declare/stamps.ts'
+import { followsWriteIn } from '../../core/declare/stamps.ts'
 import { hostFunctions } from '../../core/local/host-script.ts'
 import { type PackageOptions, packages } from '../../core/resources/apt/packages.ts'
 import { eachProbe } from '../../core/resources/common/each.ts'
@@ -82,7 +82,7 @@ const upgradeType: ResourceType<Upgrade, string> = {
   order: {
     asksProgram: true,
     installs: () => 'package',
-    outdatedBy: (_, earlier) => writesIn(['/etc/apt/'], earlier),
+    isOutdated: (_, follows) => followsWriteIn(['/etc/apt/'], follows),
   },
 }
 

@@ -1,4 +1,6 @@
 import { declare, type Resource, type ResourceType } from '../../core/declare/resource.ts'
+import { named } from '../../core/declare/search-keys.ts'
+import { resourcesIn } from '../../core/resources/common/neighbours.ts'
 import { fromScripts } from '../../core/resources/run/own-type.ts'
 import { sh } from './scripts.ts'
 
@@ -19,7 +21,9 @@ const onlyGroupsType: ResourceType<Want, readonly string[]> = {
   }),
   paths: {
     among: ({ id }, resources) => ({
-      groups: resources.flatMap((other) => (other.type.name === 'user' && other.id === id ? other.want.groups : [])),
+      groups: resourcesIn(resources)
+        .filter([named('user', id)])
+        .flatMap(({ want }) => want.groups),
     }),
   },
 }

@@ -3,6 +3,7 @@
 import { resolve } from 'node:path/posix'
 import { amended } from '../../core/declare/amended.ts'
 import type { Resource } from '../../core/declare/resource.ts'
+import { followsType } from '../../core/declare/search-keys.ts'
 import { ProbeError } from '../../core/errors.ts'
 import type { OwnershipOptions } from '../../core/resources/common/ownership.ts'
 import { directory } from '../../core/resources/files/directory.ts'
@@ -78,7 +79,7 @@ const giveLink = (path: string, { owner, group }: OwnershipOptions): Resource =>
 const besideFiles: typeof symlinkType = {
   ...symlinkType,
   diff: (want, have, plan) => {
-    if (have.state.kind === 'file' && !plan.follows?.(({ type }) => type.name === 'command'))
+    if (have.state.kind === 'file' && !followsType(['command'], plan.follows))
       throw new ProbeError('a file is in its place, and is not replaced', { hint: 'give link() force: true' })
     return symlinkType.diff(want, have, plan)
   },

@@ -143,8 +143,12 @@ export type Placed<Want = Resource['want']> = Readonly<{
   isSelected: boolean
 }>
 
-/** A planned step of a thing, and the resources that change after it. */
-type EarlierStep = Readonly<{ resource: Resource; changes: readonly Change[]; followedBy: readonly Resource[] }>
+/** A planned step of a thing. `isFollowedBy`: whether the plan has that resource's thing after it. */
+type EarlierStep = Readonly<{
+  resource: Resource
+  changes: readonly Change[]
+  isFollowedBy: (other: Resource) => boolean
+}>
 
 /** A state that cannot be observed, for example without its program or with an API down. Absence is *not* unknown. */
 export class Unknown {
@@ -174,10 +178,12 @@ export type Purpose = 'plan' | 'health'
 /** The observed state of each resource, in the same order. */
 export type Observed<Have> = readonly (Have | Unknown)[]
 
+/** Whether a resource that passes the test has an earlier change on the host. For `keys`, see search-keys.ts. */
+export type Follows = (test: (earlier: Resource) => boolean, keys?: readonly string[]) => boolean
+
 /** The host's plan up to the resource that is being compared. */
 export type PlanSoFar = Readonly<{
-  /** Whether a resource that passes this test has an earlier change on the host. */
-  follows?: (test: (earlier: Resource) => boolean) => boolean
+  follows?: Follows
   /** Whether the resource changes in this or an earlier play, ignoring its type's `restarts.ignores`. */
   triggersRestart: (resource: Resource) => boolean
   /** The planned steps of the same thing. The observation does not show their changes yet. */
@@ -443,12 +449,8 @@ type Order<Want, Have> = Readonly<{
   ifInstalled?: (want: Want, have: Have) => readonly Change[]
   /** True if any earlier change of its role may outdate it. `apply` then runs, and may print `NOT_NEEDED` alone. */
   rechecks?: (want: Want) => boolean
-  /** Like `rechecks`, for a change of this earlier resource in any play. */
-  outdatedBy?: (want: Want, earlier: Resource) => boolean
-  /** @internal False: `outdatedBy` is false for each earlier resource, so a plan need not ask. */
-  canBeOutdated?: (want: Want) => boolean
-  /** @internal False: `outdatedBy` is false for each want. */
-  mayOutdate?: (earlier: Resource) => boolean
+  /** Like `rechecks`, for certain changes in any play. */
+  isOutdated?: (want: Want, follows: Follows) => boolean
 }>
 
 type Eventually<T> = T | Promise<T>

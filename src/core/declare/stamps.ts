@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto'
 import { join } from 'node:path/posix'
 import { amended } from './amended.ts'
-import { type Resource, stamped, writtenBy } from './resource.ts'
+import { type Follows, type Resource, stamped, writtenBy } from './resource.ts'
+import { directoriesAbove, RUNNING_PROGRAM, runsProgram, writingAt, writingWithin } from './search-keys.ts'
 
 /** The directory of the change stamps. A missing stamp is not part of any digest. */
 export const STAMPS = '/var/lib/caravan/changed/by-type'
@@ -46,20 +47,23 @@ export const directoriesOf = (inputs: readonly Resource[] = []): readonly string
 export const writesIn = (directories: readonly string[], resource: Resource): boolean =>
   directories.some((directory) => writtenBy(resource).some(({ path }) => path.startsWith(directory)))
 
-/** Like `writesIn`, and also true for a tree around them and for a program, whose files no plan lists. */
-export const mayWriteIn = (directories: readonly string[], resource: Resource): boolean => {
-  const { order } = resource.type
-  const surrounds = (directory: string) => writtenBy(resource).some(({ path }) => directory.startsWith(join(path, '/')))
-  const runsProgram = order?.asksProgram === true || order?.installs !== undefined
-  return writesIn(directories, resource) || directories.some((directory) => runsProgram || surrounds(directory))
-}
+/** Whether an earlier change declares a path below one of these directories. */
+export const followsWriteIn = (directories: readonly string[], follows: Follows | undefined): boolean =>
+  follows?.((earlier) => writesIn(directories, earlier), directories.map(writingWithin)) ?? false
+
+/** Like `followsWriteIn`, and also true for a tree around them and for a program. */
+export const mayFollowWriteIn = (directories: readonly string[], follows: Follows): boolean =>
+  followsWriteIn(directories, follows) ||
+  directories.some((directory) =>
+    follows(
+      (earlier) => runsProgram(earlier) || writtenBy(earlier).some(({ path }) => directory.startsWith(join(path, '/'))),
+      [RUNNING_PROGRAM, ...directoriesAbove(directory).map(writingAt)],
+    ),
+  )
 
 /** The paths that show a change of these inputs. */
 export const inputPathsOf = (inputs: readonly Resource[]): readonly string[] =>
   inputs.flatMap((input) => [input, ...(input.relays ?? [])]).flatMap(inputsOf)
-
-const directoriesAbove = (path: string): readonly string[] =>
-  [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1))
 
 /** The input paths that a change of the resource changes. */
 export const changedInputsOf = (resource: Resource): ReadonlySet<string> =>

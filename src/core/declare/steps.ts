@@ -37,21 +37,6 @@ export const withoutRepeats = <Want>(
       selected.slice(0, index).every((earlier) => !repeats(resource.want, earlier.resource.want)),
     )
 
-/** The place before each writer's next wait, or else at the end of its role, unless a declaration comes first. */
-export const placesAfter = (
-  writers: readonly Placed[],
-  declarations: readonly Placed[],
-  site: readonly Placed[],
-): readonly Placed[] => {
-  const places = writers.flatMap((writer) => {
-    const rest = site.filter(({ play, position }) => play === writer.play && position > writer.position)
-    const next = rest.find((placed) => placed.resource.type.waits || declarations.includes(placed))
-    if (next !== undefined && declarations.includes(next)) return []
-    return { ...writer, position: (next?.position ?? writer.position + rest.length + 1) - 0.5 }
-  })
-  return [...new Map(places.map((place) => [place.position, place])).values()]
-}
-
 /** For steps whose program also reads the files of later roles, which are still the old ones then. */
 export const withLaterRoles = <Want>(steps: readonly Placed<Want>[]): readonly Placed<Want>[] =>
   steps.map((step, index) => {

@@ -29,8 +29,8 @@ const isOutdated = (resource: Resource, own: Planned | undefined, changing: Read
 /** Whether one of these changes outdates the resource. A script would notify before it finds the work needless. */
 const isCheckedAgain = (resource: Resource, earlier: () => readonly Entry[]): boolean => {
   const { type, want, endsPart, stampsToRenew, sequence } = resource
-  const outdatedBy = !sequence?.isOpaque && (endsPart || stampsToRenew) ? type.order?.outdatedBy : undefined
-  return outdatedBy !== undefined && earlier().some((change) => outdatedBy(want, change.resource))
+  if (sequence?.isOpaque || !(endsPart || stampsToRenew)) return false
+  return type.order?.isOutdated?.(want, (test) => earlier().some((change) => test(change.resource))) ?? false
 }
 
 /** Its script looks at the host's accounts itself. */

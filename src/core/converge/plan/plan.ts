@@ -25,15 +25,17 @@ import {
   wasDown,
   writtenBy,
 } from '../../declare/resource.ts'
+import { keysOf, writingAt } from '../../declare/search-keys.ts'
 import type { Thing } from '../../declare/thing.ts'
 import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../../errors.ts'
 import { cachedFor } from '../../local/cached.ts'
+import { lookupBy } from '../../local/lookup.ts'
 import { type Entry, originOf } from '../observe/compile.ts'
 import { NEEDS_ROOT, NO_SYSTEMD } from '../observe/local-limits.ts'
 import { writesPrivateFile } from '../observe/private-files.ts'
 import { type Haves, heldSecretIn, placesIn } from '../observe/probe.ts'
 import { refuseObstacles } from '../paths/obstacles.ts'
-import { isOutdatedIn } from './outdating.ts'
+import { followsIn } from './follows.ts'
 import { withoutPrivateText } from './private-text.ts'
 import { cannotObserve, type Earlier, mayBecomeObservable } from './unobserved.ts'
 
@@ -234,9 +236,7 @@ const placesOfSteps = (step: Resource, { places }: Progress): readonly number[] 
 const earlierStepsOf = (step: Resource, progress: Progress) =>
   placesOfSteps(step, progress).map((place) => ({
     ...(progress.planned[place] as Planned),
-    get followedBy() {
-      return progress.planned.slice(place + 1).map((later) => later.resource)
-    },
+    isFollowedBy: (other: Resource) => (progress.places.get(thingOf(other))?.at(-1) ?? -1) > place,
   }))
 
 /** `earlier`: any change precedes the resource. `replaced`: such a change replaces the program that it queries. */
@@ -313,7 +313,7 @@ const replacesPath = (resource: Resource): boolean =>
 const changeOfPath = ({ resource }: Entry, planned: readonly Planned[]): string | undefined => {
   const { reobserveAfter = [] } = resource.sequence ?? {}
   const changesPath = (earlier: Resource) => reobserveAfter.includes(thingOf(earlier)) && replacesPath(earlier)
-  return reobserveAfter.length > 0 && followsIn(planned)(changesPath) ? 'another task changes the path' : undefined
+  return followsIn(planned)(changesPath, reobserveAfter) ? 'another task changes the path' : undefined
 }
 
 const wholeOf = ({ type, id }: Resource): string | undefined => type.owners?.partOf?.(id)
@@ -323,9 +323,6 @@ const isBegunEarlier = (resource: Resource, progress: Progress): boolean =>
   placesOfSteps(resource, progress).length > 0 || progress.wholes.has(wholeOf(resource) ?? '')
 
 const RECHECK: Change = { property: 'state', from: '(as declared, before the changes above)', to: 'checked again' }
-
-const followsIn = (planned: readonly Planned[]) => (test: (earlier: Resource) => boolean) =>
-  planned.some(({ kind, resource }) => kind !== 'wait' && test(resource))
 
 const planRecheck = (
   entry: Entry,
@@ -337,7 +334,7 @@ const planRecheck = (
   const isOutdated =
     (followsChange && type.order?.rechecks?.(want)) ||
     (type.name !== 'block' && !entry.resource.removes && losingBlocks.has(wholeOf(entry.resource) ?? '')) ||
-    isOutdatedIn(planned, entry.resource)
+    type.order?.isOutdated?.(want, followsIn(planned))
   return isOutdated ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true } : undefined
 }
 
@@ -345,6 +342,8 @@ const planUnobserved = (entry: Entry, state: Pick<Change, 'from' | 'was'>, have:
   const kind = entry.resource.type.waits ? 'wait' : 'provisional'
   return { ...entry, kind, changes: [{ property: 'state', ...state, to: 'as declared' }], have }
 }
+
+const entriesIn = lookupBy<Entry>(({ resource }) => keysOf(resource))
 
 /** Leaves out a path that another resource writes, such as the site's own drop-in. */
 const findForeignChanges = (
@@ -354,7 +353,7 @@ const findForeignChanges = (
 ): readonly Change[] => {
   const found = Unknown.is(have) || step !== undefined ? [] : (type.owners?.foreign?.(want, have) ?? [])
   const isOurs = (path: string) =>
-    all.some(({ resource }) =>
+    entriesIn(all).some([writingAt(path)], ({ resource }) =>
       writtenBy(resource).some((own) => own.path === path && (own.becomes === 'a file' || resource.removes)),
     )
   return found.filter(({ property }) => !isOurs(property))

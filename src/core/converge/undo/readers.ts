@@ -1,7 +1,9 @@
 /** Which programs read which changes. A host may have thousands of both, so they are looked up by their paths. */
+
 import type { Resource } from '../../declare/resource.ts'
 import { changedInputsOf } from '../../declare/stamps.ts'
 import { cachedFor } from '../../local/cached.ts'
+import { lookupBy } from '../../local/lookup.ts'
 import type { HostRun } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
 import { knownHave } from './effects.ts'
@@ -22,24 +24,14 @@ export const reads = (program: Entry, { resource: input }: Entry, haves: Haves):
   return listed?.some((path) => changedBy(input).has(path)) ?? type.program.reads?.(want, input, have) ?? false
 }
 
-/** Returns a search for the entries with any of some keys, in their order. */
-const indexBy = <Item extends Entry>(entries: readonly Item[], keysOf: (resource: Resource) => Iterable<string>) => {
-  const pairs = entries.flatMap(({ resource }, position) => [...keysOf(resource)].map((key) => ({ key, position })))
-  const byKey = Map.groupBy(pairs, ({ key }) => key)
-  return (keys: readonly string[]): readonly Item[] => {
-    const positions = new Set(keys.flatMap((key) => byKey.get(key) ?? []).map(({ position }) => position))
-    return [...positions].sort((one, other) => one - other).map((position) => entries[position] as Item)
-  }
-}
-
 /** The key of the programs that do not list their inputs. */
 const UNLISTED = ''
 
-const programsIn = cachedFor((entries: readonly Entry[]) =>
-  indexBy(entries, (resource) => (resource.type.program ? (listedInputsOf(resource) ?? [UNLISTED]) : [])),
+const programsIn = lookupBy<Entry>(({ resource }) =>
+  resource.type.program ? (listedInputsOf(resource) ?? [UNLISTED]) : [],
 )
 
-const changesIn = cachedFor((entries: readonly Entry[]) => indexBy(entries, changedBy))
+const changesIn = lookupBy<Entry>(({ resource }) => changedBy(resource))
 
 const positionsIn = cachedFor(
   (entries: readonly Entry[]) => new Map(entries.map(({ identity }, position) => [identity, position])),
@@ -51,13 +43,13 @@ export const positionOf = ({ identity }: Entry, entries: readonly Entry[]): numb
 
 /** The programs after a change that read it, in their order. */
 export const readersOf = (change: Entry, { entries, haves }: HostRun): readonly Entry[] =>
-  programsIn(entries)([UNLISTED, ...changedBy(change.resource)]).filter(
-    (program) => positionOf(program, entries) > positionOf(change, entries) && reads(program, change, haves),
-  )
+  programsIn(entries)
+    .filter([UNLISTED, ...changedBy(change.resource)])
+    .filter((program) => positionOf(program, entries) > positionOf(change, entries) && reads(program, change, haves))
 
 /** The entries that a program reads, in their order. */
 export const readBy = <Item extends Entry>(program: Entry, entries: readonly Item[], haves: Haves): readonly Item[] => {
   const listed = listedInputsOf(program.resource)
-  const candidates = listed === undefined ? entries : (changesIn(entries)(listed) as readonly Item[])
+  const candidates = listed === undefined ? entries : (changesIn(entries).filter(listed) as readonly Item[])
   return candidates.filter((entry) => reads(program, entry, haves))
 }

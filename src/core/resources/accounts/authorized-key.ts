@@ -6,6 +6,7 @@ import { fingerprintOf } from '../../declare/people.ts'
 import {
   type Change,
   declare,
+  type Follows,
   NOT_NEEDED,
   type PlanSoFar,
   pathIdentity,
@@ -16,6 +17,7 @@ import {
   type Warning,
   writtenBy,
 } from '../../declare/resource.ts'
+import { named, writingWithin } from '../../declare/search-keys.ts'
 import type { Thing } from '../../declare/thing.ts'
 import { type ThingKind, type ThingState, traceOf } from '../../declare/things.ts'
 import { ConflictError, ProbeError } from '../../errors.ts'
@@ -130,8 +132,12 @@ const changeOf = ({ use, path, state, lines }: KeyFile, { blob, lines: declared 
 }
 
 /** The first exclusive key of a user removes the others for all of them. */
-const removalsOf = ({ user, only, inOneFile }: KeyWant, { files }: Have, plan: PlanSoFar): readonly Change[] =>
-  only === undefined || plan.follows?.((earlier) => isKeyOf(user, earlier) && earlier.want.only !== undefined)
+const removalsOf = (
+  { user, only, inOneFile, siblings }: KeyWant,
+  { files }: Have,
+  plan: PlanSoFar,
+): readonly Change[] =>
+  only === undefined || plan.follows?.((earlier) => isKeyOf(user, earlier) && earlier.want.only !== undefined, siblings)
     ? []
     : files
         .filter(({ use }) => use === 'target' || (use === 'read' && !inOneFile))
@@ -140,7 +146,7 @@ const removalsOf = ({ user, only, inOneFile }: KeyWant, { files }: Have, plan: P
 /** @throws ProbeError if the key cannot be put where sshd reads it. */
 const checkTarget = (user: string, { files, homeless }: Have, plan: PlanSoFar): void => {
   const target = files.find(({ use }) => use === 'target')
-  if (target === undefined && !plan.follows?.(configuresSshd))
+  if (target === undefined && !followsSshdChange(plan.follows))
     throw new ProbeError(
       `sshd reads no key file of ${user} alone, so the key would not work, or work for other users too`,
       {
@@ -156,6 +162,9 @@ const checkTarget = (user: string, { files, homeless }: Have, plan: PlanSoFar): 
 
 const configuresSshd = (resource: Resource): boolean =>
   writtenBy(resource).some(({ path }) => path.startsWith('/etc/ssh/sshd_config') || path === '/etc/default/ssh')
+
+const followsSshdChange = (follows: Follows | undefined): boolean =>
+  follows?.(configuresSshd, ['/etc/ssh', '/etc/default/ssh'].map(writingWithin)) ?? false
 
 const declaresHome = ({ type, want }: Resource): boolean => type.name === 'user' && 'home' in want
 
@@ -292,8 +301,9 @@ export const authorizedKeyType: ResourceType<KeyWant, Have> = {
   restarts: { nonDisruptive: () => true, inputs: stamped },
   order: {
     followsLaterChange: (_, later) => later.some(configuresSshd),
-    mayOutdate: (earlier) => declaresHome(earlier) || configuresSshd(earlier),
-    outdatedBy: ({ user }, earlier) => (declaresHome(earlier) ? earlier.id === user : configuresSshd(earlier)),
+    isOutdated: ({ user }, follows) =>
+      follows((earlier) => declaresHome(earlier) && earlier.id === user, [named('user', user)]) ||
+      followsSshdChange(follows),
   },
 }
 

@@ -3,6 +3,7 @@
 import type { DeadMan } from '../../declare/dead-man.ts'
 import { readKey } from '../../declare/login-key.ts'
 import type { Change, Resource } from '../../declare/resource.ts'
+import { named } from '../../declare/search-keys.ts'
 import { cached, cachedFor } from '../../local/cached.ts'
 import { count } from '../../text/layout.ts'
 import { withUnmanaged } from '../unmanaged.ts'
@@ -19,10 +20,11 @@ const keysByUser = cachedFor((resources: readonly Resource[]) =>
 )
 
 /** Also keeps the keys of the host's other declarations. One that is `absent` is left to its own declaration. */
-export const withDeclaredKeys = ({ want }: Resource<KeyWant>, resources: readonly Resource[]): KeyWant =>
-  want.only === undefined
-    ? want
-    : { ...want, only: (keysByUser(resources).get(want.user) ?? []).map((key) => key.want.blob) }
+export const withDeclaredKeys = ({ want }: Resource<KeyWant>, resources: readonly Resource[]): KeyWant => {
+  if (want.only === undefined) return want
+  const keys = keysByUser(resources).get(want.user) ?? []
+  return { ...want, only: keys.map((key) => key.want.blob), siblings: keys.map(({ type, id }) => named(type.name, id)) }
+}
 
 /** The file is private, and options or other lines may hold a secret. */
 const shown = (line: string): string | undefined => {

@@ -8,6 +8,7 @@ import {
   type Resource,
   type ResourceType,
 } from '../../declare/resource.ts'
+import { named } from '../../declare/search-keys.ts'
 import { ProbeError } from '../../errors.ts'
 import {
   accountKind,
@@ -117,7 +118,9 @@ const usersOf = ([, , gid, members = '']: Entry, passwd: readonly Entry[]) => ({
 const removal = (have: GroupHave, plan: PlanSoFar): readonly Change[] => {
   if (have.state === 'absent') return []
   const { gid, members = [], primaryOf = [] } = have
-  const staying = primaryOf.filter((name) => !plan.follows?.(({ type, id }) => type.name === 'user' && id === name))
+  const staying = primaryOf.filter(
+    (name) => !plan.follows?.(({ type, id }) => type.name === 'user' && id === name, [named('user', name)]),
+  )
   if (staying.length > 0)
     throw new ProbeError(`it is the primary group of ${staying.join(', ')}`, {
       hint: 'before this group, declare that user absent or with another group',

@@ -17,6 +17,8 @@ export type KeyWant = Readonly<{
   inOneFile?: true
   /** True: it is absent only because other keys are exclusive or no role declares it, so it may be that of the login. */
   isDisplaced?: true
+  /** With `only`: the search keys of all declared keys of the user. */
+  siblings?: readonly string[]
   /** True: a role declares when the account expires. */
   mayExpire?: true
 }>

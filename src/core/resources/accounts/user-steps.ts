@@ -1,5 +1,7 @@
-import { identityOf, type Placed, type Resource } from '../../declare/resource.ts'
+import { type Placed, type Resource, thingOf } from '../../declare/resource.ts'
+import { named, RUNNING_PROGRAM, runsProgram } from '../../declare/search-keys.ts'
 import { withoutRepeats, withWant } from '../../declare/steps.ts'
+import { declarationsIn } from '../common/neighbours.ts'
 import type { UserWant } from './observe-users.ts'
 
 type Step = Placed<UserWant>
@@ -8,12 +10,18 @@ type Step = Placed<UserWant>
 export const userSteps = (declarations: readonly Step[], site: readonly Placed[], merged: UserWant) => {
   if (declarations.length === 1 || merged.absent) return undefined
   const steps = declarations.map((step) => {
-    const known = new Set(site.slice(0, step.position).map(({ resource }) => identityOf(resource)))
+    const isKnown = (thing: string) => declarationsIn(site).some([thing], ({ position }) => position < step.position)
     const isDue = (group: string): boolean => {
       const naming = declarations.find(({ resource }) => resource.want.groups.includes(group)) ?? step
-      const between = site.slice(step.position, naming.position).map(({ resource }) => resource)
+      const mayAddBetween = ({ position, resource }: Placed) =>
+        position >= step.position &&
+        position < naming.position &&
+        mayAdd(group, resource) &&
+        !isKnown(thingOf(resource))
       return (
-        known.has(`group:${group}`) || between.every((other) => known.has(identityOf(other)) || !mayAdd(group, other))
+        naming.position <= step.position ||
+        isKnown(`group:${group}`) ||
+        !declarationsIn(site).some([named('group', group), named('user', group), RUNNING_PROGRAM], mayAddBetween)
       )
     }
     return withWant(step, { ...merged, groups: merged.groups.filter(isDue) })
@@ -21,5 +29,5 @@ export const userSteps = (declarations: readonly Step[], site: readonly Placed[]
   return withoutRepeats(steps, (later, earlier) => later.groups.every((group) => earlier.groups.includes(group)))
 }
 
-const mayAdd = (group: string, { type, id }: Resource): boolean =>
-  ['group', 'user'].includes(type.name) ? id === group : Boolean(type.order?.installs ?? type.order?.asksProgram)
+const mayAdd = (group: string, resource: Resource): boolean =>
+  ['group', 'user'].includes(resource.type.name) ? resource.id === group : runsProgram(resource)

@@ -145,16 +145,17 @@ export const userType: ResourceType<UserWant, UserHave> = {
     opens: (name, want) => (hasHome(want) ? (want.home ?? `/home/${name}`) : undefined),
   },
   guards: {
-    rehearse: ({ id, want, have, changes }, { others }) => {
-      const needsIdle = changes.some(({ property }) => ['state', 'uid', 'home'].includes(property))
-      const mayStop = others.some(
-        ({ kind, resource }) =>
-          kind === 'provisional' || ['service', 'command', 'package'].includes(resource.type.name),
-      )
+    rehearse: ({ id, want, have, changes }, earlier) => {
       if (Unknown.is(have) || have.state === 'absent') return undefined
+      const needsIdle = changes.some(({ property }) => ['state', 'uid', 'home'].includes(property))
+      const mayStop = () =>
+        earlier.others.some(
+          ({ kind, resource }) =>
+            kind === 'provisional' || ['service', 'command', 'package'].includes(resource.type.name),
+        )
       const checks = [
         changes.some(({ property }) => property === 'expires') ? failIfLoginEnds(id, want.expires) : '',
-        needsIdle && !mayStop ? failIfBusy(id, have.uid) : '',
+        needsIdle && !mayStop() ? failIfBusy(id, have.uid) : '',
       ]
       return sequence(...checks) || undefined
     },

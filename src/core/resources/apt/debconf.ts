@@ -3,11 +3,14 @@
 import { namedBy } from '../../declare/merge.ts'
 import { factory } from '../../declare/mistakes.ts'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
-import { declare, type Placed, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { declare, describe, type Placed, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { named } from '../../declare/search-keys.ts'
+import { cachedFor } from '../../local/cached.ts'
 import { heredoc, quote } from '../../remote/shell.ts'
 import { hidden, isSecret, revealed, Secret } from '../../secrets/secret.ts'
 import { withoutCredentials } from '../common/credentials.ts'
 import { declarationError } from '../common/declared.ts'
+import { declarationsIn } from '../common/neighbours.ts'
 import { fromScripts } from '../run/own-type.ts'
 
 const TYPES = ['string', 'boolean', 'select', 'multiselect', 'password', 'note', 'text'] as const
@@ -66,7 +69,9 @@ const installs = (name: string, { type, id, want }: Resource): boolean =>
 
 /** An answer that is declared after its package moves before it, and before the packages of that transaction. */
 const beforePackage = ([answer]: readonly Placed<Want>[], site: readonly Placed[], want: Want) => {
-  const own = site.find(({ resource, isSelected }) => isSelected && installs(want.package, resource))
+  const own = declarationsIn(site)
+    .filter([named('package', want.package)])
+    .find(({ resource, isSelected }) => isSelected && installs(want.package, resource))
   if (answer === undefined || !answer.isSelected || own === undefined || own.position > answer.position)
     return undefined
   const other = site.findLast(
@@ -75,6 +80,8 @@ const beforePackage = ([answer]: readonly Placed<Want>[], site: readonly Placed[
   )
   return [{ ...own, resource: answer.resource, position: (other?.position ?? -1) + 0.75 }]
 }
+
+const namedIn = cachedFor((all: readonly Resource[]) => new Set(all.flatMap(namedBy).map(describe)))
 
 const debconfType: ResourceType<Want, Have> = {
   ...scripted,
@@ -89,10 +96,7 @@ const debconfType: ResourceType<Want, Have> = {
       : [],
   owners: { steps: beforePackage },
   paths: {
-    among: ({ type, id, want }, all) => {
-      const isAnswer = (input: Resource) => input.type === type && input.id === id
-      return all.some((other) => namedBy(other).some(isAnswer)) ? { ...want, isInput: true } : want
-    },
+    among: (answer, all) => (namedIn(all).has(describe(answer)) ? { ...answer.want, isInput: true } : answer.want),
   },
 }
 

@@ -1,3 +1,4 @@
+import { join } from 'node:path/posix'
 import { isDeepStrictEqual } from 'node:util'
 import {
   type ApplyInput,
@@ -14,6 +15,8 @@ import {
   type Warning,
   writtenBy,
 } from '../../declare/resource.ts'
+import { followsType, writingAround } from '../../declare/search-keys.ts'
+import { followsWriteIn, writesIn } from '../../declare/stamps.ts'
 import type { ThingKind } from '../../declare/things.ts'
 import { consecutive } from '../../local/consecutive.ts'
 import { sequence } from '../../local/host-script.ts'
@@ -100,11 +103,13 @@ export const packageType: ResourceType<PackageWant, PackageHave> = reading(reads
       state === 'absent'
         ? [{ property: 'state', from: '(another package may need it)', to: 'absent', removes: true }]
         : [],
-    outdatedBy: (want, earlier) => {
-      if (want.state === 'installed' && want.latest) return changesSources(earlier)
+    isOutdated: (want, follows) => {
+      if (want.state === 'installed' && want.latest) return followsWriteIn(SOURCES, follows)
       const { path, sha256 } = (want.state === 'installed' && want.deb) || {}
       if (path === undefined || sha256 !== undefined) return false
-      return earlier.type.name === 'command' || writtenBy(earlier).some((written) => path.startsWith(written.path))
+      const writesDeb = (earlier: Resource) =>
+        writtenBy(earlier).some((written) => `${path}/`.startsWith(join(written.path, '/')))
+      return followsType(['command'], follows) || follows(writesDeb, writingAround(path))
     },
   },
   batches: {
@@ -132,8 +137,9 @@ const mayLack = (
   return unknown === 'no lists' ? thorough : Boolean(unknown) || isDoubtful
 }
 
-const changesSources = (resource: Resource): boolean =>
-  writtenBy(resource).some(({ path }) => path.startsWith('/etc/apt/'))
+const SOURCES = ['/etc/apt/']
+
+const changesSources = (resource: Resource): boolean => writesIn(SOURCES, resource)
 
 /** @throws ProbeError */
 const refuseUninstallable = (
@@ -147,7 +153,7 @@ const refuseUninstallable = (
 
 /** A new repository may have a real package with a name that is virtual so far. */
 const mayBecomeReal = ({ provider }: PackageHave, { follows }: PlanSoFar) =>
-  provider !== undefined && follows?.((earlier) => changesSources(earlier) || earlier.type.name === 'command')
+  provider !== undefined && (followsWriteIn(SOURCES, follows) || followsType(['command'], follows))
 
 const requestsIn = (resources: readonly Resource[]): readonly string[] =>
   resources.flatMap((resource) => {

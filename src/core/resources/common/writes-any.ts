@@ -1,4 +1,5 @@
-import { type Resource, writtenBy } from '../../declare/resource.ts'
+import { type Follows, type Resource, writtenBy } from '../../declare/resource.ts'
+import { writingAround } from '../../declare/search-keys.ts'
 
 /** Whether a resource writes one of these paths or something below it, or fills a directory above it. */
 export const writesAny = (resource: Resource, paths: readonly string[]): boolean =>
@@ -12,3 +13,7 @@ export const writesAny = (resource: Resource, paths: readonly string[]): boolean
         return isAbove || `${written}/`.startsWith(`${path}/`)
       }),
   )
+
+/** Whether `writesAny` is true for an earlier change. */
+export const followsWriteOf = (paths: readonly string[], follows: Follows | undefined): boolean =>
+  follows?.((earlier) => writesAny(earlier, paths), paths.flatMap(writingAround)) ?? false

@@ -5,7 +5,7 @@ import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote } from '../../local/quote.ts'
 import { writesAny } from '../common/writes-any.ts'
 import { type ComposeWant, choosing, convergeProject, createProject } from './compose-script.ts'
-import { type ComposeHave, nameAndRest, writesProject } from './compose-state.ts'
+import { type ComposeHave, isDeclaredBefore, nameAndRest, writesProject } from './compose-state.ts'
 
 const sh = hostFunctions('resources/containers/images.sh')
 
@@ -19,7 +19,7 @@ export const composeProgram: NonNullable<ResourceType<ComposeWant, ComposeHave>[
     (writesProject(want, earlier) ||
       writesAny(
         earlier,
-        mount.map((line) => nameAndRest(line)[1]).filter((path) => want.declaredFiles?.includes(path)),
+        mount.map((line) => nameAndRest(line)[1]).filter((path) => isDeclaredBefore(want, path)),
       ) ||
       isInputOf([...want.restartOn, ...want.buildOn], earlier)),
   create: (want) => (want.state === 'running' ? createProject(want) : ':'),

@@ -29,8 +29,8 @@ export type ComposeWant = Readonly<{
   removeVolumes: boolean
   within: number
   undo?: boolean | undefined
-  /** The files outside the directory that earlier resources of the host write. */
-  declaredFiles?: readonly string[]
+  /** Indices among the host's resources: the last that writes each file, and the project's. */
+  declaredFiles?: Readonly<{ lastPlaces: ReadonlyMap<string, number>; ownPlace: number }>
 }>
 
 /** Seconds for a request of the probe. */

@@ -3,7 +3,7 @@ import { type Change, creation, type Fault, type PlanSoFar, type Resource } from
 import { ForeignError, ProbeError } from '../../errors.ts'
 import { didYouMean } from '../../text/nearest.ts'
 import { unexpectedOutput } from '../common/observe.ts'
-import { writesAny } from '../common/writes-any.ts'
+import { followsWriteOf, writesAny } from '../common/writes-any.ts'
 import { type ComposeWant, namedServices } from './compose-script.ts'
 
 export const nameAndRest = (line: string): readonly [string, string] => {
@@ -74,13 +74,24 @@ export const parseProject = (output: string): ComposeHave => {
   return Object.fromEntries([...lines].map(([kind, rests]) => [kind, [...rests].sort()])) as Record<Kind, string[]>
 }
 
-/** Whether a resource writes something that Compose may read. */
-export const writesProject = ({ directory, files, envFiles }: ComposeWant, resource: Resource): boolean =>
-  writesAny(resource, [directory, ...files, ...envFiles])
+/** The paths at which Compose may read. */
+export const projectPaths = ({ directory, files, envFiles }: ComposeWant): readonly string[] => [
+  directory,
+  ...files,
+  ...envFiles,
+]
+
+export const writesProject = (want: ComposeWant, resource: Resource): boolean => writesAny(resource, projectPaths(want))
+
+/** Whether the path is outside the project, and only resources before the project declare it as a file. */
+export const isDeclaredBefore = ({ directory, declaredFiles }: ComposeWant, path: string): boolean =>
+  declaredFiles !== undefined &&
+  (declaredFiles.lastPlaces.get(path) ?? Infinity) < declaredFiles.ownPlace &&
+  !path.startsWith(`${directory}/`)
 
 /** @throws ProbeError */
 export const projectChanges = (want: ComposeWant, have: ComposeHave, plan: PlanSoFar): readonly Change[] => {
-  const isRewritten = plan.follows?.((earlier) => writesProject(want, earlier)) ?? false
+  const isRewritten = followsWriteOf(projectPaths(want), plan.follows)
   if (want.name === undefined && have.elsewhere.length > 0 && !isRewritten)
     throw new ForeignError(`a project of the same name in another directory has ${have.elsewhere.join(', ')}`, {
       hint: 'set name: a new one for a project of its own, or the same one to take those containers and volumes over',
@@ -106,11 +117,11 @@ export const projectChanges = (want: ComposeWant, have: ComposeHave, plan: PlanS
 }
 
 /** A container keeps the file that it has mounted, and a run replaces a file with a new one. */
-const replacedMounts = ({ declaredFiles = [] }: ComposeWant, have: ComposeHave, plan: PlanSoFar): readonly string[] =>
+const replacedMounts = (want: ComposeWant, have: ComposeHave, plan: PlanSoFar): readonly string[] =>
   have.mount.flatMap((line) => {
     const [container, path] = nameAndRest(line)
-    if (!declaredFiles.includes(path)) return []
-    return plan.follows?.((earlier) => writesAny(earlier, [path])) ? `${container} mounts ${path}, which changes` : []
+    if (!isDeclaredBefore(want, path)) return []
+    return followsWriteOf([path], plan.follows) ? `${container} mounts ${path}, which changes` : []
   })
 
 export const unsetVariables = (want: ComposeWant, { unset }: ComposeHave): readonly Fault[] => {

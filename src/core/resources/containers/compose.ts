@@ -11,11 +11,13 @@ import {
   Unknown,
   writtenBy,
 } from '../../declare/resource.ts'
-import { directoriesOf, writesIn } from '../../declare/stamps.ts'
+import { directoriesOf, followsWriteIn } from '../../declare/stamps.ts'
 import { withWant } from '../../declare/steps.ts'
 import type { Thing } from '../../declare/thing.ts'
 import type { ThingKind, ThingState } from '../../declare/things.ts'
 import { ConflictError } from '../../errors.ts'
+import { cachedFor } from '../../local/cached.ts'
+import { lookupBy } from '../../local/lookup.ts'
 import { words } from '../../remote/shell.ts'
 import { isPlainObject } from '../../secrets/secret.ts'
 import { onlyAfterBoot } from '../common/after-boot.ts'
@@ -24,6 +26,7 @@ import { checkAccount, checkInputs, checkPath, declarationError } from '../commo
 import { eachProbe } from '../common/each.ts'
 import { type Read, reading } from '../common/reads.ts'
 import { checkSeconds } from '../common/seconds.ts'
+import { followsWriteOf } from '../common/writes-any.ts'
 import { codeOf, codeOfText, removalChanges } from '../files/removal.ts'
 import { projectHealth } from './compose-health.ts'
 import { composeProgram } from './compose-program.ts'
@@ -33,8 +36,8 @@ import {
   doomedVolumes,
   parseProject,
   projectChanges,
+  projectPaths,
   unsetVariables,
-  writesProject,
 } from './compose-state.ts'
 
 const COMPOSE_OPTIONS = {
@@ -133,7 +136,10 @@ export const composeType: ResourceType<ComposeWant, ComposeHave> = reading(reads
     writes: (_, { directory, owner }) => [{ path: `${directory}/`, becomes: 'as it is', user: owner }],
     among: (resource, resources) => ({
       ...requireOwnName(resource, resources),
-      declaredFiles: filesBefore(resource, resources),
+      declaredFiles: {
+        lastPlaces: filePlacesIn(resources),
+        ownPlace: projectPlacesIn(resources).get(resource.id) ?? -1,
+      },
     }),
   },
   restarts: { inputs: stamped, reasons: ['containers'] },
@@ -141,9 +147,10 @@ export const composeType: ResourceType<ComposeWant, ComposeHave> = reading(reads
     asksProgram: true,
     followsLaterChange: ({ stale }) => stale.length > 0,
     rechecks: ({ state }) => state !== 'absent',
-    outdatedBy: (want, earlier) =>
+    isOutdated: (want, follows) =>
       want.state !== 'absent' &&
-      (writesProject(want, earlier) || writesIn(directoriesOf([...want.restartOn, ...want.buildOn]), earlier)),
+      (followsWriteOf(projectPaths(want), follows) ||
+        followsWriteIn(directoriesOf([...want.restartOn, ...want.buildOn]), follows)),
   },
 })
 
@@ -165,22 +172,28 @@ const merged = (first: ComposeWant, second: ComposeWant): ComposeWant | undefine
       }
     : undefined
 
-const filesBefore = (project: Resource<ComposeWant>, resources: readonly Resource[]): readonly string[] => {
-  const place = resources.findLastIndex(({ type, id }) => type === composeType && id === project.id)
-  const files = (some: readonly Resource[]) =>
-    new Set(some.flatMap(writtenBy).flatMap(({ path, becomes }) => (becomes === 'a file' ? path : [])))
-  const later = files(resources.slice(place))
-  return [...files(resources.slice(0, place))].filter(
-    (path) => !later.has(path) && !path.startsWith(`${project.want.directory}/`),
+/** The last index of a resource with each name. */
+const placesBy = (namesOf: (resource: Resource) => readonly string[]) =>
+  cachedFor(
+    (resources: readonly Resource[]): ReadonlyMap<string, number> =>
+      new Map(resources.flatMap((resource, place) => namesOf(resource).map((name) => [name, place] as const))),
   )
-}
+
+const filePlacesIn = placesBy((resource) =>
+  writtenBy(resource).flatMap(({ path, becomes }) => (becomes === 'a file' ? path : [])),
+)
+
+const projectPlacesIn = placesBy(({ type, id }) => (type === composeType ? [id] : []))
+
+const projectsByName = lookupBy<Resource>(({ type, want }) =>
+  type === composeType && want.name !== undefined ? [want.name] : [],
+)
 
 const requireOwnName = (resource: Resource<ComposeWant>, resources: readonly Resource[]): ComposeWant => {
   const { id, want, at } = resource
-  const rival = resources.find(
-    (other) => other.type === composeType && other.id !== id && other.want.name === want.name,
-  )
-  if (want.name === undefined || rival === undefined) return want
+  const namesakes = want.name === undefined ? [] : projectsByName(resources).filter([want.name])
+  const rival = namesakes.find((other) => other.id !== id)
+  if (rival === undefined) return want
   throw new ConflictError(`${describe(resource)} (${at}) and ${describe(rival)} (${rival.at}) have the same name`, {
     hint: 'give each project a name of its own',
   })

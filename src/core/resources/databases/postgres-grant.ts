@@ -2,6 +2,7 @@ import { factory } from '../../declare/mistakes.ts'
 import { checkOptions, type OptionsOf, optional, required } from '../../declare/options.ts'
 import type { Remains } from '../../declare/remains.ts'
 import { declare, NOT_NEEDED, type Resource, type ResourceType } from '../../declare/resource.ts'
+import { followsType } from '../../declare/search-keys.ts'
 import type { Thing } from '../../declare/thing.ts'
 import type { ThingKind } from '../../declare/things.ts'
 import { asUser } from '../../remote/as-user.ts'
@@ -146,7 +147,7 @@ const postgresGrantType: ResourceType<GrantWant, readonly string[]> = {
   // a migration may create tables
   order: {
     ...scripted.order,
-    outdatedBy: (_, { type }) => ['command', 'compose', 'postgresDatabase'].includes(type.name),
+    isOutdated: (_, follows) => followsType(['command', 'compose', 'postgresDatabase'], follows),
   },
 }
 

@@ -2,6 +2,7 @@
 
 import { describe, type Resource } from '../../declare/resource.ts'
 import { ConflictError } from '../../errors.ts'
+import { lookupBy } from '../../local/lookup.ts'
 import { withUnmanaged } from '../unmanaged.ts'
 import { type GrantWant, KINDS } from './postgres-acl.ts'
 
@@ -21,12 +22,14 @@ const revokes = (want: GrantWant, granted: GrantWant): boolean => {
   return want.exclusive && (!privilegesOf(granted).every(isNamed) || (granted.grantOption && !want.grantOption))
 }
 
+const grantsByUser = lookupBy<Resource>(({ type, want }) => (type.name === 'postgresGrant' ? [want.user] : []))
+
 /** @throws ConflictError */
 export const refuseRivals = (grant: Resource<GrantWant>, resources: readonly Resource[]): GrantWant => {
   const { type, want } = grant
-  const rival = withUnmanaged(resources).find(
-    (other) => other.type === type && (revokes(want, other.want) || revokes(other.want, want)),
-  )
+  const rival = grantsByUser(withUnmanaged(resources))
+    .filter([want.user])
+    .find((other) => other.type === type && (revokes(want, other.want) || revokes(other.want, want)))
   if (rival === undefined) return want
   throw new ConflictError(
     `${describe(grant)} (${grant.at}) and ${describe(rival)} (${rival.at}) contradict each other`,

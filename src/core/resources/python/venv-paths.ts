@@ -1,5 +1,7 @@
 /** The paths of the host from which a venv installs. */
+
 import type { Resource } from '../../declare/resource.ts'
+import { cachedFor } from '../../local/cached.ts'
 import type { Read } from '../common/reads.ts'
 import type { VenvWant } from './venv-script.ts'
 
@@ -13,5 +15,6 @@ export const readsOf = ({ requirements, packages, pipArguments = [], python = ''
     reader: owner,
   }))
 
-export const exclusiveTreesIn = (resources: readonly Resource[]): readonly string[] =>
-  resources.flatMap(({ type, id, want }) => (type.name === 'tree' && want.exclusive ? id : []))
+export const exclusiveTreesIn = cachedFor((resources: readonly Resource[]): readonly string[] =>
+  resources.flatMap(({ type, id, want }) => (type.name === 'tree' && want.exclusive ? id : [])),
+)

@@ -13,7 +13,8 @@ import {
   stamped,
   Unknown,
 } from '../../declare/resource.ts'
-import { directoriesOf, writesIn } from '../../declare/stamps.ts'
+import { writingAround } from '../../declare/search-keys.ts'
+import { directoriesOf, followsWriteIn } from '../../declare/stamps.ts'
 import { withoutRepeats, withWant } from '../../declare/steps.ts'
 import { checkEnvironment } from '../../remote/as-user.ts'
 import { type Secret, secretsIn } from '../../secrets/secret.ts'
@@ -24,7 +25,7 @@ import { need, needPath } from '../common/need.ts'
 import { unexpectedOutput } from '../common/observe.ts'
 import { faultsOfReads, reading } from '../common/reads.ts'
 import { checkSeconds } from '../common/seconds.ts'
-import { writesAny } from '../common/writes-any.ts'
+import { followsWriteOf, writesAny } from '../common/writes-any.ts'
 import { isSystemPath } from '../files/absent.ts'
 import { filledThing } from '../files/removal.ts'
 import { writesInto } from '../trees/staging.ts'
@@ -81,7 +82,10 @@ const diff = (want: VenvWant, have: VenvHave, plan: PlanSoFar): readonly Change[
   for (const path of have.unreadable)
     needPath(plan, path, false, `there is no file ${path} that ${want.owner} can read`)
   // only the probe finds the files that a requirements file includes
-  const isRewritten = plan.follows?.((earlier) => writesAny(earlier, have.reads) && !writesSources(want, earlier))
+  const isRewritten = plan.follows?.(
+    (earlier) => writesAny(earlier, have.reads) && !writesAny(earlier, sourcesOf(want)),
+    have.reads.flatMap(writingAround),
+  )
   const reasons = [...have.due, ...(isRewritten || have.unreadable.length > 0 ? ['its requirements change'] : [])]
   return [
     ...systemChange(want, have.system[0]),
@@ -94,10 +98,12 @@ const systemChange = ({ systemPackages }: VenvWant, from = ''): readonly Change[
   `${systemPackages ?? from}` === from ? [] : [{ property: 'systemPackages', from, to: `${systemPackages}` }]
 
 const changesInputs = ({ reinstallOn }: VenvWant, { triggersRestart, follows }: PlanSoFar) =>
-  reinstallOn.some(triggersRestart) || follows?.((earlier) => writesIn(directoriesOf(reinstallOn), earlier))
+  reinstallOn.some(triggersRestart) || followsWriteIn(directoriesOf(reinstallOn), follows)
 
-const writesSources = ({ requirements, packages }: VenvWant, earlier: Resource): boolean =>
-  writesAny(earlier, [...requirements, ...packages.filter((line) => /^\/.*\.(whl|zip|gz)$/.test(line))])
+const sourcesOf = ({ requirements, packages }: VenvWant): readonly string[] => [
+  ...requirements,
+  ...packages.filter((line) => /^\/.*\.(whl|zip|gz)$/.test(line)),
+]
 
 // Source: "Names and normalization" of packaging.python.org
 const nameIn = (line: string): string => (/^[\w.-]*/.exec(line)?.[0] ?? '').toLowerCase().replaceAll(/[-_.]+/g, '-')
@@ -162,7 +168,7 @@ export const venvType: ResourceType<VenvWant, VenvHave> = reading(readsOf, {
     among: ({ want }, resources) => ({ ...want, trees: exclusiveTreesIn(resources) }),
   },
   restarts: { nonDisruptive: () => true, inputs: stamped, reasons: ['packages'] },
-  order: { outdatedBy: writesSources },
+  order: { isOutdated: (want, follows) => followsWriteOf(sourcesOf(want), follows) },
 })
 
 /** A virtual environment of Python with these packages. The host needs `python3-venv`. @throws DeclarationError */

@@ -1,10 +1,9 @@
 /** A command with `on` runs at its declaration, and again in each later role that writes to its inputs. */
-import { identityOf, type Placed, stampOf, writtenBy } from '../../declare/resource.ts'
+import { identityOf, type Placed, stampOf } from '../../declare/resource.ts'
 import { directoriesOf } from '../../declare/stamps.ts'
-import { placesAfter, withLaterRoles, withWant } from '../../declare/steps.ts'
-import { cachedFor } from '../../local/cached.ts'
+import { withLaterRoles, withWant } from '../../declare/steps.ts'
+import { byPosition, placesAfter, writersIn, writersOf } from '../common/neighbours.ts'
 import { pathsOf } from '../systemd/observe.ts'
-import { writersIn } from '../systemd/steps.ts'
 import { type CommandWant, following } from './command-script.ts'
 
 type Step = Placed<CommandWant>
@@ -23,8 +22,6 @@ export const commandSteps = (declarations: readonly Step[], site: readonly Place
   })
   return withLaterRoles(steps.sort(byPosition))
 }
-
-const byPosition = (first: Placed, second: Placed): number => first.position - second.position
 
 const withOwnRecords = (step: Step, key: string): Step => {
   const { want } = step.resource
@@ -49,19 +46,6 @@ const stepsLike = (first: Step, declarations: readonly Step[], site: readonly Pl
     if (writers.length > 0) return withWant(step, { ...want, writers })
     return previous === undefined || (hasDirectory && previous.play !== step.play) ? withWant(step, want) : []
   })
-}
-
-const writersByPath = cachedFor((site: readonly Placed[]) =>
-  Map.groupBy(
-    site.flatMap((placed) => writtenBy(placed.resource).map(({ path }) => ({ path, placed }))),
-    ({ path }) => path,
-  ),
-)
-
-/** The declarations of these paths, in their order. */
-const writersOf = (paths: readonly string[], site: readonly Placed[]): readonly Placed[] => {
-  const all = paths.flatMap((path) => writersByPath(site).get(path) ?? []).map(({ placed }) => placed)
-  return [...new Set(all)].sort(byPosition)
 }
 
 const writersAfter = ({ resource: { want }, position }: Step, site: readonly Placed[]): readonly Placed[] => {

@@ -11,7 +11,7 @@ import {
   Unknown,
   type Warning,
 } from '../../declare/resource.ts'
-import { directoriesOf, mayWriteIn } from '../../declare/stamps.ts'
+import { directoriesOf, mayFollowWriteIn } from '../../declare/stamps.ts'
 import { sequence } from '../../local/host-script.ts'
 import { checkEnvironment, NO_USER } from '../../remote/as-user.ts'
 import { needsBash } from '../../remote/bashisms.ts'
@@ -119,8 +119,7 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
   order: {
     asksProgram: true,
     rechecks: ({ after, on }) => after === undefined || directoriesOf(on).length > 0,
-    canBeOutdated: ({ on }) => directoriesOf(on).length > 0,
-    outdatedBy: ({ on }, earlier) => mayWriteIn(directoriesOf(on), earlier),
+    isOutdated: ({ on }, follows) => mayFollowWriteIn(directoriesOf(on), follows),
   },
   batches: { requests: (_, { unless }) => requestsOf(unless) },
 }

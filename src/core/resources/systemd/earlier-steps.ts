@@ -1,5 +1,5 @@
 /** A plan observes a unit once, so a later step must allow for what the earlier steps will do. */
-import { type Change, type PlanSoFar, type Resource, thingOf } from '../../declare/resource.ts'
+import type { Change, PlanSoFar, Resource } from '../../declare/resource.ts'
 import type { Verb } from './marker.ts'
 import type { ServiceHave } from './observe.ts'
 import type { ServiceWant } from './options.ts'
@@ -31,8 +31,7 @@ export const isPlannedEarlier = ({ property }: Change, plan: PlanSoFar): boolean
 /** The inputs that change after the unit last reads them. */
 export const unreadInputs = (verb: Verb, inputs: readonly Resource[], plan: PlanSoFar): readonly Resource[] => {
   const reading = lastStepWith(READS[verb], plan)
-  const changedSince = reading && new Set(reading.followedBy.map(thingOf))
-  return inputs.filter((input) => plan.triggersRestart(input) && (changedSince?.has(thingOf(input)) ?? true))
+  return inputs.filter((input) => plan.triggersRestart(input) && (reading?.isFollowedBy(input) ?? true))
 }
 
 /** Whether this step leaves a failed start to the next one. A unit that was not installed has no old files. */

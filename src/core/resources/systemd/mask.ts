@@ -1,5 +1,7 @@
 /** A mask is a link to /dev/null in place of the unit's file. Source: systemctl(1), mask */
+
 import { type Change, type PlanSoFar, writtenBy } from '../../declare/resource.ts'
+import { followsType, named, writingAt } from '../../declare/search-keys.ts'
 import { ProbeError } from '../../errors.ts'
 import type { ServiceHave } from './observe.ts'
 import type { ServiceOptions } from './options.ts'
@@ -14,7 +16,10 @@ export const startingOptionOf = ({ enabled, running, restartOn, reloadOn }: Serv
   )?.[0]
 
 export const isUnmaskedEarlier = (unit: string, { follows }: PlanSoFar): boolean =>
-  follows?.(({ type, id, want }) => type.name === 'service' && id === unit && want.masked === false) ?? false
+  follows?.(
+    ({ type, id, want }) => type.name === 'service' && id === unit && want.masked === false,
+    [named('service', unit)],
+  ) ?? false
 
 /** `state`: as `systemctl is-enabled` prints it. */
 export const maskChanges = (masked: boolean | undefined, state: string): readonly Change[] => {
@@ -31,10 +36,9 @@ export const masking = ({ masked }: ServiceOptions, have: ServiceHave, plan: Pla
   if (masked === undefined) return []
   const { path = '', unitFile } = have
   const changes = maskChanges(masked, isMasked(have) && unitFile !== 'masked-runtime' ? 'masked' : unitFile)
-  const mayChange = plan.follows?.(
-    (earlier) =>
-      ['command', 'package'].includes(earlier.type.name) || writtenBy(earlier).some((own) => own.path === path),
-  )
+  const mayChange =
+    followsType(['command', 'package'], plan.follows) ||
+    plan.follows?.((earlier) => writtenBy(earlier).some((own) => own.path === path), [writingAt(path)])
   if (changes.length === 0 || mayChange) return changes
   if (masked && path.startsWith('/etc/systemd/system/'))
     throw new ProbeError(`its mask would replace ${path}`, {

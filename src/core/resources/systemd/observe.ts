@@ -2,6 +2,7 @@ import type { Purpose, Resource } from '../../declare/resource.ts'
 import { inputsOf } from '../../declare/stamps.ts'
 import { ProbeError } from '../../errors.ts'
 import { hostFunctions, sequence } from '../../local/host-script.ts'
+import { isLink } from '../common/neighbours.ts'
 import { probeFaults, probeHungJobs } from './faults.ts'
 import {
   type Files,
@@ -53,9 +54,6 @@ const properties = `FragmentPath,Job,NeedDaemonReload,InactiveExitTimestamp,Exec
 /** The sorted host paths whose content triggers a restart or reload. */
 export const pathsOf = (resources: readonly Resource[] = []): readonly string[] =>
   [...new Set(resources.flatMap(inputsOf))].sort()
-
-export const isLink = ({ type, watchedStamp }: Resource): boolean =>
-  type.name === 'symlink' && watchedStamp === undefined
 
 export const watchedBy = (wants: readonly ServiceWant[]): Watched => ({
   restart: wants.map(({ restartOn }) => pathsOf(restartOn)),

@@ -13,7 +13,8 @@ import {
   type ResourceType,
   Unknown,
 } from '../../declare/resource.ts'
-import { isDirectoryInput, mayWriteIn } from '../../declare/stamps.ts'
+import { followsType } from '../../declare/search-keys.ts'
+import { isDirectoryInput, mayFollowWriteIn } from '../../declare/stamps.ts'
 import { DeclarationError, ProbeError } from '../../errors.ts'
 import { cachedFor } from '../../local/cached.ts'
 import { sequence } from '../../local/host-script.ts'
@@ -56,8 +57,6 @@ const applyService = ({ id, want, have, changes, isImported, untilNext }: Applyi
     validate: want.validate,
     within: withinOf(id, want),
   })
-
-const followsDirectory = (want: Want): boolean => inputDirectories(want).length > 0
 
 /** Restarts are state, not events: a marker records the files that the running invocation started with. */
 export const serviceType: ResourceType<Want, Have> = {
@@ -143,9 +142,8 @@ export const serviceType: ResourceType<Want, Have> = {
   },
   order: {
     // a link in a directory may lead to any file of the role
-    rechecks: followsDirectory,
-    canBeOutdated: followsDirectory,
-    outdatedBy: (want, earlier) => mayWriteIn(inputDirectories(want), earlier),
+    rechecks: (want) => inputDirectories(want).length > 0,
+    isOutdated: (want, follows) => mayFollowWriteIn(inputDirectories(want), follows),
     ifInstalled: (want, have) => [
       ...(want.enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
       ...(want.running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
@@ -218,7 +216,7 @@ const refuseUnloadable = (want: Want, have: Have, plan: PlanSoFar): void => {
   need(plan, loaded !== 'bad-setting' && loaded !== 'error', `systemd cannot load the unit (${loaded})`)
   // systemd stops a masked unit, and a command may unmask it
   const isBlocked = (enabled ? keepsMask : running) && !losesMask(want, have, plan)
-  if (loaded === 'masked' && isBlocked && !plan.follows?.(({ type }) => type.name === 'command'))
+  if (loaded === 'masked' && isBlocked && !followsType(['command'], plan.follows))
     throw new ProbeError('the unit is masked', { hint: 'systemctl unmask it on the host, unless the mask is intended' })
 }
 
@@ -297,7 +295,7 @@ const afterCommand = (want: ServiceOptions, have: Have, plan: PlanSoFar): readon
   const restartOn = want.restartOn?.filter(plan.triggersRestart) ?? []
   const reloadOn = want.reloadOn?.filter(plan.triggersRestart) ?? []
   const changes = ifStarted({ ...want, restartOn, reloadOn }, have, 'a command')
-  return changes.length > 0 && plan.follows?.(({ type }) => type.name === 'command') ? changes : []
+  return changes.length > 0 && followsType(['command'], plan.follows) ? changes : []
 }
 
 const because = (verb: Verb, want: ServiceOptions, plan: PlanSoFar): string | undefined => {

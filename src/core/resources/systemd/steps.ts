@@ -1,11 +1,13 @@
 /** Each declaration of a unit is a step: the unit is made current with that declaration's inputs, at its place. */
 
-import { dirname, resolve } from 'node:path/posix'
-import { identityOf, type Placed, type Resource, writtenBy } from '../../declare/resource.ts'
-import { directoriesOf, inputsOf, isDirectoryInput, writesIn } from '../../declare/stamps.ts'
-import { placesAfter, withLaterRoles, withoutRepeats, withWant } from '../../declare/steps.ts'
+import { identityOf, type Placed, type Resource } from '../../declare/resource.ts'
+import { directoriesOf, inputsOf, isDirectoryInput } from '../../declare/stamps.ts'
+import { withLaterRoles, withoutRepeats, withWant } from '../../declare/steps.ts'
+import { cachedFor } from '../../local/cached.ts'
+import { lookupBy } from '../../local/lookup.ts'
+import { byPosition, placesAfter, writersIn } from '../common/neighbours.ts'
 import { startingOptionOf } from './mask.ts'
-import { isLink, pathsOf, watchedBy } from './observe.ts'
+import { pathsOf, watchedBy } from './observe.ts'
 import type { ServiceWant as Want } from './options.ts'
 
 type Step = Placed<Want>
@@ -25,7 +27,7 @@ export const serviceSteps = (declarations: readonly Step[], site: readonly Place
   const wants = declarations.map(({ resource }) => resource.want)
   if (wants.length === 1 && directoriesOf(inputsIn(merged)).length === 0) return undefined
   const steps = [...declarations, ...impliedSteps(declarations, site)]
-    .sort((first, second) => first.position - second.position)
+    .sort(byPosition)
     .map((step) => withWant(step, { ...withUnitOptions(step, declarations, merged), ...inputsAt(step, wants, site) }))
   const watched = watchedBy([...wants, ...steps.map(({ resource }) => resource.want)])
   return withLaterRoles(withLaterStarts(withoutRepeats(steps, addsNothing), site)).map((step) =>
@@ -45,15 +47,19 @@ const withLaterStarts = (steps: readonly Step[], site: readonly Placed[]): reado
     isHandedOn =
       steps[index + 1]?.play !== step.play &&
       steps.slice(index + 1).some(({ resource }) => inputsIn(resource.want).length > 0) &&
-      !site.some(
-        ({ play, position, resource }) => play === step.play && position > step.position && mayUseUnit(resource),
-      )
+      (lastUsesIn(site).get(step.play) ?? -1) <= step.position
     return withWant(step, { ...want, running: true, ...(isHandedOn && { mayStartLater: true }) })
   })
 }
 
 const mayUseUnit = ({ type }: Resource): boolean =>
   type.waits !== undefined || type.order?.asksProgram === true || type.name === 'command'
+
+/** By play: the position of its last resource that may use a unit. */
+const lastUsesIn = cachedFor(
+  (site: readonly Placed[]) =>
+    new Map(site.filter(({ resource }) => mayUseUnit(resource)).map(({ play, position }) => [play, position])),
+)
 
 const inputsIn = ({ restartOn = [], reloadOn = [] }: Want): readonly Resource[] => [...restartOn, ...reloadOn]
 
@@ -82,17 +88,6 @@ const withUnitOptions = ({ resource, position }: Step, declarations: readonly St
   })
 }
 
-/** The resources that declare a path in these directories, or the target of a link there. */
-export const writersIn = (directories: readonly string[], site: readonly Placed[]): readonly Placed[] => {
-  if (directories.length === 0) return []
-  const targets = site.flatMap(({ resource }) =>
-    isLink(resource) && writesIn(directories, resource) ? [resolve(dirname(resource.id), resource.want.target)] : [],
-  )
-  return site.filter(
-    ({ resource }) => writesIn(directories, resource) || writtenBy(resource).some(({ path }) => targets.includes(path)),
-  )
-}
-
 /** A role that writes to an input directory after the unit's step gets a step too: before its next wait, or last. */
 const impliedSteps = (declarations: readonly Step[], site: readonly Placed[]): readonly Step[] => {
   const [first] = declarations as readonly [Step]
@@ -101,20 +96,23 @@ const impliedSteps = (declarations: readonly Step[], site: readonly Placed[]): r
   return placesAfter(writers, declarations, site).map((place) => withWant({ ...place, resource: first.resource }, {}))
 }
 
+/** The declarations by their identity, and by the paths that show their change. */
+const inputsAmong = lookupBy<Placed>(({ resource }) => [identityOf(resource), ...inputsOf(resource)])
+
 /** A step also follows what its role changes of the inputs of other declarations, such as a line of their file. */
 const inputsAt = (step: Step, wants: readonly Want[], site: readonly Placed[]): Want => {
   const isBefore = ({ position }: Placed) => position < step.position
-  const inRole = site.filter((placed) => placed.play === step.play && isBefore(placed))
+  const isInRole = (placed: Placed) => placed.play === step.play && isBefore(placed)
   const inputsFor = (list: 'restartOn' | 'reloadOn'): readonly Resource[] => {
     const declared = step.resource.want[list] ?? []
     const ofUnit = wants.flatMap((want) => want[list] ?? [])
-    const files = new Set(pathsOf(ofUnit).filter((path) => !isDirectoryInput(path) && !path.startsWith(RECORDS)))
-    const identities = new Set(ofUnit.filter(({ watchedStamp }) => watchedStamp === undefined).map(identityOf))
-    const isInput = (resource: Resource) =>
-      identities.has(identityOf(resource)) || inputsOf(resource).some((path) => files.has(path))
-    const isWritten = (input: Resource) =>
-      writersIn(directoriesOf([input]), site).some((writer) => inRole.includes(writer))
-    const inputs = [...declared, ...inRole.map(({ resource }) => resource).filter(isInput), ...ofUnit.filter(isWritten)]
+    const files = pathsOf(ofUnit).filter((path) => !isDirectoryInput(path) && !path.startsWith(RECORDS))
+    const identities = ofUnit.filter(({ watchedStamp }) => watchedStamp === undefined).map(identityOf)
+    const inRole = inputsAmong(site)
+      .filter([...identities, ...files])
+      .filter(isInRole)
+    const isWritten = (input: Resource) => writersIn(directoriesOf([input]), site).some(isInRole)
+    const inputs = [...declared, ...inRole.map(({ resource }) => resource), ...ofUnit.filter(isWritten)]
     const contents = writersIn(directoriesOf(inputs), site).filter(isBefore)
     const followed = [...inputs, ...contents.map(({ resource }) => resource)]
     return [...new Map(followed.map((input) => [`${identityOf(input)} ${input.watchedStamp}`, input])).values()]

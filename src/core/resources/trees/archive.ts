@@ -8,15 +8,18 @@ import {
   type Resource,
   type ResourceType,
   stamped,
+  thingOf,
   type Written,
   writtenBy,
 } from '../../declare/resource.ts'
+import { followsType, ofType, writingWithin } from '../../declare/search-keys.ts'
 import { count } from '../../text/layout.ts'
 import { checkUrl } from '../artifact/declared.ts'
 import { checkPath, declarationError, nameOf } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
 import { needPath } from '../common/need.ts'
-import { writesAny } from '../common/writes-any.ts'
+import { resourcesIn } from '../common/neighbours.ts'
+import { followsWriteOf } from '../common/writes-any.ts'
 import { filledThing } from '../files/removal.ts'
 import { withUnmanaged } from '../unmanaged.ts'
 import { applyArchive } from './archive-apply.ts'
@@ -64,13 +67,16 @@ const isLeftOut = ({ becomes, edits, isInitial }: Written, isUnmanaged: boolean)
 /** Leaves out the files that other resources declare, such as an installer that is `absent`. */
 const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): ArchiveWant => {
   const { want } = archive
-  const neighbours = withUnmanaged(resources).filter((resource) => resource !== archive)
-  const declared = new Set(resources)
-  const declaredByOthers = neighbours
-    .flatMap((resource) => writtenBy(resource).filter((written) => isLeftOut(written, !declared.has(resource))))
+  const neighboursWith = (key: string) =>
+    resourcesIn(withUnmanaged(resources))
+      .filter([key])
+      .filter((resource) => resource !== archive)
+  const isDeclared = (resource: Resource) => resourcesIn(resources).some([thingOf(resource)], (own) => own === resource)
+  const declaredByOthers = neighboursWith(writingWithin(want.path))
+    .flatMap((resource) => writtenBy(resource).filter((written) => isLeftOut(written, !isDeclared(resource))))
     .filter(({ path }) => path.startsWith(`${want.path}/`) && !path.endsWith('/'))
     .map(({ path }) => `.${path.slice(want.path.length)}`)
-  const otherArchives = neighbours.filter(({ type }) => type.name === 'archive').map(({ id }) => id)
+  const otherArchives = neighboursWith(ofType('archive')).map(({ id }) => id)
   return { ...want, otherArchives, declaredByOthers }
 }
 
@@ -89,8 +95,8 @@ export const archiveType: ResourceType<ArchiveWant, ArchiveHave> = {
   paths: { writes: (_, want) => writesInto(want.path, want), among },
   restarts: { nonDisruptive: () => true, inputs: stamped },
   order: {
-    outdatedBy: ({ file = '', sha256 }, earlier) =>
-      sha256 === '' && (earlier.type.name === 'command' || writesAny(earlier, [file])),
+    isOutdated: ({ file = '', sha256 }, follows) =>
+      sha256 === '' && (followsType(['command'], follows) || followsWriteOf([file], follows)),
   },
 }
 

@@ -14,12 +14,14 @@ import {
   type Written,
   writtenBy,
 } from '../../declare/resource.ts'
+import { writingWithin } from '../../declare/search-keys.ts'
 import { ConflictError } from '../../errors.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { printBytes, quote } from '../../remote/shell.ts'
 import { onlyGive } from '../common/actor.ts'
 import { checkFilePath, checkMode, declarationError } from '../common/declared.ts'
 import { eachProbe } from '../common/each.ts'
+import { resourcesIn } from '../common/neighbours.ts'
 import { UPLOAD_ABOVE } from '../common/replace.ts'
 import { isSystemPath } from '../files/absent.ts'
 import { filledThing } from '../files/removal.ts'
@@ -190,7 +192,8 @@ const apply = async (input: Input): Promise<string> => {
 const among = (tree: Resource<TreeWant>, resources: readonly Resource[]): TreeWant => {
   const { id, want } = tree
   const declaredByOthers: string[] = []
-  for (const neighbour of withUnmanaged(resources).filter((resource) => resource !== tree))
+  const inside = resourcesIn(withUnmanaged(resources)).filter([writingWithin(id)])
+  for (const neighbour of inside.filter((resource) => resource !== tree))
     for (const { path, becomes } of writtenBy(neighbour)) {
       if (!path.startsWith(`${id}/`)) continue
       const name = `.${path.slice(id.length).replace(/\/$/, '')}`
