@@ -66,6 +66,7 @@ print_input_records() {
 # read_inputs STAMPS KEY=PATH…
 # Returns their digest in `input_digest`, and their records in `input_records`. A missing path below the directory STAMPS
 # does not count in the digest. Must match `digestOf` in marker.ts.
+# shellcheck disable=SC2034 # the caller reads them
 read_inputs() {
   local both
   both=$({ { print_input_records "$@" 3>&1 >&4; printf : >&4; } | sha256sum; } 4>&1)
