@@ -21,6 +21,7 @@ import type { DeclaredThings } from './host-record.ts'
 import { type Entry, NO_SITE, type Site } from './observe/compile.ts'
 import type { ObservedFacts } from './observe/facts.ts'
 import type { FactsCache } from './observe/facts-cache.ts'
+import type { InputLinks } from './observe/input-links.ts'
 import type { Strain } from './observe/overload.ts'
 import type { Haves } from './observe/probe.ts'
 import type { Planned } from './plan/plan.ts'
@@ -191,6 +192,8 @@ export type HostRun = {
   recordedAt?: string
   /** The targets of the links among the files that facts and probes read. */
   linkedInputs?: readonly string[]
+  /** The undeclared links that its resources were compiled with. */
+  inputLinks?: InputLinks
   haves: Haves
   /** The observations of the checks after the run's last change. After a change of files alone, they have the final probe. */
   finalLook?: Haves | undefined

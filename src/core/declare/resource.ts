@@ -106,7 +106,7 @@ export type Resource<Want = any> = Readonly<{
   strictType?: Resource['type']
   /** @internal How it relates to the earlier steps of a procedure, such as an imported role. */
   sequence?: Sequence
-  /** @internal As an input, it stands for this stamp alone. */
+  /** @internal As an input, it stands for this path alone, which is usually a stamp. */
   watchedStamp?: string
   /** @internal It removes a thing that no role declares any more. This is the thing's key in the host's record. */
   removes?: string
@@ -141,6 +141,8 @@ export type Placed<Want = Resource['want']> = Readonly<{
   role: string
   position: number
   isSelected: boolean
+  /** The input directories in which the host has an undeclared link to its path. */
+  linkedFrom?: readonly string[]
 }>
 
 /** A planned step of a thing. `isFollowedBy`: whether the plan has that resource's thing after it. */
@@ -449,6 +451,8 @@ type Order<Want, Have> = Readonly<{
   ifInstalled?: (want: Want, have: Have) => readonly Change[]
   /** True if any earlier change of its role may outdate it. `apply` then runs, and may print `NOT_NEEDED` alone. */
   rechecks?: (want: Want) => boolean
+  /** @internal The directories whose files it follows, also through links. */
+  directories?: (want: Want) => readonly string[]
   /** Like `rechecks`, for certain changes in any play. */
   isOutdated?: (want: Want, follows: Follows) => boolean
 }>

@@ -6,7 +6,7 @@ import { mergeLater, mergeResources, namedBy } from '../../declare/merge.ts'
 import { declaredIn, type Play, playsOfHost } from '../../declare/play.ts'
 import { ifAvailable } from '../../declare/private-network.ts'
 import { noProviders, type Providers } from '../../declare/providers.ts'
-import { describe, identityOf, type Placed, type Resource, thingOf } from '../../declare/resource.ts'
+import { describe, identityOf, type Placed, type Resource, thingOf, writtenBy } from '../../declare/resource.ts'
 import { ownVarsOf, type RoleInput, secretsWith } from '../../declare/role.ts'
 import { inSteps } from '../../declare/steps.ts'
 import { ConflictError, DeclarationError } from '../../errors.ts'
@@ -14,6 +14,7 @@ import type { Inventory } from '../../inventory/read.ts'
 import { misplaced } from '../paths/root-alone.ts'
 import { type Declarations, type Declared, withAllMistakes } from './all-mistakes.ts'
 import { forImage, isImage } from './image.ts'
+import type { InputLinks } from './input-links.ts'
 import { serverHealth } from './server-health.ts'
 
 export type Entry = Readonly<{
@@ -77,6 +78,7 @@ export const compileSite = (
   inventory: Inventory,
   providers: Providers = noProviders,
   replies?: Replies,
+  links?: InputLinks,
 ): Readonly<{ entries: readonly Entry[]; site: Site }> => {
   const merged = new Map<string, Entry>()
   const parts = new Map<string, Entry>()
@@ -98,7 +100,10 @@ export const compileSite = (
       else if (merged.has(entry.identity)) repeated.push(entry)
       else merged.set(entry.identity, entry)
       if (whole !== undefined && !parts.has(whole)) parts.set(whole, entry)
-      site.push({ resource, play: index, role: entry.role, position: site.length, isSelected: selected.has(index) })
+      const placed = { resource, play: index, role: entry.role, position: site.length, isSelected: selected.has(index) }
+      site.push(
+        links ? { ...placed, linkedFrom: writtenBy(resource).flatMap(({ path }) => links.get(path) ?? []) } : placed,
+      )
     }
   }
   for (const [identity, later] of Map.groupBy(repeated, (entry) => entry.identity)) {

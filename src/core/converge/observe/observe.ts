@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Facts, FactsOf, Host } from '../../declare/host.ts'
 import { type Play, playsOfHost } from '../../declare/play.ts'
 import { noProviders } from '../../declare/providers.ts'
+import { thingOf } from '../../declare/resource.ts'
 import { ProbeError } from '../../errors.ts'
 import { openHosts } from '../../remote/open-hosts.ts'
 import { controllerFacts, probeApis } from '../controller.ts'
@@ -10,6 +11,7 @@ import { hasObserved } from './assign-owners.ts'
 import { compileSite, type Entry, inputFor, NO_SITE } from './compile.ts'
 import type { ObservedFacts } from './facts.ts'
 import { sameFacts, watched } from './facts-cache.ts'
+import { inputDirectoriesOf, undeclaredLinks } from './input-links.ts'
 import { type OtherFacts, otherFacts } from './other-facts.ts'
 import { keepsFacts } from './outdated.ts'
 import { isOverloaded } from './overload.ts'
@@ -57,6 +59,7 @@ export const observeAll = async (hostRuns: readonly HostRun[], given: RunInput):
   const hosts = hostRuns.flatMap(({ api, host }) => (api === undefined ? [host] : []))
   await openHosts(hosts, opening, (host) => observeHost(runOf(host), cached.get(host), input))
   await confirmOtherFacts(hostRuns, input)
+  await eachActive(hostRuns, input, (hostRun) => followLinks(hostRun, input))
   await observeUnanswered(hostRuns, input)
   // API resources may depend on the SSH connections, so the controller comes last.
   const controllers = hostRuns.flatMap(({ api, host }) => (api === undefined ? [] : [host]))
@@ -113,6 +116,20 @@ const confirmReplies = async (hostRun: HostRun, input: Observing): Promise<void>
     if (!compileWithFacts(hostRun, input.facts.get(hostRun) as Facts, input) || input.others.isUnconfirmed(hostRun))
       throw new ProbeError('the roles now need the facts of another host', { hint: 'run again' })
   }
+}
+
+/** A role that writes the target of an undeclared link gets a step, as if the link were declared. */
+const followLinks = async (hostRun: HostRun, input: Observing): Promise<void> => {
+  const readers = hostRun.compiled
+    .map(({ resource }) => resource)
+    .filter((resource) => inputDirectoriesOf(resource).length > 0)
+  const links = undeclaredLinks(readers, hostRun.haves, hostRun.site.placed)
+  if (links.size === 0) return
+  hostRun.inputLinks = links
+  compileWithFacts(hostRun, input.facts.get(hostRun) as Facts, input)
+  const things = new Set(readers.map(thingOf))
+  const steps = hostRun.compiled.filter(({ resource }) => things.has(thingOf(resource)))
+  await observeEntries(hostRun, steps, 'probe', input)
 }
 
 const observeController = async (hostRun: HostRun, input: Observing): Promise<void> => {
@@ -213,7 +230,15 @@ const compileWithFacts = (hostRun: HostRun, facts: Facts, input: Observing): boo
   input.leftOut.set(hostRun, leftOut)
   const plays = input.plays.map((play, index) => (input.selected.has(index) ? play : tolerateErrors(play, leftOut)))
   try {
-    const made = compileSite(plays, input.selected, host, input.inventory, input.providers, hostRun.parts.replies)
+    const made = compileSite(
+      plays,
+      input.selected,
+      host,
+      input.inventory,
+      input.providers,
+      hostRun.parts.replies,
+      hostRun.inputLinks,
+    )
     hostRun.site = made.site
     hostRun.compiled = hostRun.removal.addTo(made.entries)
   } catch (error) {

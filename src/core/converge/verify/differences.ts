@@ -4,6 +4,7 @@ import type { CaravanError } from '../../errors.ts'
 import { upwards } from '../../text/paths.ts'
 import { type HostRun, leaveRun, type RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
+import { undeclaredLinks } from '../observe/input-links.ts'
 import { Denied } from '../paths/root-alone.ts'
 import { type Planned, planHost } from '../plan/plan.ts'
 import { driftOf, overruledIn } from '../plan/recurring.ts'
@@ -83,16 +84,24 @@ const warnOfUndone = (entries: readonly Entry[], by: string, advice: string, hos
     })
 }
 
+/** The plan did not know these links of its input directories, for example because a package has just brought them. */
+const newLinkTargets = ({ resource }: Entry, { haves, site, inputLinks }: HostRun): readonly string[] =>
+  [...undeclaredLinks([resource], haves, site.placed).keys()].filter((target) => !inputLinks?.has(target))
+
 /** A second run would repeat the scripts of a sequence. */
 const isLeftToRepeat = (entry: Entry, hostRun: HostRun, { repeat }: RunInput): boolean => {
   const { haves, entries, made } = hostRun
   const have = haves.get(entry.identity)
   const { followsLaterChange } = entry.resource.type.order ?? {}
-  if (repeat === undefined || followsLaterChange === undefined || have === undefined || Unknown.is(have)) return false
+  if (repeat === undefined || have === undefined || Unknown.is(have)) return false
+  const newTargets = newLinkTargets(entry, hostRun)
+  if (followsLaterChange === undefined && newTargets.length === 0) return false
   const later = made
     .slice(made.findIndex(({ identity }) => identity === entry.identity) + 1)
     .map(({ resource }) => resource)
-  return followsLaterChange(have, later) && !entries.some(mayBeUndone) && differencesIn([entry], hostRun).length > 0
+  const isOutdated =
+    followsLaterChange?.(have, later) || later.flatMap(writtenBy).some(({ path }) => newTargets.includes(path))
+  return isOutdated && !entries.some(mayBeUndone) && differencesIn([entry], hostRun).length > 0
 }
 
 /** Fails a host for each resource that differs in its last probe. */

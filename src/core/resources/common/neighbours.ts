@@ -1,5 +1,7 @@
 /** Searches among the declarations of a host. */
+
 import { dirname, resolve } from 'node:path/posix'
+import { amended } from '../../declare/amended.ts'
 import { type Placed, type Resource, writtenBy } from '../../declare/resource.ts'
 import { keysOf, writingAt, writingWithin } from '../../declare/search-keys.ts'
 import { writesIn } from '../../declare/stamps.ts'
@@ -23,6 +25,12 @@ export const writersOf = (paths: readonly string[], site: readonly Placed[]): re
     .filter(({ resource }) => writtenBy(resource).some(({ path }) => wanted.has(path)))
 }
 
+const linkedIn = lookupBy<Placed>(({ linkedFrom = [] }) => linkedFrom)
+
+/** Only the directory is recorded as the input, because an undeclared link may be gone in the next run. */
+const seenThrough = (directory: string, target: Resource): Resource =>
+  amended(target, { watchedStamp: directory, relays: [target] })
+
 /** The declarations of a path in these directories, or of the target of a link there, in their order. */
 export const writersIn = (directories: readonly string[], site: readonly Placed[]): readonly Placed[] => {
   const inside = directories.flatMap((directory) =>
@@ -33,7 +41,15 @@ export const writersIn = (directories: readonly string[], site: readonly Placed[
   const targets = inside.flatMap(({ resource }) =>
     isLink(resource) ? resolve(dirname(resource.id), resource.want.target) : [],
   )
-  return [...new Set([...inside, ...writersOf(targets, site)])].sort(byPosition)
+  const declared = new Set([...inside, ...writersOf(targets, site)])
+  const linked = directories.flatMap((directory) =>
+    linkedIn(site)
+      .filter([directory])
+      .flatMap((placed) =>
+        declared.has(placed) ? [] : { ...placed, resource: seenThrough(directory, placed.resource) },
+      ),
+  )
+  return [...declared, ...linked].sort(byPosition)
 }
 
 /** For each position, that of the next wait in its role, or else the one after the role. */

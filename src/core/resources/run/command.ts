@@ -119,6 +119,7 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
   order: {
     asksProgram: true,
     rechecks: ({ after, on }) => after === undefined || directoriesOf(on).length > 0,
+    directories: ({ on }) => directoriesOf(on),
     isOutdated: ({ on }, follows) => mayFollowWriteIn(directoriesOf(on), follows),
   },
   batches: { requests: (_, { unless }) => requestsOf(unless) },

@@ -143,6 +143,7 @@ export const serviceType: ResourceType<Want, Have> = {
   order: {
     // a link in a directory may lead to any file of the role
     rechecks: (want) => inputDirectories(want).length > 0,
+    directories: (want) => inputDirectories(want),
     isOutdated: (want, follows) => mayFollowWriteIn(inputDirectories(want), follows),
     ifInstalled: (want, have) => [
       ...(want.enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
