@@ -24,7 +24,7 @@ const linksType: ResourceType<object, readonly Link[]> = {
   name: 'links',
   effect: 'none',
   probe: (all) =>
-    `timeout $((60 * \${CARAVAN_SLOW:-1})) find ${words(all.map(({ id }) => id))} -type l -printf '%H\\0%p\\0%l\\0' 2>/dev/null || :`,
+    `timeout $((60 * \${CARAVAN_SLOW:-1})) find ${words(all.map(({ id }) => id))} -type l ! -xtype d -printf '%H\\0%p\\0%l\\0' 2>/dev/null || :`,
   parse: (output, all) => {
     const links = [...output.matchAll(/([^\0]*)\0([^\0]*)\0([^\0]*)\0/g)].map(
       ([, directory, path = '', text = '']) => ({
