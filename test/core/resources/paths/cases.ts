@@ -175,6 +175,7 @@ export const WITHOUT_CASE: Readonly<Record<string, readonly string[]>> = {
   ],
   'it has no state of its own on a host': [
     'src/ansible/tasks/{one-line,stop}',
+    'src/core/converge/observe/input-links',
     'src/core/converge/removal/{look,packaged,relinked}',
     'src/core/resources/unmanaged',
     'src/commands/shared/opposite',
