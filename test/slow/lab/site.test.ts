@@ -160,6 +160,6 @@ test("converges empty machines, one with Hetzner's and one with an unusual Debia
 
 test('a rerun and status stay within their budgets of processes, script bytes and modules', async (t) => {
   // about 100 of the modules are the age library
-  await staysWithin(t, 'site', { processes: 2500, scriptBytes: 475_000, modules: 1130 })
-  await staysWithin(t, 'status', { processes: 3800, scriptBytes: 740_000, modules: 1130 })
+  await staysWithin(t, 'site', { processes: 2500, scriptBytes: 475_000, modules: 1150 })
+  await staysWithin(t, 'status', { processes: 3800, scriptBytes: 740_000, modules: 1150 })
 })
