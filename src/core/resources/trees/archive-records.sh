@@ -2,13 +2,14 @@
 # Root compares an archive's directory with the records, which archive-records.ts explains. Lists of records have plain
 # lines, and all other lines end with a NUL byte.
 . ./archive-files.sh
+. ./archive-keys.sh
 . ./names.sh
 
 # open_records OWNER DIRECTORY RECORD MARKS KEY DECLARED_RECORD…
 # Chooses the archive for the functions below. CARAVAN_STATE_DIRECTORY is for tests that do not run as root.
 open_records() {
   owner=$1 directory=$2 record=${CARAVAN_STATE_DIRECTORY:-}$3 marks=${CARAVAN_STATE_DIRECTORY:-}$4 key=$5
-  declared_records=" ${*:6} "
+  declared_records=" ${*:6} ${caravan_keyless_records-}"
 }
 
 # owner_runs SCRIPT ARGUMENT…
@@ -37,14 +38,7 @@ outside_of() {
 }
 
 # The records that may be of this directory.
-records_here() {
-  local other other_key
-  for other in "${record%/*}"/*.files; do
-    [ -f "$other" ] || continue
-    { read -r _; read -r _ other_key; } <"$other" || continue
-    [ "${other_key:-$key}" != "$key" ] || printf '%s\n' "$other"
-  done
-}
+records_here() { records_with_key "${record%/*}" "$key"; }
 
 # Those of archives that no role declares.
 former_records() {

@@ -5,14 +5,15 @@
  * records lack the key. A directory's marks have a line `MARK  NAME` for each path that an archive wrote there.
  */
 
-import { basename } from 'node:path/posix'
+import { basename, dirname } from 'node:path/posix'
 import { stampOf } from '../../declare/resource.ts'
-import { hostFunctions, sequence } from '../../local/host-script.ts'
+import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote } from '../../remote/shell.ts'
 import { decodeNames } from './names.ts'
 import { type Owned, strictly } from './staging.ts'
 
 const sh = hostFunctions('resources/trees/archive-records.sh')
+const keys = hostFunctions('resources/trees/archive-keys.sh')
 const onHost = hostFunctions('resources/trees/archive-on-host.sh')
 
 export type ArchiveWant = Owned &
@@ -26,8 +27,10 @@ export type ArchiveWant = Owned &
     source?: string
     url?: string
     file?: string
-    /** The ids of the host's other archives. */
+    /** The ids of the other archives in its directory. */
     otherArchives: readonly string[]
+    /** The ids of all archives of the host. */
+    hostArchives?: ReadonlySet<string>
     /** The paths in the directory that other resources declare as a whole, as `./a/b`. */
     declaredByOthers: readonly string[]
   }>
@@ -61,6 +64,12 @@ export const placesOf = (id: string, { owner, path }: ArchiveWant): readonly str
 export const withRecords = (id: string, want: ArchiveWant, ...scripts: readonly string[]): string => {
   const declared = [id, ...want.otherArchives].map((archive) => basename(recordOf(archive)))
   return strictly(sequence(sh.call('open_records', ...placesOf(id, want), ...declared), ...scripts))
+}
+
+/** Precedes `probeArchive`. A record without a key may be of any directory, so the probe must know which are declared. */
+export const findKeyless = (hostArchives: Iterable<string>): string => {
+  const names = [...hostArchives].map((archive) => basename(recordOf(archive)))
+  return compose`export caravan_keyless_records="$(${keys.call('keyless_among', dirname(recordOf('')), names.join(' '))}\n)"`
 }
 
 /** Exports `archive_sum` for an archive of the host. */

@@ -12,7 +12,9 @@ import {
   type Written,
   writtenBy,
 } from '../../declare/resource.ts'
-import { followsType, ofType, writingWithin } from '../../declare/search-keys.ts'
+import { followsType, writingAt, writingWithin } from '../../declare/search-keys.ts'
+import { cachedFor } from '../../local/cached.ts'
+import { sequence } from '../../local/host-script.ts'
 import { count } from '../../text/layout.ts'
 import { checkUrl } from '../artifact/declared.ts'
 import { checkPath, declarationError, nameOf } from '../common/declared.ts'
@@ -23,7 +25,14 @@ import { followsWriteOf } from '../common/writes-any.ts'
 import { filledThing } from '../files/removal.ts'
 import { withUnmanaged } from '../unmanaged.ts'
 import { applyArchive } from './archive-apply.ts'
-import { type ArchiveHave, type ArchiveWant, headerOf, parseArchive, probeArchive } from './archive-records.ts'
+import {
+  type ArchiveHave,
+  type ArchiveWant,
+  findKeyless,
+  headerOf,
+  parseArchive,
+  probeArchive,
+} from './archive-records.ts'
 import { pathIn, rowsLost, summaryOf } from './names.ts'
 import { checkSource, refuseVaultAt, sumOf } from './source.ts'
 import { OWNER, type OwnerOptions, ownedOf, writesInto } from './staging.ts'
@@ -64,6 +73,10 @@ const diff = (want: ArchiveWant, { unpacked, missing, edited }: ArchiveHave): re
 const isLeftOut = ({ becomes, edits, isInitial }: Written, isUnmanaged: boolean): boolean =>
   becomes === 'nothing' || (becomes === 'a file' && (!edits || Boolean(isInitial) || isUnmanaged))
 
+const archivesIn = cachedFor(
+  (resources: readonly Resource[]) => new Set(resources.flatMap(({ type, id }) => (type.name === 'archive' ? id : []))),
+)
+
 /** Leaves out the files that other resources declare, such as an installer that is `absent`. */
 const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): ArchiveWant => {
   const { want } = archive
@@ -76,14 +89,19 @@ const among = (archive: Resource<ArchiveWant>, resources: readonly Resource[]): 
     .flatMap((resource) => writtenBy(resource).filter((written) => isLeftOut(written, !isDeclared(resource))))
     .filter(({ path }) => path.startsWith(`${want.path}/`) && !path.endsWith('/'))
     .map(({ path }) => `.${path.slice(want.path.length)}`)
-  const otherArchives = neighboursWith(ofType('archive')).map(({ id }) => id)
-  return { ...want, otherArchives, declaredByOthers }
+  const otherArchives = neighboursWith(writingAt(want.path)).flatMap(({ type, id }) =>
+    type.name === 'archive' ? id : [],
+  )
+  return { ...want, otherArchives, hostArchives: archivesIn(withUnmanaged(resources)), declaredByOthers }
 }
+
+const each = eachProbe<ArchiveWant, ArchiveHave>('archive', probeArchive, parseArchive)
 
 export const archiveType: ResourceType<ArchiveWant, ArchiveHave> = {
   name: 'archive',
   effect: codeUnlessNew,
-  ...eachProbe<ArchiveWant, ArchiveHave>('archive', probeArchive, parseArchive),
+  probe: (all) => sequence(findKeyless(all[0]?.want.hostArchives ?? []), each.probe(all)),
+  parse: each.parse,
   diff: (want, have, plan) => {
     const changes = diff(want, have)
     if (want.file !== undefined && changes.length > 0)

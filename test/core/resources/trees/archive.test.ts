@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { stampOf } from '../../../../src/core/declare/resource.ts'
 import { absent, archive, command, file, line } from '../../../../src/core/index.ts'
 import { unmanaged } from '../../../../src/core/resources/unmanaged.ts'
 import { needs } from '../../../programs/needs.ts'
 import { serve, sha256 } from '../../artifacts/server.ts'
+import { toyHost, toyRun } from '../../converge/toy.ts'
 import { myName as owner } from '../law.ts'
 import { wrongTable } from '../tables.ts'
 import { wholeRuns } from '../whole-run.ts'
@@ -152,6 +154,32 @@ test('reads the records of f60273a6, whose rollback did nothing', async (t) => {
   const back = await run([wiki(1)])
   t.deepEqual([back.errors, lossesIn(back)], [[], [`${at}/wiki/config.php`]])
   t.is(await shell('cat wiki/app.php'), 'version 1')
+})
+
+test('keeps an edit although the record of f60273a6 for another directory is newer', async (t) => {
+  const { at, shell, converge } = await releases(t)
+  const wikis = ['one', 'two'].map((name) => archive(`${at}/${name}`, { source: `${at}/wiki-1.tgz`, strip: 1, owner }))
+  for (const { id, want } of wikis) {
+    const record = stampOf(id).replace('/var/lib/caravan', `${at}/lib`)
+    await shell(`mkdir -p "$(dirname ${record})"; sleep 0.02; cp -a wiki-1 ${want.path}
+{ printf '%s\\n' 'sha256 ${want.sha256.slice(0, 16)}, strip 1, for ${owner}' ${want.sha256}; cd wiki-1; find . -print0; } >${record}.files`)
+  }
+  await shell('echo mine >one/config.php')
+  t.deepEqual(await converge(...wikis), [])
+  t.is(await shell('cat one/config.php'), 'mine')
+})
+
+test('the probe names a record as often beside many archives in other directories as beside one', async (t) => {
+  const countBeside = async (others: number) => {
+    const host = toyHost(t)
+    const names = Array.from({ length: others + 1 }, (_, index) => `${host.dir}/${index}`)
+    const archives = names.map((path) => archive(path, { path: `${path}.tar`, owner }))
+    await toyRun([host], { apps: () => archives }, { check: true })
+    return host.scripts.join().split(basename(stampOf(archives[0]?.id ?? ''))).length - 1
+  }
+  const few = await countBeside(1)
+  t.true(few > 0)
+  t.is(await countBeside(4), few)
 })
 
 needs('root')('gives its group only to its own files and directories', async (t) => {
