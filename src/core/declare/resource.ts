@@ -141,6 +141,8 @@ export type Placed<Want = Resource['want']> = Readonly<{
   role: string
   position: number
   isSelected: boolean
+  /** Its role is imported. */
+  isImported?: boolean | undefined
   /** The input directories in which the host has an undeclared link to its path. */
   linkedFrom?: readonly string[]
 }>
@@ -541,6 +543,8 @@ export const thingOf = ({ type, id }: Resource): string => type.owners?.identity
 /** A resource's unique key on its host. */
 export const identityOf = (resource: Resource): string =>
   resource.step === undefined ? thingOf(resource) : `step ${resource.step} of ${thingOf(resource)}`
+
+export const isOfFiles = ({ type, effect }: Resource): boolean => (effect ?? type.effect) === 'files'
 
 /** `type id`, for display. Escape it before printing it to a terminal. */
 export const describe = ({ type, id }: Resource): string => `${type.name} ${id}`

@@ -6,7 +6,7 @@ import { mergeLater, mergeResources, namedBy } from '../../declare/merge.ts'
 import { declaredIn, type Play, playsOfHost } from '../../declare/play.ts'
 import { ifAvailable } from '../../declare/private-network.ts'
 import { noProviders, type Providers } from '../../declare/providers.ts'
-import { describe, identityOf, type Placed, type Resource, thingOf, writtenBy } from '../../declare/resource.ts'
+import { describe, identityOf, type Placed, type Resource, thingOf } from '../../declare/resource.ts'
 import { ownVarsOf, type RoleInput, secretsWith } from '../../declare/role.ts'
 import { inSteps } from '../../declare/steps.ts'
 import { ConflictError, DeclarationError } from '../../errors.ts'
@@ -14,7 +14,7 @@ import type { Inventory } from '../../inventory/read.ts'
 import { misplaced } from '../paths/root-alone.ts'
 import { type Declarations, type Declared, withAllMistakes } from './all-mistakes.ts'
 import { forImage, isImage } from './image.ts'
-import type { InputLinks } from './input-links.ts'
+import { type InputLinks, linkedFrom } from './input-links.ts'
 import { serverHealth } from './server-health.ts'
 
 export type Entry = Readonly<{
@@ -101,9 +101,7 @@ export const compileSite = (
       else merged.set(entry.identity, entry)
       if (whole !== undefined && !parts.has(whole)) parts.set(whole, entry)
       const placed = { resource, play: index, role: entry.role, position: site.length, isSelected: selected.has(index) }
-      site.push(
-        links ? { ...placed, linkedFrom: writtenBy(resource).flatMap(({ path }) => links.get(path) ?? []) } : placed,
-      )
+      site.push({ ...placed, isImported: play.role.isImported, ...(links && linkedFrom(resource, links)) })
     }
   }
   for (const [identity, later] of Map.groupBy(repeated, (entry) => entry.identity)) {
@@ -121,7 +119,7 @@ export const compileSite = (
   const readingReplies = new Set(roles.flatMap((role) => (readsReplies(role) ? role.index : [])))
   const isComplete = roles.length === playsOfHost(plays, host, inventory).length
   return {
-    entries: buildEntries(site, { merged, parts, wanted }, plays),
+    entries: buildEntries(site, { merged, parts, wanted }),
     site: { placed: site, readingReplies, isComplete },
   }
 }
@@ -179,11 +177,7 @@ const newPass = (
 /** By identity: each thing, a part of each whole, and the things of the roles that are on. */
 type Things = Readonly<Record<'merged' | 'parts', ReadonlyMap<string, Entry>> & { wanted: ReadonlySet<string> }>
 
-const buildEntries = (
-  site: readonly Placed[],
-  { merged, parts, wanted }: Things,
-  plays: readonly Play[],
-): readonly Entry[] => {
+const buildEntries = (site: readonly Placed[], { merged, parts, wanted }: Things): readonly Entry[] => {
   const declared = [...merged.values()].map(({ resource }) => resource)
   const isDeclared = (input: Resource) => merged.has(identityOf(input)) || parts.has(identityOf(input))
   const steps = inSteps(site, (identity) => (merged.get(identity) as Entry).resource)
@@ -191,12 +185,11 @@ const buildEntries = (
     site.filter(({ resource, isSelected }) => isSelected && resource.stampsToRenew),
     ({ resource }) => thingOf(resource),
   )
-  return steps.map(({ play, role, position, resource: step }) => {
+  return steps.map(({ play, role, position, isImported, resource: step }) => {
     // a step may do the work of later declarations too
     const stampsToRenew = signalling
       .get(thingOf(step))
       ?.flatMap((own) => (own.position < position ? [] : (own.resource.stampsToRenew ?? [])))
-    const isImported = plays[play]?.role.isImported
     const own = adaptToOthers(stampsToRenew ? amended(step, { stampsToRenew }) : step, declared)
     // the role at this place decides, because another role may have declared the thing first
     const resource: Resource = isImported ? amended(own, { sequence: { ...own.sequence, onDifference: 'warn' } }) : own

@@ -62,6 +62,10 @@ export const undeclaredLinks = (
   return new Map(byTarget.map(([target, own]) => [target, own.map(({ directory }) => directory)]))
 }
 
+export const linkedFrom = (resource: Resource, links: InputLinks): Pick<Placed, 'linkedFrom'> => ({
+  linkedFrom: writtenBy(resource).flatMap(({ path }) => links.get(path) ?? []),
+})
+
 const pathsIn = cachedFor(
   (site: readonly Placed[]) => new Set(site.flatMap(({ resource }) => writtenBy(resource)).map(({ path }) => path)),
 )

@@ -1,6 +1,6 @@
 /** Which observations of a host the run's own changes may have outdated. */
 import { basename } from 'node:path/posix'
-import { Unknown } from '../../declare/resource.ts'
+import { isOfFiles, Unknown } from '../../declare/resource.ts'
 import { upwards } from '../../text/paths.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
 import type { Entry } from './compile.ts'
@@ -26,9 +26,7 @@ const touching = (changed: readonly string[]) => {
     above.has(path) || names.has(basename(path)) || paths.has('/') || upwards(path).some((one) => paths.has(one))
 }
 
-const isOfFiles = ({ resource }: Entry): boolean => (resource.effect ?? resource.type.effect) === 'files'
-
-const changesOnlyFiles = (entry: Entry): boolean => isOfFiles(entry) && entry.resource.deadMan === undefined
+const changesOnlyFiles = (entry: Entry): boolean => isOfFiles(entry.resource) && entry.resource.deadMan === undefined
 
 /** Undefined: the changes on this host may have affected anything. */
 const changedPaths = ({ made, stale, linkedInputs = [] }: HostRun) => {
@@ -51,7 +49,7 @@ export const outdatedAmong = (entries: readonly Entry[], hostRun: HostRun): read
       approved.has(entry.identity) ||
       !haves.has(entry.identity) ||
       entry.resource.one ||
-      isOfFiles(entry) ||
+      isOfFiles(entry.resource) ||
       (observedBy(entry, haves.get(entry.identity))?.some(isTouched) ?? true),
   )
 }

@@ -8,6 +8,7 @@ import {
   declare,
   describe,
   identityOf,
+  isOfFiles,
   type PlanSoFar,
   type Resource,
   type ResourceType,
@@ -51,7 +52,7 @@ const applyService = ({ id, want, have, changes, isImported, untilNext }: Applyi
     // Ansible leaves the former links
     formerLinks: Unknown.is(have) || isImported ? [] : have.links,
     mayFail: handsStartOn(want, changes),
-    isFollowed: untilNext?.().every(({ type, effect = type.effect }) => effect === 'files') ?? false,
+    isFollowed: untilNext?.().every(isOfFiles) ?? false,
     noBlock: want.noBlock ?? false,
     reloadFirst: want.reloadBeforeRestart,
     validate: want.validate,

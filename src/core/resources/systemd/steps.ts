@@ -9,6 +9,7 @@ import { byPosition, placesAfter, writersIn } from '../common/neighbours.ts'
 import { startingOptionOf } from './mask.ts'
 import { pathsOf, watchedBy } from './observe.ts'
 import type { ServiceWant as Want } from './options.ts'
+import { withShortSeries } from './series.ts'
 
 type Step = Placed<Want>
 
@@ -26,9 +27,10 @@ export const mergeServices = (first: Want, second: Want): Want | undefined => {
 export const serviceSteps = (declarations: readonly Step[], site: readonly Placed[], merged: Want) => {
   const wants = declarations.map(({ resource }) => resource.want)
   if (wants.length === 1 && directoriesOf(inputsIn(merged)).length === 0) return undefined
-  const steps = [...declarations, ...impliedSteps(declarations, site)]
+  const own = withShortSeries(declarations, site)
+  const steps = [...own, ...impliedSteps(own, site)]
     .sort(byPosition)
-    .map((step) => withWant(step, { ...withUnitOptions(step, declarations, merged), ...inputsAt(step, wants, site) }))
+    .map((step) => withWant(step, { ...withUnitOptions(step, own, merged), ...inputsAt(step, wants, site) }))
   const watched = watchedBy([...wants, ...steps.map(({ resource }) => resource.want)])
   return withLaterRoles(withLaterStarts(withoutRepeats(steps, addsNothing), site)).map((step) =>
     withWant(step, { ...step.resource.want, watched, leftToLater: writtenLater(step, site) }),

@@ -1,0 +1,43 @@
+/** A loop may declare a unit after each of hundreds of files. Only files lie between those steps, so one can serve many. */
+import { isDeepStrictEqual } from 'node:util'
+import { isOfFiles, type Placed, writtenBy } from '../../declare/resource.ts'
+import { withWant } from '../../declare/steps.ts'
+import type { ServiceWant } from './options.ts'
+
+type Step = Placed<ServiceWant>
+
+const optionsOf = ({ resource: { want } }: Step): ServiceWant => ({ ...want, restartOn: [], reloadOn: [] })
+
+/** A restart may empty the unit's directory in /run. */
+const isIndifferent = ({ resource }: Placed): boolean =>
+  isOfFiles(resource) && writtenBy(resource).every(({ path }) => !/^(\/var)?\/run\//.test(path))
+
+/** An imported role restarts as often as Ansible, and a mount's files depend on what is mounted. */
+const continues = (earlier: Step, step: Step, site: readonly Placed[]): boolean => {
+  if (step.isImported || step.play !== earlier.play || !step.resource.id.endsWith('.service')) return false
+  for (let position = earlier.position + 1; position < step.position; position++)
+    if (!isIndifferent(site[position] as Placed)) return false
+  return isDeepStrictEqual(optionsOf(earlier), optionsOf(step))
+}
+
+/** The first of a series stays, because it may start the unit. The last takes over the inputs of those between. */
+const shortened = (series: readonly Step[]): readonly Step[] => {
+  if (series.length <= 2) return series
+  const [first, ...rest] = series as readonly [Step, ...Step[]]
+  const last = rest.at(-1) as Step
+  const inputsIn = (list: 'restartOn' | 'reloadOn') => rest.flatMap(({ resource }) => resource.want[list] ?? [])
+  return [
+    first,
+    withWant(last, { ...last.resource.want, restartOn: inputsIn('restartOn'), reloadOn: inputsIn('reloadOn') }),
+  ]
+}
+
+export const withShortSeries = (declarations: readonly Step[], site: readonly Placed[]): readonly Step[] => {
+  const all: Step[][] = []
+  for (const step of declarations) {
+    const series = all.at(-1)
+    if (series !== undefined && continues(series.at(-1) as Step, step, site)) series.push(step)
+    else all.push([step])
+  }
+  return all.flatMap(shortened)
+}

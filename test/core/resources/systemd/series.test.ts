@@ -1,0 +1,81 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { compile } from '../../../../src/core/converge/observe/compile.ts'
+import type { Resource } from '../../../../src/core/declare/resource.ts'
+import { command, file, service } from '../../../../src/core/index.ts'
+import { systemctlIn } from '../../../stand-ins/systemctl.ts'
+import { planned, toyHost, toyInput, toyRun } from '../../converge/toy.ts'
+
+/** `read` has a line for each start and reload, with the sites that the unit then found. */
+const hostOf = (t: ExecutionContext) => {
+  const host = toyHost(t)
+  const at = (name: string) => join(host.dir, name)
+  const reading = `! grep -rqs typo ${at('sites')} && { cat ${at('sites')}/*; echo; } >>${at('read')}`
+  systemctlIn(at('bin'), { 'toy.service': { restart: reading, reload: reading } })
+  mkdirSync(at('sites'))
+  const run = async (texts: readonly string[]) => {
+    writeFileSync(at('read'), '')
+    const sites = texts.flatMap((content, index) => {
+      const site = file(at(`sites/${index}`), { content })
+      return [site, service('toy', { running: true, reloadOn: [site] })]
+    })
+    const ran = await toyRun([host], { sites: () => sites }, { undoes: true })
+    return { ...ran, read: readFileSync(at('read'), 'utf8').split('\n').slice(0, -1) }
+  }
+  return { at, run }
+}
+
+test('a unit that a loop declares after each file starts at the first, and reloads once for the others', async (t) => {
+  const { run } = hostOf(t)
+  t.like(await run([...'abcde']), { exit: 0, read: ['a', 'abcde'] })
+  t.deepEqual(planned(await run([...'abcde'])), [])
+  for (const sites of ['aBcde', 'abcde', 'abCDe']) t.deepEqual((await run([...sites])).read, [sites])
+})
+
+test('the next run reloads for a file in the middle of a loop that changed by hand and back', async (t) => {
+  const { at, run } = hostOf(t)
+  await run([...'abcde'])
+  writeFileSync(at('sites/2'), 'C')
+  t.deepEqual((await run([...'abCde'])).read, ['abCde'])
+})
+
+test('a broken file in the middle of a loop is undone with its neighbours', async (t) => {
+  const { at, run } = hostOf(t)
+  await run([...'abcd'])
+  t.is((await run(['a', 'B', 'typo', 'd', 'e'])).exit, 1)
+  t.deepEqual(
+    [1, 2].map((index) => readFileSync(at(`sites/${index}`), 'utf8')),
+    ['b', 'c'],
+  )
+  t.false(existsSync(at('sites/4')))
+  t.is((await run([...'aBCde'])).read.at(-1), 'aBCde')
+})
+
+type Loop = Readonly<{ unit?: string; between?: (index: number) => Resource; validate?: boolean; isImported?: true }>
+
+const KEPT: Readonly<Record<string, Loop>> = {
+  'a command lies between them': { between: (index) => command(`c${index}`, { run: 'true', unless: 'test -e /a' }) },
+  'another unit lies between them': { between: (index) => service(`other${index}`, { running: true }) },
+  'a file in /run lies between them': { between: (index) => file(`/run/toy/${index}`, { content: '' }) },
+  'their options differ': { validate: true },
+  'the unit is a mount': { unit: 'srv.mount' },
+  'the role is imported': { isImported: true },
+}
+
+const countSteps = (t: ExecutionContext, { unit = 'toy.service', between, validate, isImported }: Loop): number => {
+  const loop = [0, 1, 2, 3].flatMap((index) => {
+    const site = file(`/etc/toy/${index}`, { content: '' })
+    const options = { restartOn: [site], ...(validate && { validate: `test -e ${site.id}` }) }
+    return [site, ...(between ? [between(index)] : []), service(unit, options)]
+  })
+  const toy = toyHost(t)
+  const { plays, selected, inventory } = toyInput([toy], { sites: () => loop }).input
+  const own = plays.map((play) => ({ ...play, role: { ...play.role, ...(isImported && { isImported }) } }))
+  const entries = compile(own, selected, { ...toy.host, facts: { arch: 'amd64' } } as never, inventory)
+  return entries.filter(({ resource }) => resource.id === unit).length
+}
+
+for (const [reason, loop] of Object.entries(KEPT))
+  test(`each declaration of a unit stays a step if ${reason}`, (t) =>
+    t.deepEqual([countSteps(t, loop), countSteps(t, {})], [4, 2]))
