@@ -193,7 +193,7 @@ export type HostRun = {
   /** The targets of the links among the files that facts and probes read. */
   linkedInputs?: readonly string[]
   /** The undeclared links that its resources were compiled with. */
-  inputLinks?: InputLinks
+  compiledLinks?: InputLinks
   haves: Haves
   /** The observations of the checks after the run's last change. After a change of files alone, they have the final probe. */
   finalLook?: Haves | undefined

@@ -453,7 +453,7 @@ type Order<Want, Have> = Readonly<{
   ifInstalled?: (want: Want, have: Have) => readonly Change[]
   /** True if any earlier change of its role may outdate it. `apply` then runs, and may print `NOT_NEEDED` alone. */
   rechecks?: (want: Want) => boolean
-  /** @internal The directories whose files it follows, also through links. */
+  /** @internal The directories whose files it follows, also through links. A change that may write there outdates it. */
   directories?: (want: Want) => readonly string[]
   /** Like `rechecks`, for certain changes in any play. */
   isOutdated?: (want: Want, follows: Follows) => boolean

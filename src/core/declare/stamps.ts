@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto'
-import { join } from 'node:path/posix'
 import { amended } from './amended.ts'
 import { type Follows, type Resource, stamped, writtenBy } from './resource.ts'
-import { directoriesAbove, RUNNING_PROGRAM, runsProgram, writingAt, writingWithin } from './search-keys.ts'
+import { directoriesAbove, writingWithin } from './search-keys.ts'
 
 /** The directory of the change stamps. A missing stamp is not part of any digest. */
 export const STAMPS = '/var/lib/caravan/changed/by-type'
@@ -51,15 +50,7 @@ export const writesIn = (directories: readonly string[], resource: Resource): bo
 export const followsWriteIn = (directories: readonly string[], follows: Follows | undefined): boolean =>
   follows?.((earlier) => writesIn(directories, earlier), directories.map(writingWithin)) ?? false
 
-/** Like `followsWriteIn`, and also true for a tree around them and for a program. */
-export const mayFollowWriteIn = (directories: readonly string[], follows: Follows): boolean =>
-  followsWriteIn(directories, follows) ||
-  directories.some((directory) =>
-    follows(
-      (earlier) => runsProgram(earlier) || writtenBy(earlier).some(({ path }) => directory.startsWith(join(path, '/'))),
-      [RUNNING_PROGRAM, ...directoriesAbove(directory).map(writingAt)],
-    ),
-  )
+export const inputDirectoriesOf = ({ type, want }: Resource): readonly string[] => type.order?.directories?.(want) ?? []
 
 /** The paths that show a change of these inputs. */
 export const inputPathsOf = (inputs: readonly Resource[]): readonly string[] =>

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { followsIn } from '../../../src/core/converge/plan/follows.ts'
-import { declare, type Follows, type Resource } from '../../../src/core/declare/resource.ts'
+import { followsIn, isOutdatedAfter } from '../../../src/core/converge/plan/follows.ts'
+import { declare, type Resource } from '../../../src/core/declare/resource.ts'
 import {
   archive,
   authorizedKey,
@@ -21,13 +21,11 @@ import { noteType, toyHost, toyRun } from './toy.ts'
 
 const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA'
 
-const isOutdated = ({ type, want }: Resource, follows: Follows) => type.order?.isOutdated?.(want, follows)
-
 test('a key is outdated by the later changes of a growing plan: the home of its user, and sshd_config', (t) => {
   const planned: { resource: Resource }[] = []
   const outdatedAfter = (resource: Resource) => {
     planned.push({ resource })
-    return ['ada', 'bob'].filter((name) => isOutdated(authorizedKey(name, KEY), followsIn(planned)))
+    return ['ada', 'bob'].filter((name) => isOutdatedAfter(authorizedKey(name, KEY), followsIn(planned)))
   }
   t.deepEqual(outdatedAfter(file('/etc/motd', { content: '' })), [])
   t.deepEqual(outdatedAfter(user('ada', { shell: '/bin/sh' })), [])
@@ -62,8 +60,8 @@ test('the keys of a search cover each change that passes its test', (t) => {
     ...packages([{ name: 'sl', latest: true }]),
   ]
   for (const reader of readers) {
-    const withKeys = changes.filter((resource) => isOutdated(reader, followsIn([{ resource }])))
-    const withoutKeys = changes.filter((resource) => isOutdated(reader, (passes) => passes(resource)))
+    const withKeys = changes.filter((resource) => isOutdatedAfter(reader, followsIn([{ resource }])))
+    const withoutKeys = changes.filter((resource) => isOutdatedAfter(reader, (passes) => passes(resource)))
     t.deepEqual(withKeys, withoutKeys, reader.type.name)
     t.not(withKeys.length, 0, reader.type.name)
   }

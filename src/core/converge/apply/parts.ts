@@ -1,10 +1,12 @@
 /** A play with inquiries is applied in parts, because a change may alter the reply to a later inquiry. */
+
 import { creates, type Resource, thingOf, writtenBy } from '../../declare/resource.ts'
 import type { HostRun, RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
 import { observeEntries } from '../observe/observe.ts'
 import { outdatedAmong } from '../observe/outdated.ts'
 import { settleReplies } from '../observe/replies.ts'
+import { isOutdatedAfter } from '../plan/follows.ts'
 import { type HostPlan, type Planned, planHost } from '../plan/plan.ts'
 import { overruledIn } from '../plan/recurring.ts'
 
@@ -28,9 +30,9 @@ const isOutdated = (resource: Resource, own: Planned | undefined, changing: Read
 
 /** Whether one of these changes outdates the resource. A script would notify before it finds the work needless. */
 const isCheckedAgain = (resource: Resource, earlier: () => readonly Entry[]): boolean => {
-  const { type, want, endsPart, stampsToRenew, sequence } = resource
+  const { endsPart, stampsToRenew, sequence } = resource
   if (sequence?.isOpaque || !(endsPart || stampsToRenew)) return false
-  return type.order?.isOutdated?.(want, (test) => earlier().some((change) => test(change.resource))) ?? false
+  return isOutdatedAfter(resource, (test) => earlier().some((change) => test(change.resource)))
 }
 
 /** Its script looks at the host's accounts itself. */

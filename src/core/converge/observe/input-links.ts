@@ -12,6 +12,7 @@ import {
   type ResourceType,
   writtenBy,
 } from '../../declare/resource.ts'
+import { inputDirectoriesOf } from '../../declare/stamps.ts'
 import { cachedFor } from '../../local/cached.ts'
 import { words } from '../../remote/shell.ts'
 
@@ -40,11 +41,13 @@ const linksType: ResourceType<object, readonly Link[]> = {
   apply: () => '',
 }
 
-export const inputDirectoriesOf = ({ type, want }: Resource): readonly string[] => type.order?.directories?.(want) ?? []
-
-/** They travel with each probe of these resources. */
-export const linkProbesFor = (resources: readonly Resource[]): readonly Resource[] =>
+const linkProbesFor = (resources: readonly Resource[]): readonly Resource[] =>
   [...new Set(resources.flatMap(inputDirectoriesOf))].map((directory) => declare(linksType, directory, {}))
+
+export const withLinkProbes = (resources: readonly Resource[]): readonly Resource[] => [
+  ...resources,
+  ...linkProbesFor(resources),
+]
 
 /** The observed links in the input directories of these resources that the site does not declare, to paths that it does. */
 export const undeclaredLinks = (

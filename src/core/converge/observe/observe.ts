@@ -3,6 +3,7 @@ import type { Facts, FactsOf, Host } from '../../declare/host.ts'
 import { type Play, playsOfHost } from '../../declare/play.ts'
 import { noProviders } from '../../declare/providers.ts'
 import { thingOf } from '../../declare/resource.ts'
+import { inputDirectoriesOf } from '../../declare/stamps.ts'
 import { ProbeError } from '../../errors.ts'
 import { openHosts } from '../../remote/open-hosts.ts'
 import { controllerFacts, probeApis } from '../controller.ts'
@@ -11,7 +12,7 @@ import { hasObserved } from './assign-owners.ts'
 import { compileSite, type Entry, inputFor, NO_SITE } from './compile.ts'
 import type { ObservedFacts } from './facts.ts'
 import { sameFacts, watched } from './facts-cache.ts'
-import { inputDirectoriesOf, undeclaredLinks } from './input-links.ts'
+import { undeclaredLinks } from './input-links.ts'
 import { type OtherFacts, otherFacts } from './other-facts.ts'
 import { keepsFacts } from './outdated.ts'
 import { isOverloaded } from './overload.ts'
@@ -125,7 +126,7 @@ const followLinks = async (hostRun: HostRun, input: Observing): Promise<void> =>
     .filter((resource) => inputDirectoriesOf(resource).length > 0)
   const links = undeclaredLinks(readers, hostRun.haves, hostRun.site.placed)
   if (links.size === 0) return
-  hostRun.inputLinks = links
+  hostRun.compiledLinks = links
   compileWithFacts(hostRun, input.facts.get(hostRun) as Facts, input)
   const things = new Set(readers.map(thingOf))
   const steps = hostRun.compiled.filter(({ resource }) => things.has(thingOf(resource)))
@@ -237,7 +238,7 @@ const compileWithFacts = (hostRun: HostRun, facts: Facts, input: Observing): boo
       input.inventory,
       input.providers,
       hostRun.parts.replies,
-      hostRun.inputLinks,
+      hostRun.compiledLinks,
     )
     hostRun.site = made.site
     hostRun.compiled = hostRun.removal.addTo(made.entries)

@@ -13,7 +13,7 @@ import { printRecords, type Records, recordsIn } from '../script/records.ts'
 import { parseUndoRecords, type UndoRecords } from '../script/undos.ts'
 import { factsFragmentOf, type ObservedFacts, parseFacts, vitalsOf } from './facts.ts'
 import { placesIdentity, secretIdentity } from './identities.ts'
-import { linkProbesFor } from './input-links.ts'
+import { withLinkProbes } from './input-links.ts'
 import { observeApart } from './local-limits.ts'
 import { parseLoad, type Strain } from './overload.ts'
 import { type Batch, batchesOf, frameNames, parseTimes, probeScript, shownProbe } from './probe-script.ts'
@@ -48,7 +48,7 @@ export const probe = async (
   purpose?: Purpose,
 ): Promise<Probe> => {
   const { together, apart } = await splitByLocalLimits(host, transport, resources)
-  const batches = batchesOf([...together, ...linkProbesFor(together)], purpose)
+  const batches = batchesOf(withLinkProbes(together), purpose)
   const facts = sequence(factsFragmentOf(host), printRecords())
   const { frames, result, parts, load, sent, arrived } = await runProbeScript(host, transport, facts, batches)
   const output = requireOutput(frames.get(0), 'facts', result.stderr)
@@ -65,7 +65,7 @@ export const probeAgain = async (
   resources: readonly Resource[],
 ): Promise<Pick<Probe, 'haves' | 'parts'>> => {
   const { together, apart } = await splitByLocalLimits(host, transport, resources)
-  const { parts, haves } = await probeTogether(host, transport, [...together, ...linkProbesFor(together)])
+  const { parts, haves } = await probeTogether(host, transport, withLinkProbes(together))
   return { parts, haves: new Map([...haves, ...apart]) }
 }
 

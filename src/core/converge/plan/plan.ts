@@ -25,17 +25,16 @@ import {
   wasDown,
   writtenBy,
 } from '../../declare/resource.ts'
-import { keysOf, writingAt } from '../../declare/search-keys.ts'
+import { writingAt } from '../../declare/search-keys.ts'
 import type { Thing } from '../../declare/thing.ts'
 import { asCaravanError, type CaravanError, ForeignError, ProbeError } from '../../errors.ts'
 import { cachedFor } from '../../local/cached.ts'
-import { lookupBy } from '../../local/lookup.ts'
 import { type Entry, originOf } from '../observe/compile.ts'
 import { NEEDS_ROOT, NO_SYSTEMD } from '../observe/local-limits.ts'
 import { writesPrivateFile } from '../observe/private-files.ts'
 import { type Haves, heldSecretIn, placesIn } from '../observe/probe.ts'
 import { refuseObstacles } from '../paths/obstacles.ts'
-import { followsIn } from './follows.ts'
+import { entriesIn, followsIn, isOutdatedAfter } from './follows.ts'
 import { withoutPrivateText } from './private-text.ts'
 import { cannotObserve, type Earlier, mayBecomeObservable } from './unobserved.ts'
 
@@ -334,7 +333,7 @@ const planRecheck = (
   const isOutdated =
     (followsChange && type.order?.rechecks?.(want)) ||
     (type.name !== 'block' && !entry.resource.removes && losingBlocks.has(wholeOf(entry.resource) ?? '')) ||
-    type.order?.isOutdated?.(want, followsIn(planned))
+    isOutdatedAfter(entry.resource, followsIn(planned))
   return isOutdated ? { ...entry, kind: 'provisional', changes: [RECHECK], have, isRecheck: true } : undefined
 }
 
@@ -342,8 +341,6 @@ const planUnobserved = (entry: Entry, state: Pick<Change, 'from' | 'was'>, have:
   const kind = entry.resource.type.waits ? 'wait' : 'provisional'
   return { ...entry, kind, changes: [{ property: 'state', ...state, to: 'as declared' }], have }
 }
-
-const entriesIn = lookupBy<Entry>(({ resource }) => keysOf(resource))
 
 /** Leaves out a path that another resource writes, such as the site's own drop-in. */
 const findForeignChanges = (

@@ -85,8 +85,8 @@ const warnOfUndone = (entries: readonly Entry[], by: string, advice: string, hos
 }
 
 /** The plan did not know these links of its input directories, for example because a package has just brought them. */
-const newLinkTargets = ({ resource }: Entry, { haves, site, inputLinks }: HostRun): readonly string[] =>
-  [...undeclaredLinks([resource], haves, site.placed).keys()].filter((target) => !inputLinks?.has(target))
+const newLinkTargets = ({ resource }: Entry, { haves, site, compiledLinks }: HostRun): readonly string[] =>
+  [...undeclaredLinks([resource], haves, site.placed).keys()].filter((target) => !compiledLinks?.has(target))
 
 /** A second run would repeat the scripts of a sequence. */
 const isLeftToRepeat = (entry: Entry, hostRun: HostRun, { repeat }: RunInput): boolean => {

@@ -5,7 +5,6 @@ import { amended } from '../../declare/amended.ts'
 import { type Placed, type Resource, writtenBy } from '../../declare/resource.ts'
 import { keysOf, writingAt, writingWithin } from '../../declare/search-keys.ts'
 import { writesIn } from '../../declare/stamps.ts'
-import { cachedFor } from '../../local/cached.ts'
 import { lookupBy } from '../../local/lookup.ts'
 
 export const resourcesIn = lookupBy<Resource>(keysOf)
@@ -50,28 +49,4 @@ export const writersIn = (directories: readonly string[], site: readonly Placed[
       ),
   )
   return [...declared, ...linked].sort(byPosition)
-}
-
-/** For each position, that of the next wait in its role, or else the one after the role. */
-const stopsIn = cachedFor((site: readonly Placed[]): readonly number[] => {
-  const stops = site.map(() => site.length)
-  for (const { position, play, resource } of site.slice(1).reverse()) {
-    const isStop = resource.type.waits !== undefined || site[position - 1]?.play !== play
-    stops[position - 1] = isStop ? position : (stops[position] as number)
-  }
-  return stops
-})
-
-/** The place before each writer's next wait, or else at the end of its role, unless a declaration comes first. */
-export const placesAfter = (
-  writers: readonly Placed[],
-  declarations: readonly Placed[],
-  site: readonly Placed[],
-): readonly Placed[] => {
-  const places = writers.flatMap((writer) => {
-    const stop = stopsIn(site)[writer.position] as number
-    const isFollowed = declarations.some(({ position }) => position > writer.position && position < stop)
-    return isFollowed ? [] : { ...writer, position: stop - 0.5 }
-  })
-  return [...new Map(places.map((place) => [place.position, place])).values()]
 }

@@ -1,8 +1,10 @@
 /** A command with `on` runs at its declaration, and again in each later role that writes to its inputs. */
+
 import { identityOf, type Placed, stampOf } from '../../declare/resource.ts'
 import { directoriesOf } from '../../declare/stamps.ts'
 import { withLaterRoles, withWant } from '../../declare/steps.ts'
-import { byPosition, placesAfter, writersIn, writersOf } from '../common/neighbours.ts'
+import { byPosition, writersIn, writersOf } from '../common/neighbours.ts'
+import { placesAfter } from '../common/places-after.ts'
 import { pathsOf } from '../systemd/observe.ts'
 import { type CommandWant, following } from './command-script.ts'
 

@@ -11,7 +11,7 @@ import {
   Unknown,
   type Warning,
 } from '../../declare/resource.ts'
-import { directoriesOf, mayFollowWriteIn } from '../../declare/stamps.ts'
+import { directoriesOf } from '../../declare/stamps.ts'
 import { sequence } from '../../local/host-script.ts'
 import { checkEnvironment, NO_USER } from '../../remote/as-user.ts'
 import { needsBash } from '../../remote/bashisms.ts'
@@ -120,7 +120,6 @@ export const commandType: ResourceType<CommandWant, CommandHave> = {
     asksProgram: true,
     rechecks: ({ after, on }) => after === undefined || directoriesOf(on).length > 0,
     directories: ({ on }) => directoriesOf(on),
-    isOutdated: ({ on }, follows) => mayFollowWriteIn(directoriesOf(on), follows),
   },
   batches: { requests: (_, { unless }) => requestsOf(unless) },
 }

@@ -15,7 +15,7 @@ import {
   Unknown,
 } from '../../declare/resource.ts'
 import { followsType } from '../../declare/search-keys.ts'
-import { isDirectoryInput, mayFollowWriteIn } from '../../declare/stamps.ts'
+import { isDirectoryInput } from '../../declare/stamps.ts'
 import { DeclarationError, ProbeError } from '../../errors.ts'
 import { cachedFor } from '../../local/cached.ts'
 import { sequence } from '../../local/host-script.ts'
@@ -145,7 +145,6 @@ export const serviceType: ResourceType<Want, Have> = {
     // a link in a directory may lead to any file of the role
     rechecks: (want) => inputDirectories(want).length > 0,
     directories: (want) => inputDirectories(want),
-    isOutdated: (want, follows) => mayFollowWriteIn(inputDirectories(want), follows),
     ifInstalled: (want, have) => [
       ...(want.enabled === false ? [{ property: 'enabled', from: '(a package may enable it)', to: 'no' }] : []),
       ...(want.running === false ? [{ property: 'running', from: '(a package may start it)', to: 'stopped' }] : []),
