@@ -3,7 +3,15 @@
 import { createReadStream } from 'node:fs'
 import { type ApplyInput, NOT_NEEDED, Unknown } from '../../declare/resource.ts'
 import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
-import { type ArchiveHave, type ArchiveWant, findSum, headerOf, placesOf, withRecords } from './archive-records.ts'
+import {
+  type ArchiveHave,
+  type ArchiveWant,
+  findRecords,
+  findSum,
+  headerOf,
+  placesOf,
+  withRecords,
+} from './archive-records.ts'
 import { printNames } from './names.ts'
 import { send } from './source.ts'
 
@@ -36,6 +44,7 @@ const unpack = async (input: Input, isRepair: boolean): Promise<string> => {
     sh.call('begin_archive', ...placesOf(id, want)),
     await obtain(input),
     sh.call('stage_archive', group, want.strip, ...want.declaredByOthers),
+    findRecords([want.path]),
     isRepair ? withRecords(id, want, records.call('stage_only_missing')) : '',
     sh.call('finish_stage', group),
     withRecords(id, want, listed, records.call('compare_stage', 'listed', isRepair)),

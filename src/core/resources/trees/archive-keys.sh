@@ -1,18 +1,32 @@
 # shellcheck shell=dash
-# Finds the records of archives by the key of their directory, which archive-records.ts explains.
+# Finds the records of archives by the key of their directory, which archive-records.ts explains. A host may have
+# thousands, so one search serves all scripts that follow.
 
-# records_with_key DIRECTORY KEY
-# Also prints those that lack a key.
-records_with_key() {
-  [ ! -d "$1" ] || find "$1" -maxdepth 1 -name '*.files' -type f \
-    -exec awk -v key="$2" 'FNR == 2 { if ($2 == "" || $2 "" == key) print FILENAME; nextfile }' {} +
+# find_records DIRECTORY KEYS
+# Exports `caravan_records` with a line `KEY NAME` for each record with one of these keys, and `- NAME` for each without any.
+find_records() {
+  local directory="${CARAVAN_STATE_DIRECTORY:-}$1"
+  caravan_records=$([ ! -d "$directory" ] || find "$directory" -maxdepth 1 -name '*.files' -type f -exec awk -v keys=" - $2 " '
+    FNR == 2 {
+      key = $2 == "" ? "-" : $2
+      name = FILENAME
+      sub(/.*\//, "", name)
+      if (index(keys, " " key " ")) print key, name
+      nextfile
+    }' {} +)
+  export caravan_records
 }
 
-# keyless_among DIRECTORY NAMES
-# Prints those of these records that lack a key. Spaces separate the names.
-keyless_among() {
-  local record
-  records_with_key "${CARAVAN_STATE_DIRECTORY:-}$1" '' | while IFS= read -r record; do
-    case " $2 " in *" ${record##*/} "*) printf '%s ' "${record##*/}" ;; esac
+# records_with_key KEY
+# Follows `find_records`, and prints names.
+records_with_key() { printf '%s\n' "$caravan_records" | sed -n "s/^$1 //p"; }
+
+# find_keyless NAMES
+# Follows `find_records`. Exports those of these records that lack a key as `caravan_keyless_records`.
+find_keyless() {
+  local name
+  export caravan_keyless_records=''
+  for name in $(records_with_key -); do
+    case " $1 " in *" $name "*) caravan_keyless_records="$caravan_keyless_records$name " ;; esac
   done
 }

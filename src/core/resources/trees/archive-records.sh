@@ -38,7 +38,10 @@ outside_of() {
 }
 
 # The records that may be of this directory.
-records_here() { records_with_key "${record%/*}" "$key"; }
+records_here() {
+  local name
+  for name in $(records_with_key -) $(records_with_key "$key"); do printf '%s\n' "${record%/*}/$name"; done
+}
 
 # Those of archives that no role declares.
 former_records() {

@@ -7,7 +7,7 @@
 
 import { basename, dirname } from 'node:path/posix'
 import { stampOf } from '../../declare/resource.ts'
-import { compose, hostFunctions, sequence } from '../../local/host-script.ts'
+import { hostFunctions, sequence } from '../../local/host-script.ts'
 import { quote } from '../../remote/shell.ts'
 import { decodeNames } from './names.ts'
 import { type Owned, strictly } from './staging.ts'
@@ -51,13 +51,15 @@ export const headerOf = ({ sha256, strip, owner, group }: ArchiveWant): string =
 
 const recordOf = (id: string): string => `${stampOf(id)}.files`
 
+const keyOf = (directory: string): string => basename(stampOf(directory))
+
 /** The arguments OWNER DIRECTORY RECORD MARKS KEY of the shell functions. */
 export const placesOf = (id: string, { owner, path }: ArchiveWant): readonly string[] => [
   owner,
   path,
   recordOf(id),
   `${stampOf(path)}.marks`,
-  basename(stampOf(path)),
+  keyOf(path),
 ]
 
 /** Runs scripts in bash, where they can call the functions of archive-records.sh. */
@@ -66,11 +68,13 @@ export const withRecords = (id: string, want: ArchiveWant, ...scripts: readonly 
   return strictly(sequence(sh.call('open_records', ...placesOf(id, want), ...declared), ...scripts))
 }
 
-/** Precedes `probeArchive`. A record without a key may be of any directory, so the probe must know which are declared. */
-export const findKeyless = (hostArchives: Iterable<string>): string => {
-  const names = [...hostArchives].map((archive) => basename(recordOf(archive)))
-  return compose`export caravan_keyless_records="$(${keys.call('keyless_among', dirname(recordOf('')), names.join(' '))}\n)"`
-}
+/** Precedes `withRecords` for archives in these directories. */
+export const findRecords = (directories: readonly string[]): string =>
+  keys.call('find_records', dirname(recordOf('')), directories.map(keyOf).join(' '))
+
+/** Follows `findRecords` in a probe. A record without a key may be of any directory, so all declared ones count. */
+export const findKeyless = (hostArchives: Iterable<string>): string =>
+  keys.call('find_keyless', [...hostArchives].map((archive) => basename(recordOf(archive))).join(' '))
 
 /** Exports `archive_sum` for an archive of the host. */
 export const findSum = (id: string, { file, owner, sha256 }: ArchiveWant): string =>

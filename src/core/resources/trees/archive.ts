@@ -29,6 +29,7 @@ import {
   type ArchiveHave,
   type ArchiveWant,
   findKeyless,
+  findRecords,
   headerOf,
   parseArchive,
   probeArchive,
@@ -100,7 +101,12 @@ const each = eachProbe<ArchiveWant, ArchiveHave>('archive', probeArchive, parseA
 export const archiveType: ResourceType<ArchiveWant, ArchiveHave> = {
   name: 'archive',
   effect: codeUnlessNew,
-  probe: (all) => sequence(findKeyless(all[0]?.want.hostArchives ?? []), each.probe(all)),
+  probe: (all) =>
+    sequence(
+      findRecords(all.map(({ want }) => want.path)),
+      findKeyless(all[0]?.want.hostArchives ?? []),
+      each.probe(all),
+    ),
   parse: each.parse,
   diff: (want, have, plan) => {
     const changes = diff(want, have)
