@@ -1,22 +1,33 @@
 /** A loop may declare a unit after each of hundreds of files. Only files lie between those steps, so one can serve many. */
+import { dirname } from 'node:path/posix'
 import { isDeepStrictEqual } from 'node:util'
 import { isOfFiles, type Placed, writtenBy } from '../../declare/resource.ts'
+import { writingAt, writingWithin } from '../../declare/search-keys.ts'
 import { withWant } from '../../declare/steps.ts'
+import { declarationsIn } from '../common/neighbours.ts'
 import type { ServiceWant } from './options.ts'
 
 type Step = Placed<ServiceWant>
 
 const optionsOf = ({ resource: { want } }: Step): ServiceWant => ({ ...want, restartOn: [], reloadOn: [] })
 
-/** A restart may empty the unit's directory in /run. */
-const isIndifferent = ({ resource }: Placed): boolean =>
-  isOfFiles(resource) && writtenBy(resource).every(({ path }) => !/^(\/var)?\/run\//.test(path))
+/** The earlier step may create a directory, such as the unit's StateDirectory, unless a declaration shows that it is there. */
+const needsNothingOf = (earlier: Step, { resource, position }: Placed, site: readonly Placed[]): boolean => {
+  const showsBefore = (key: string, place: number) =>
+    declarationsIn(site).some(
+      [key],
+      (other) => other.position < place && writtenBy(other.resource).every(({ becomes }) => becomes !== 'nothing'),
+    )
+  const isThere = (directory: string) =>
+    showsBefore(writingWithin(directory), earlier.position) || showsBefore(writingAt(directory), position)
+  return isOfFiles(resource) && writtenBy(resource).every(({ path }) => isThere(dirname(path)))
+}
 
-/** An imported role restarts as often as Ansible, and a mount's files depend on what is mounted. */
+/** An imported role restarts as often as Ansible. */
 const continues = (earlier: Step, step: Step, site: readonly Placed[]): boolean => {
-  if (step.isImported || step.play !== earlier.play || !step.resource.id.endsWith('.service')) return false
+  if (step.isImported || step.play !== earlier.play) return false
   for (let position = earlier.position + 1; position < step.position; position++)
-    if (!isIndifferent(site[position] as Placed)) return false
+    if (!needsNothingOf(earlier, site[position] as Placed, site)) return false
   return isDeepStrictEqual(optionsOf(earlier), optionsOf(step))
 }
 

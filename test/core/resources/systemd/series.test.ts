@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { compile } from '../../../../src/core/converge/observe/compile.ts'
 import type { Resource } from '../../../../src/core/declare/resource.ts'
-import { command, file, service } from '../../../../src/core/index.ts'
+import { command, directory, file, service } from '../../../../src/core/index.ts'
 import { systemctlIn } from '../../../stand-ins/systemctl.ts'
 import { planned, toyHost, toyInput, toyRun } from '../../converge/toy.ts'
 
@@ -52,30 +52,40 @@ test('a broken file in the middle of a loop is undone with its neighbours', asyn
   t.is((await run([...'aBCde'])).read.at(-1), 'aBCde')
 })
 
-type Loop = Readonly<{ unit?: string; between?: (index: number) => Resource; validate?: boolean; isImported?: true }>
+type Loop = Readonly<{
+  between?: (index: number) => Resource | readonly Resource[]
+  validate?: boolean
+  isImported?: true
+}>
 
 const KEPT: Readonly<Record<string, Loop>> = {
   'a command lies between them': { between: (index) => command(`c${index}`, { run: 'true', unless: 'test -e /a' }) },
   'another unit lies between them': { between: (index) => service(`other${index}`, { running: true }) },
-  'a file in /run lies between them': { between: (index) => file(`/run/toy/${index}`, { content: '' }) },
+  'a file between them may need a directory that the unit creates': {
+    between: (index) => file(`/var/lib/toy${index}/seed`, { content: '' }),
+  },
   'their options differ': { validate: true },
-  'the unit is a mount': { unit: 'srv.mount' },
   'the role is imported': { isImported: true },
 }
 
-const countSteps = (t: ExecutionContext, { unit = 'toy.service', between, validate, isImported }: Loop): number => {
+const countSteps = (t: ExecutionContext, { between, validate, isImported }: Loop): number => {
   const loop = [0, 1, 2, 3].flatMap((index) => {
     const site = file(`/etc/toy/${index}`, { content: '' })
     const options = { restartOn: [site], ...(validate && { validate: `test -e ${site.id}` }) }
-    return [site, ...(between ? [between(index)] : []), service(unit, options)]
+    return [site, ...[between?.(index) ?? []].flat(), service('toy', options)]
   })
   const toy = toyHost(t)
   const { plays, selected, inventory } = toyInput([toy], { sites: () => loop }).input
   const own = plays.map((play) => ({ ...play, role: { ...play.role, ...(isImported && { isImported }) } }))
   const entries = compile(own, selected, { ...toy.host, facts: { arch: 'amd64' } } as never, inventory)
-  return entries.filter(({ resource }) => resource.id === unit).length
+  return entries.filter(({ resource }) => resource.id === 'toy.service').length
 }
 
 for (const [reason, loop] of Object.entries(KEPT))
   test(`each declaration of a unit stays a step if ${reason}`, (t) =>
     t.deepEqual([countSteps(t, loop), countSteps(t, {})], [4, 2]))
+
+test('a loop may declare a directory with a file for each of its items', (t) => {
+  const between = (index: number) => [directory(`/srv/${index}`), file(`/srv/${index}/index.html`, { content: '' })]
+  t.is(countSteps(t, { between }), 2)
+})
