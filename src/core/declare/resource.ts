@@ -108,6 +108,8 @@ export type Resource<Want = any> = Readonly<{
   sequence?: Sequence
   /** @internal As an input, it stands for this path alone, which is usually a stamp. */
   watchedStamp?: string
+  /** @internal As an input, only a part of it counts, such as one file of a tree. So the host decides whether it has changed. */
+  isPartlyRead?: boolean
   /** @internal It removes a thing that no role declares any more. This is the thing's key in the host's record. */
   removes?: string
   /** @internal It stands for these resources, whose things stay and are forgotten. See `unmanaged`. */

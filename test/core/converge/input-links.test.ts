@@ -2,8 +2,9 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { Resource } from '../../../src/core/declare/resource.ts'
-import { command, directory, file, service } from '../../../src/core/index.ts'
+import { command, directory, file, service, tree } from '../../../src/core/index.ts'
 import { systemctlIn } from '../../stand-ins/systemctl.ts'
+import { myName as owner } from '../resources/law.ts'
 import { planned, toyHost, toyRun } from './toy.ts'
 
 type Reader = (enabled: Resource, read: string) => Resource
@@ -21,18 +22,20 @@ const hostWith = (t: ExecutionContext, reader: Reader) => {
   systemctlIn(at('bin'), { 'toy.service': { restart: read, reload: read } })
   mkdirSync(at('enabled'))
   writeFileSync(at('linked'), 'old ')
-  const run = async (linked: string, other: string, first: readonly Resource[] = []) => {
+  const runWith = async (site: readonly Resource[], first: readonly Resource[] = []) => {
     let repeats = 0
     writeFileSync(at('seen'), '')
     const roles = {
       server: () => [...first, directory(at('enabled')), reader(directory(at('enabled')), read)],
-      site: () => [file(at('linked'), { content: linked }), file(at('other'), { content: other })],
+      site: () => site,
     }
     const ran = await toyRun([host], roles, { repeat: () => repeats++ })
     t.deepEqual(ran.errors, [])
     return { seen: readFileSync(at('seen'), 'utf8'), repeats, planned: planned(ran) }
   }
-  return { link: at('enabled/default'), run }
+  const run = (linked: string, other: string, first?: readonly Resource[]) =>
+    runWith([file(at('linked'), { content: linked }), file(at('other'), { content: other })], first)
+  return { at, link: at('enabled/default'), run, runWith }
 }
 
 for (const [name, reader] of Object.entries(READERS)) {
@@ -46,6 +49,29 @@ for (const [name, reader] of Object.entries(READERS)) {
     rmSync(link)
     await run('two', 'b')
     t.deepEqual((await run('two', 'b')).planned, [])
+  })
+
+  test(`a ${name} follows a file behind two links`, async (t) => {
+    const { at, link, run } = hostWith(t, reader)
+    symlinkSync('linked', at('hop'))
+    symlinkSync('../hop', link)
+    await run('one', 'a')
+    t.like(await run('two', 'a'), { seen: 'two', repeats: 0 })
+  })
+
+  test(`a ${name} follows the one file of a tree to which a link leads`, async (t) => {
+    const { at, link, runWith } = hostWith(t, reader)
+    symlinkSync('../tree/linked', link)
+    const run = (linked: string, other: string) => {
+      // a process reads each source once
+      const source = at(`${linked}-${other}`)
+      mkdirSync(source)
+      for (const [file, text] of Object.entries({ linked, other })) writeFileSync(join(source, file), text)
+      return runWith([tree(at('tree'), { source, owner })])
+    }
+    await run('one', 'a')
+    t.like(await run('two', 'a'), { seen: 'two', repeats: 0 })
+    t.like(await run('two', 'b'), { seen: '', repeats: 0 })
   })
 
   test(`another run follows if the link in the directory of a ${name} appears during the run`, async (t) => {

@@ -59,26 +59,33 @@ slow('status fails after a failed reload, and the corrected site starts the unit
   check(t, blog(), 0)
 })
 
-slow("reloads for a later role's file behind a link that no role declares, and undoes a broken one", async (t) => {
-  const path = '/etc/nginx/sites-available/blog'
-  const linked = (text: string): Roles => [
-    [
-      ['directory', '/etc/nginx/conf.d'],
-      ['service', 'nginx', { running: true, reloadOn: true }],
-    ],
-    [['file', path, { content: `server { listen 8093; return 200 ${text}; }\n` }]],
-  ]
-  await shell(`: >${path}; ln -s ../sites-available/blog /etc/nginx/conf.d/blog.conf`)
-  for (const text of ['one', 'two']) {
-    site(t, linked(text), 0)
-    t.is(await visit(), text)
-  }
-  site(t, linked('three; typo'), 1, /undone: file \/etc\/nginx\/sites-available\/blog/)
-  await t.notThrowsAsync(shell('nginx -t'))
-  t.is(await visit(), 'two')
-  status(t, linked('two'), 0)
-  check(t, linked('two'), 0)
-})
+slow(
+  "reloads for a later role's file behind a link that no role declares, and undoes a broken or dropped one",
+  async (t) => {
+    const path = '/etc/nginx/sites-available/blog'
+    const linked = (text: string): Roles => [
+      [
+        ['directory', '/etc/nginx/conf.d'],
+        ['service', 'nginx', { running: true, reloadOn: true }],
+      ],
+      [['file', path, { content: `server { listen 8093; return 200 ${text}; }\n` }]],
+    ]
+    await shell(`rm -f ${path}`)
+    site(t, linked('new'), 0)
+    await shell('ln -s ../sites-available/blog /etc/nginx/conf.d/blog.conf')
+    for (const text of ['one', 'two']) {
+      site(t, linked(text), 0)
+      t.is(await visit(), text)
+    }
+    site(t, linked('three; typo'), 1, /undone: file \/etc\/nginx\/sites-available\/blog/)
+    await t.notThrowsAsync(shell('nginx -t'))
+    t.is(await visit(), 'two')
+    status(t, linked('two'), 0)
+    check(t, linked('two'), 0)
+    site(t, linked('two').with(1, []), 1, /undone: .*file \/etc\/nginx\/sites-available\/blog/)
+    await t.notThrowsAsync(shell('nginx -t'))
+  },
+)
 
 slow('status fails when the validator rejects a foreign file, or the program is gone', async (t) => {
   const validated = blog('', { validate: 'nginx -t' })

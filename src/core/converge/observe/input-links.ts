@@ -12,11 +12,14 @@ import {
   type ResourceType,
   writtenBy,
 } from '../../declare/resource.ts'
+import { directoriesAbove } from '../../declare/search-keys.ts'
 import { inputDirectoriesOf } from '../../declare/stamps.ts'
 import { cachedFor } from '../../local/cached.ts'
+import { lookupBy } from '../../local/lookup.ts'
 import { words } from '../../remote/shell.ts'
 
-type Link = Readonly<{ path: string; target: string }>
+/** `target` is what the link names, and `end` is where all further links lead. */
+type Link = Readonly<{ directory: string; path: string; target: string; end: string }>
 
 /** The input directories that lead to each path. */
 export type InputLinks = ReadonlyMap<string, readonly string[]>
@@ -24,16 +27,18 @@ export type InputLinks = ReadonlyMap<string, readonly string[]>
 const linksType: ResourceType<object, readonly Link[]> = {
   name: 'links',
   effect: 'none',
-  probe: (all) =>
-    `timeout $((60 * \${CARAVAN_SLOW:-1})) find ${words(all.map(({ id }) => id))} -type l ! -xtype d -printf '%H\\0%p\\0%l\\0' 2>/dev/null || :`,
+  probe: (all) => `timeout $((60 * \${CARAVAN_SLOW:-1})) find ${words(all.map(({ id }) => id))} -type l ! -xtype d \\
+  -printf 'link\\0%H\\0%p\\0%l\\0' -exec realpath -mz -- {} + 2>/dev/null || :`,
   parse: (output, all) => {
-    const links = [...output.matchAll(/([^\0]*)\0([^\0]*)\0([^\0]*)\0/g)].map(
-      ([, directory, path = '', text = '']) => ({
-        directory,
-        path,
-        target: resolve(dirname(path), text),
-      }),
-    )
+    // the ends come in batches, in the order of their links
+    const records = [...output.matchAll(/link\0([^\0]*)\0([^\0]*)\0([^\0]*)\0|(\/[^\0]*)\0/g)]
+    const ends = records.flatMap((record) => record[4] ?? [])
+    const links = records
+      .filter((record) => record[4] === undefined)
+      .map(([, directory = '', path = '', text = ''], index) => {
+        const target = resolve(dirname(path), text)
+        return { directory, path, target, end: ends[index] ?? target }
+      })
     const byDirectory = Map.groupBy(links, ({ directory }) => directory)
     return all.map(({ id }) => byDirectory.get(id) ?? [])
   },
@@ -49,26 +54,43 @@ export const withLinkProbes = (resources: readonly Resource[]): readonly Resourc
   ...linkProbesFor(resources),
 ]
 
-/** The observed links in the input directories of these resources that the site does not declare, to paths that it does. */
-export const undeclaredLinks = (
-  resources: readonly Resource[],
-  haves: ReadonlyMap<string, unknown>,
-  site: readonly Placed[],
-): InputLinks => {
-  const links = linkProbesFor(resources).flatMap((probe) =>
-    ((haves.get(identityOf(probe)) ?? []) as readonly Link[]).map((link) => ({ ...link, directory: probe.id })),
-  )
-  if (links.length === 0) return new Map()
-  const declared = pathsIn(site)
-  const found = links.filter(({ path, target }) => !declared.has(path) && declared.has(target))
-  const byTarget = [...Map.groupBy(found, ({ target }) => target)]
-  return new Map(byTarget.map(([target, own]) => [target, own.map(({ directory }) => directory)]))
+type Haves = ReadonlyMap<string, unknown>
+
+const linksOf = (resources: readonly Resource[], haves: Haves): readonly Link[] =>
+  linkProbesFor(resources).flatMap((probe) => (haves.get(identityOf(probe)) ?? []) as readonly Link[])
+
+/** The declared files and trees to which the input directories of these resources lead, unless the site shows that itself. */
+export const undeclaredLinks = (resources: readonly Resource[], haves: Haves, site: readonly Placed[]): InputLinks => {
+  const found = linksOf(resources, haves).flatMap(({ directory, path, target, end }) => {
+    const declared = pathsIn(site)
+    const isShown = (written: string) => written.startsWith(directory) || (written === target && declared.has(path))
+    return [...new Set([target, end].flatMap((file) => [file, ...directoriesAbove(file)]))]
+      .filter((written) => declared.has(written) && !isShown(written))
+      .map((written) => ({ written, directory }))
+  })
+  const byPath = [...Map.groupBy(found, ({ written }) => written)]
+  return new Map(byPath.map(([written, own]) => [written, own.map(({ directory }) => directory)]))
 }
+
+/** Returns a search for the links in input directories that lead to a path. */
+export const linksTo = (site: readonly Placed[], haves: Haves): ((path: string) => readonly string[]) => {
+  const links = byTarget(
+    linksOf(
+      site.map(({ resource }) => resource),
+      haves,
+    ),
+  )
+  return (target) => links.filter([target]).map(({ path }) => path)
+}
+
+const byTarget = lookupBy<Link>(({ target, end }) => [target, end])
 
 export const linkedFrom = (resource: Resource, links: InputLinks): Pick<Placed, 'linkedFrom'> => ({
   linkedFrom: writtenBy(resource).flatMap(({ path }) => links.get(path) ?? []),
 })
 
-const pathsIn = cachedFor(
-  (site: readonly Placed[]) => new Set(site.flatMap(({ resource }) => writtenBy(resource)).map(({ path }) => path)),
-)
+/** A tree's path ends with a slash. So does that of a Compose project, which writes nothing there. */
+const pathsIn = cachedFor((site: readonly Placed[]) => {
+  const written = site.flatMap(({ resource }) => writtenBy(resource))
+  return new Set(written.flatMap(({ path, becomes }) => (path.endsWith('/') && becomes === 'as it is' ? [] : path)))
+})

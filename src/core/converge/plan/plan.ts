@@ -263,6 +263,7 @@ const planEntry = (
   const { type, want } = entry.resource
   if (Unknown.is(have)) return planUnknown(entry, have, { planned, changed, inEarlierPlay: before.changes })
   const triggersRestart = (resource: Resource): boolean =>
+    !resource.isPartlyRead &&
     (changed.get(identityOf(resource)) ?? []).some(
       ({ property }) => !resource.type.restarts?.ignores?.includes(property),
     )

@@ -2,24 +2,30 @@
  * Where removals stand among a host's resources. In their play, programs stop first and files go next, so that the
  * role's own resources can take their ports and names. The programs that read those files follow.
  */
+
 import { amended } from '../../declare/amended.ts'
 import { isBuiltIn } from '../../declare/built-in.ts'
 import { type Play, playsOfHost } from '../../declare/play.ts'
 import type { Remains } from '../../declare/remains.ts'
 import { identityOf, type Resource, thingOf } from '../../declare/resource.ts'
 import { thingsOf, type Verb } from '../../declare/things.ts'
+import { cachedFor } from '../../local/cached.ts'
 import { upwards } from '../../text/paths.ts'
 import type { RunInput } from '../host-run.ts'
 import type { Entry } from '../observe/compile.ts'
+import { linksTo } from '../observe/input-links.ts'
 import { distinctReaders, keysOf, type Reader } from './declared.ts'
 import { type Comparing, declaredBy, kindOf } from './dropped.ts'
 import type { Seen } from './look.ts'
 
 export type Removal = Entry & Readonly<{ phase: 'first' | 'last' | undefined; readers: readonly Reader[] }>
 
+const linksOn = cachedFor(({ hostRun }: Comparing) => linksTo(hostRun.site.placed, hostRun.haves))
+
 const readersOf = (remains: Remains, comparing: Comparing): readonly Reader[] => {
   if (remains.path === undefined || kindOf(remains, comparing.removing).phase !== undefined) return []
-  return distinctReaders([...(remains.readers ?? []), ...declaredBy(comparing).readersOf(remains.path)])
+  const paths = [remains.path, ...linksOn(comparing)(remains.path)]
+  return distinctReaders([...(remains.readers ?? []), ...paths.flatMap(declaredBy(comparing).readersOf)])
 }
 
 /**

@@ -28,7 +28,11 @@ const linkedIn = lookupBy<Placed>(({ linkedFrom = [] }) => linkedFrom)
 
 /** Only the directory is recorded as the input, because an undeclared link may be gone in the next run. */
 const seenThrough = (directory: string, target: Resource): Resource =>
-  amended(target, { watchedStamp: directory, relays: [target] })
+  amended(target, {
+    watchedStamp: directory,
+    relays: [target],
+    isPartlyRead: writtenBy(target).some(({ path }) => path.endsWith('/')),
+  })
 
 /** The declarations of a path in these directories, or of the target of a link there, in their order. */
 export const writersIn = (directories: readonly string[], site: readonly Placed[]): readonly Placed[] => {
