@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { compile } from '../../../../src/core/converge/observe/compile.ts'
 import type { Resource } from '../../../../src/core/declare/resource.ts'
-import { command, directory, file, service } from '../../../../src/core/index.ts'
+import { command, directory, file, line, permissions, service } from '../../../../src/core/index.ts'
 import { systemctlIn } from '../../../stand-ins/systemctl.ts'
 import { planned, toyHost, toyInput, toyRun } from '../../converge/toy.ts'
 
@@ -64,6 +64,12 @@ const KEPT: Readonly<Record<string, Loop>> = {
   'a file between them may need a directory that the unit creates': {
     between: (index) => file(`/var/lib/toy${index}/seed`, { content: '' }),
   },
+  'a mode between them may be of a path that the unit creates': {
+    between: (index) => permissions(`/etc/toy/made${index}`, { mode: '0700' }),
+  },
+  'an edit between them may be of a file that the unit creates': {
+    between: (index) => line(`/etc/toy/made${index}`, { line: 'a' }),
+  },
   'their options differ': { validate: true },
   'the role is imported': { isImported: true },
 }
@@ -89,3 +95,6 @@ test('a loop may declare a directory with a file for each of its items', (t) => 
   const between = (index: number) => [directory(`/srv/${index}`), file(`/srv/${index}/index.html`, { content: '' })]
   t.is(countSteps(t, { between }), 2)
 })
+
+test('a loop may edit one file for each of its items', (t) =>
+  t.is(countSteps(t, { between: (index) => line('/etc/toy/all', { line: `item ${index}` }) }), 2))
