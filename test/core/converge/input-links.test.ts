@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { Resource } from '../../../src/core/declare/resource.ts'
-import { command, directory, file, service, tree } from '../../../src/core/index.ts'
+import { command, directory, file, service, symlink, tree } from '../../../src/core/index.ts'
 import { systemctlIn } from '../../stand-ins/systemctl.ts'
 import { myName as owner } from '../resources/law.ts'
 import { planned, toyHost, toyRun } from './toy.ts'
@@ -57,6 +57,19 @@ for (const [name, reader] of Object.entries(READERS)) {
     symlinkSync('../hop', link)
     await run('one', 'a')
     t.like(await run('two', 'a'), { seen: 'two', repeats: 0 })
+  })
+
+  test(`a ${name} follows a declared link on the way to the target`, async (t) => {
+    const { at, link, runWith } = hostWith(t, reader)
+    for (const [release, text] of Object.entries({ a: 'one', b: 'two', c: 'two' })) {
+      mkdirSync(at(release))
+      writeFileSync(at(`${release}/site`), text)
+    }
+    symlinkSync('../current/site', link)
+    const run = (release: string) => runWith([symlink(at('current'), release)])
+    await run('a')
+    t.like(await run('b'), { seen: 'two', repeats: 0 })
+    t.like(await run('c'), { seen: '', repeats: 0 })
   })
 
   test(`a ${name} follows the one file of a tree to which a link leads`, async (t) => {

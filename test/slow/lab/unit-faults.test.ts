@@ -82,7 +82,7 @@ slow(
     t.is(await visit(), 'two')
     status(t, linked('two'), 0)
     check(t, linked('two'), 0)
-    site(t, linked('two').with(1, []), 1, /undone: .*file \/etc\/nginx\/sites-available\/blog/)
+    site(t, linked('two').with(1, []), 1, /undone: absent \/etc\/nginx\/sites-available\/blog/)
     await t.notThrowsAsync(shell('nginx -t'))
   },
 )

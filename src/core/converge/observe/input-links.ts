@@ -17,6 +17,7 @@ import { inputDirectoriesOf } from '../../declare/stamps.ts'
 import { cachedFor } from '../../local/cached.ts'
 import { lookupBy } from '../../local/lookup.ts'
 import { words } from '../../remote/shell.ts'
+import { upwards } from '../../text/paths.ts'
 
 /** `target` is what the link names, and `end` is where all further links lead. */
 type Link = Readonly<{ directory: string; path: string; target: string; end: string }>
@@ -59,12 +60,14 @@ type Haves = ReadonlyMap<string, unknown>
 const linksOf = (resources: readonly Resource[], haves: Haves): readonly Link[] =>
   linkProbesFor(resources).flatMap((probe) => (haves.get(identityOf(probe)) ?? []) as readonly Link[])
 
-/** The declared files and trees to which the input directories of these resources lead, unless the site shows that itself. */
+/** The declared files, links and trees to which the input directories of these resources lead, unless the site shows that itself. */
 export const undeclaredLinks = (resources: readonly Resource[], haves: Haves, site: readonly Placed[]): InputLinks => {
   const found = linksOf(resources, haves).flatMap(({ directory, path, target, end }) => {
     const declared = pathsIn(site)
     const isShown = (written: string) => written.startsWith(directory) || (written === target && declared.has(path))
-    return [...new Set([target, end].flatMap((file) => [file, ...directoriesAbove(file)]))]
+    // what is declared as a file above another path is a link
+    const linksAbove = upwards(dirname(target)).filter((above) => declared.get(above) === 'a file')
+    return [...new Set([...linksAbove, ...[target, end].flatMap((file) => [file, ...directoriesAbove(file)])])]
       .filter((written) => declared.has(written) && !isShown(written))
       .map((written) => ({ written, directory }))
   })
@@ -72,7 +75,7 @@ export const undeclaredLinks = (resources: readonly Resource[], haves: Haves, si
   return new Map(byPath.map(([written, own]) => [written, own.map(({ directory }) => directory)]))
 }
 
-/** Returns a search for the links in input directories that lead to a path. */
+/** Returns a search for the links in input directories that lead to a path, or through it. */
 export const linksTo = (site: readonly Placed[], haves: Haves): ((path: string) => readonly string[]) => {
   const links = byTarget(
     linksOf(
@@ -83,7 +86,7 @@ export const linksTo = (site: readonly Placed[], haves: Haves): ((path: string) 
   return (target) => links.filter([target]).map(({ path }) => path)
 }
 
-const byTarget = lookupBy<Link>(({ target, end }) => [target, end])
+const byTarget = lookupBy<Link>(({ target, end }) => [...upwards(target), end])
 
 export const linkedFrom = (resource: Resource, links: InputLinks): Pick<Placed, 'linkedFrom'> => ({
   linkedFrom: writtenBy(resource).flatMap(({ path }) => links.get(path) ?? []),
@@ -92,5 +95,6 @@ export const linkedFrom = (resource: Resource, links: InputLinks): Pick<Placed, 
 /** A tree's path ends with a slash. So does that of a Compose project, which writes nothing there. */
 const pathsIn = cachedFor((site: readonly Placed[]) => {
   const written = site.flatMap(({ resource }) => writtenBy(resource))
-  return new Set(written.flatMap(({ path, becomes }) => (path.endsWith('/') && becomes === 'as it is' ? [] : path)))
+  const filled = written.filter(({ path, becomes }) => !path.endsWith('/') || becomes !== 'as it is')
+  return new Map(filled.map(({ path, becomes }) => [path, becomes]))
 })

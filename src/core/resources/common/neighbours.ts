@@ -31,7 +31,7 @@ const seenThrough = (directory: string, target: Resource): Resource =>
   amended(target, {
     watchedStamp: directory,
     relays: [target],
-    isPartlyRead: writtenBy(target).some(({ path }) => path.endsWith('/')),
+    isPartlyRead: isLink(target) || writtenBy(target).some(({ path }) => path.endsWith('/')),
   })
 
 /** The declarations of a path in these directories, or of the target of a link there, in their order. */
